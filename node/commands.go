@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/envelope"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
@@ -206,7 +207,7 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromis
 	if r.clockSetBack.Swap(false) {
 		r.raft.ForgetStamps() // let the next timestamp be earlier than the last one
 	}
-	entry := risk.Entry{Proposer: r.id, Signed: signed}
+	entry := risk.Entry{Proposer: r.id, Signed: r.compress(signed)}
 	notifier := newPromiseNotifier(func() {
 		if note := r.promise(signed, entry.At); note != nil {
 			onPromise(note)
@@ -236,6 +237,19 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromis
 		receipt.AtMs = r.leafTime(receipt.Leaf, receipt.AtMs)
 	}
 	return receipt, nil
+}
+
+// compress puts a large command into an envelope, if the protocol allows it. A follower skips this
+// work, because it forwards the original.
+func (r *replication) compress(signed *risk.Signed) *risk.Signed {
+	if r.isOtherNodeLeader() {
+		return signed
+	}
+	net, err := r.store.Network()
+	if err != nil || net == nil || net.Protocol < envelope.FirstProtocol {
+		return signed
+	}
+	return envelope.Wrap(signed)
 }
 
 // leafTime returns the timestamp of a leaf. It returns fallback if the leaf is unavailable, for

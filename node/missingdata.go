@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/envelope"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/peerledger"
@@ -124,7 +125,7 @@ func readUnappliedCommands(cfg *Config, s *store.Store) (unappliedCommands, erro
 	commands := unappliedCommands{}
 	err := consensus.VisitUnapplied(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position()), func(e consensus.Entry) error {
 		if e.Kind == consensus.Command {
-			if entry, err := risk.DecodeEntry(e.Data); err == nil { // invalid entries never reach the ledger
+			if entry, err := envelope.DecodeEntry(e.Data); err == nil { // invalid entries never reach the ledger
 				commands[risk.Hash(ledger.LeafHash(entry.Signed.Header))] = true
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/envelope"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -34,7 +35,7 @@ func (r *replication) resubmitDir() string { return filepath.Join(r.cfg.Data, "o
 
 // onDropped is called before raft removes an entry that the new leader does not have.
 func (r *replication) onDropped(payload []byte) {
-	entry, err := risk.DecodeEntry(payload)
+	entry, err := envelope.DecodeEntry(payload)
 	if err != nil || entry.Proposer != r.id {
 		return // this node made no promise for it
 	}
@@ -115,7 +116,7 @@ func (r *replication) resubmit(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	entry, err := risk.DecodeEntry(payload)
+	entry, err := envelope.DecodeEntry(payload)
 	if err != nil {
 		return errors.Join(fmt.Errorf("%s: %w", file, err), os.Remove(file))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/envelope"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -28,6 +29,15 @@ type Entry struct {
 	Index, Term uint64
 	Kind        Kind
 	Data        []byte
+}
+
+// uncompressedBytes returns the size of the entry's data, or of the command in its envelope.
+func (e *Entry) uncompressedBytes() int {
+	entry, err := risk.DecodeEntry(e.Data)
+	if err != nil {
+		return len(e.Data)
+	}
+	return max(len(e.Data), envelope.ContentBytes(entry.Signed))
 }
 
 // Applied is the result of applying an entry.
@@ -105,7 +115,7 @@ func (s *Store) applyBatch(entries []Entry, results []Applied) (done int, err er
 	c := s.begin()
 	defer c.end()
 	n := 0
-	for n < len(entries) && (n == 0 || c.hasRoom(len(entries[n].Data))) {
+	for n < len(entries) && (n == 0 || c.hasRoom(entries[n].uncompressedBytes())) {
 		if err := c.apply(&entries[n], &results[n]); err != nil {
 			err = fmt.Errorf("entry %d: %w", entries[n].Index, err)
 			if n == 0 {
@@ -162,6 +172,9 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 		out.Result.Refusal = refusal
 		return nil
 	}
+	if err := c.unwrapCommand(entry); err != nil {
+		return err
+	}
 	clear(c.requiredRecords)
 	out.At = entry.At
 	c.meta.latestTimestamp = max(c.meta.latestTimestamp, entry.At)
@@ -186,6 +199,22 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 		return err
 	}
 	out.Head = c.meta.head
+	return nil
+}
+
+// unwrapCommand replaces an envelope with its command. Under a protocol without envelopes it does
+// nothing, so that the entry is refused here as it is by older programs.
+func (c *stateTxn) unwrapCommand(entry *risk.Entry) error {
+	if envelope.ContentBytes(entry.Signed) == 0 {
+		return nil
+	}
+	net, err := risk.LoadNetwork(c)
+	if err != nil {
+		return err
+	}
+	if net != nil && net.Protocol >= envelope.FirstProtocol {
+		entry.Signed = envelope.Unwrap(entry.Signed)
+	}
 	return nil
 }
 

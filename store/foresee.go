@@ -6,6 +6,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/envelope"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"
 )
@@ -35,7 +36,7 @@ func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err err
 			if !touchesNodes(&entries[i]) {
 				continue // leave room in the transaction for relevant entries
 			}
-			if applied++; applied > 1 && !c.hasRoom(len(entries[i].Data)) {
+			if applied++; applied > 1 && !c.hasRoom(entries[i].uncompressedBytes()) {
 				return errPreviewTooLarge
 			}
 			if err := c.apply(&entries[i], new(Applied)); err != nil {
@@ -64,7 +65,7 @@ func touchesNodes(e *Entry) bool {
 	if e.Kind != Command {
 		return true
 	}
-	entry, err := risk.DecodeEntry(e.Data)
+	entry, err := envelope.DecodeEntry(e.Data)
 	if err != nil {
 		return true // let apply handle the malformed entry
 	}

@@ -78,3 +78,24 @@ func TestSmallestTableInMemoryHoldsTheLargestCommand(t *testing.T) {
 		t.Errorf("memtable below the minimum: got %v, want an error that names the minimum", err)
 	}
 }
+
+func TestCompressedLogGivesTheSameLedger(t *testing.T) {
+	log := newTestLog()
+	log.publish(log.bank, "", subjectRange(0, 512)...)
+	for _, note := range []string{"a", "b", "c", "d", "e"} { // more than one transaction holds
+		log.addLargestCommand(note)
+	}
+	plain := openStore(t, t.TempDir(), Options{})
+	defer plain.Close()
+	mustApply(t, plain, log.entries)
+	compressed := openStore(t, t.TempDir(), Options{})
+	defer compressed.Close()
+	entries := compressEntries(t, log.entries)
+	if _, err := compressed.PreviewNodes(entries); err != nil {
+		t.Errorf("no node could join during the import: %v", err)
+	}
+	mustApply(t, compressed, entries)
+	if compressed.Head() != plain.Head() {
+		t.Errorf("the head is %v; want %v", compressed.Head(), plain.Head())
+	}
+}

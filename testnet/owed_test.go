@@ -31,7 +31,13 @@ func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 		cfg.Limits.SubmitWait = time.Second // limits the call to the disconnected leader
 	}})
 	member := n.author("member-1")
-	items, bodies := newListing(time.Now().Add(time.Hour), "")
+	var items []risk.Item
+	var bodies []risk.Body
+	for range 64 { // so many that the log has the command in compressed form
+		item, body := newListing(time.Now().Add(time.Hour), "")
+		items = append(items, item...)
+		bodies = append(bodies, body...)
+	}
 	signed, err := member.Sign(&risk.Listings{}, items, bodies)
 	n.must(err)
 	var leader, follower1, follower2 string
