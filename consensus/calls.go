@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -43,7 +44,24 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if err != nil && strings.Contains(err.Error(), entryRefusedText) {
 		t.peers.recordRefusal(string(id))
 	}
+	if err == nil && resp.Success && isHeartbeat(args) {
+		t.delayNextHeartbeat(id)
+	}
 	return err
+}
+
+// delayNextHeartbeat waits if the server has no vote. Such a server then gets four heartbeats per
+// timeout instead of about seven. That is enough, because it starts no election and does not count
+// for the lease. Raft has only one setting for all servers.
+func (t *transport) delayNextHeartbeat(id raft.ServerID) {
+	r := t.replica.Load()
+	if r == nil || slices.Contains(r.otherVoters(), string(id)) {
+		return
+	}
+	select {
+	case <-time.After(r.cfg.Heartbeat / 10):
+	case <-r.stopping:
+	}
 }
 
 // matchedIndex returns the index up to which the response confirms that the follower's log matches

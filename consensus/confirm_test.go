@@ -70,6 +70,28 @@ func TestReadsCostFewMessagesHoweverManyAsk(t *testing.T) {
 	})
 }
 
+func TestIdleNonvoterKeepsItsLeaderWithFewHeartbeats(t *testing.T) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		var writes atomic.Int64
+		n.tapCalls(func() { writes.Add(1) }, func() {})
+		leader := n.startVoters(1)[0]
+		nonvoter := n.add("a")
+		nonvoter.Voter = false
+		n.reconcile(leader, n.listServers()...)
+		n.sleep(time.Second)
+		_, leaderChanged := nonvoter.Leadership()
+		writes.Store(0)
+		select {
+		case <-leaderChanged:
+			t.Error("the nonvoter has lost its leader")
+		case <-time.After(time.Minute):
+		}
+		if perSecond := writes.Load() / 60; perSecond > 5 {
+			t.Errorf("got %d messages a second; want at most 5", perSecond)
+		}
+	})
+}
+
 // A leader that was paused finds answers in its sockets. The voters may have moved on since.
 func TestAnswersFromBeforeTheQuestionConfirmNothing(t *testing.T) {
 	withFakeNetwork(t, func(t *testing.T, n *network) {
