@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 )
@@ -60,6 +61,9 @@ func TestGrowthMeasuresLeaderInSeparateProcess(t *testing.T) {
 		if r.Load == "reports" && r.PerSecond == 0 {
 			t.Errorf("%+v: no commands", r)
 		}
+	}
+	if !slices.ContainsFunc(rows, func(r row) bool { return r.QuestionsPerSecond > 0 }) {
+		t.Error("the leader answered no question about freshness")
 	}
 	if len(rows) != 2*len(loads) {
 		t.Errorf("got %d rows, want two for each load", len(rows))

@@ -66,11 +66,11 @@ func (l *leader) stop() {
 
 // runLeader is the leader's own process.
 func runLeader(ctx context.Context, dir string, in io.Reader, out io.Writer) error {
-	self, err := startServer(dir, 0)
+	self, err := startServer(dir, 0, "")
 	if err != nil {
 		return err
 	}
-	defer self.Stop()
+	defer self.stop()
 	if err := self.Bootstrap(); err != nil {
 		return err
 	}
@@ -97,8 +97,11 @@ func runLeader(ctx context.Context, dir string, in io.Reader, out io.Writer) err
 
 func (s *server) follow(ctx context.Context, o *leaderRequest) (leaderResponse, error) {
 	if o.Load == nil {
-		err := s.take(ctx, o.Members)
-		return leaderResponse{Last: s.Applied()}, err
+		if err := s.take(ctx, o.Members); err != nil {
+			return leaderResponse{}, err
+		}
+		err := s.questions.startAskingStatus(o.MemberAPIs)
+		return leaderResponse{Last: s.Applied(), API: s.questions.address}, err
 	}
 	return s.carry(ctx, o.Load, o.Duration)
 }
@@ -139,6 +142,7 @@ func (s *server) carry(ctx context.Context, l *load, duration time.Duration) (le
 		defer mu.Unlock()
 		took, failed = append(took, time.Since(begun).Seconds()), errors.Join(failed, err)
 	}
+	s.questions.answered.Store(0)
 	begun, cpu := time.Now(), processCPU()
 	if l.PerSecond == 0 {
 		wait(ctx, duration)
@@ -150,6 +154,7 @@ func (s *server) carry(ctx context.Context, l *load, duration time.Duration) (le
 	wait(ctx, time.Until(begun.Add(duration)))
 	all.Wait()
 	a := leaderResponse{Commands: len(took), Seconds: time.Since(begun).Seconds(), CPU: (processCPU() - cpu).Seconds()}
+	a.Questions = s.questions.answered.Load()
 	if slices.Sort(took); len(took) > 0 {
 		a.P50 = took[len(took)/2]
 	}

@@ -106,6 +106,12 @@ func (d *discardMachine) StageImage() (consensus.Staging, error)          { retu
 type server struct {
 	consensus.Server
 	*consensus.Replica
+	questions *questions
+}
+
+func (s *server) stop() {
+	s.questions.stop()
+	_ = s.Stop() // the data is deleted next
 }
 
 // peerName is the common name in the certificate at the other end of a connection.
@@ -124,8 +130,8 @@ func (n peerName) SpeaksFor(server string) error {
 // raftSettings are the default Raft settings of a node. The tests set longer timeouts.
 var raftSettings = node.DefaultConfig().Raft
 
-// startServer starts server number i. Servers 0 to 2 are the voters.
-func startServer(dir string, i int) (*server, error) {
+// startServer starts server number i. Servers 0 to 2 are the voters. leaderAPI is empty for the leader.
+func startServer(dir string, i int, leaderAPI string) (*server, error) {
 	name := serverName(i)
 	ca, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
 	if err != nil {
@@ -160,6 +166,9 @@ func startServer(dir string, i int) (*server, error) {
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
+	if s.questions, err = serveQuestions(s.Replica, config, leaderAPI); err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
 	return s, nil
 }
 
@@ -183,13 +192,15 @@ func identifyPeer(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 
 // followerGroup holds all servers except the leader, which is server number 0.
 type followerGroup struct {
-	dir     string
-	servers []*server
+	dir       string
+	leaderAPI string
+	servers   []*server
+	asking    int // number of servers that have started their questions
 }
 
 func (f *followerGroup) growTo(count int) error {
 	for i := len(f.servers); i < count; i++ {
-		s, err := startServer(f.dir, i+1)
+		s, err := startServer(f.dir, i+1, f.leaderAPI)
 		if err != nil {
 			return err
 		}
@@ -218,10 +229,37 @@ func (f *followerGroup) members() (list []consensus.Server) {
 	return list
 }
 
+func (f *followerGroup) apiAddresses() (list []string) {
+	for _, s := range f.servers {
+		list = append(list, s.questions.address)
+	}
+	return list
+}
+
+// startAsking starts the questions of the new servers.
+func (f *followerGroup) startAsking() error {
+	voterAPIs := append(f.apiAddresses()[:2], f.leaderAPI)
+	for _, s := range f.servers[f.asking:] {
+		if err := s.questions.startAsking(voterAPIs); err != nil {
+			return err
+		}
+		f.asking++
+	}
+	return nil
+}
+
+// resetFailures returns the number of questions that have failed since the last call.
+func (f *followerGroup) resetFailures() (count int64) {
+	for _, s := range f.servers {
+		count += s.questions.failed.Swap(0)
+	}
+	return count
+}
+
 func (f *followerGroup) stop() {
 	var all sync.WaitGroup
 	for _, s := range f.servers {
-		all.Go(func() { _ = s.Stop() }) // ignore errors: the data is deleted next
+		all.Go(s.stop)
 	}
 	all.Wait()
 }
