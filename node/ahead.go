@@ -219,7 +219,7 @@ func (r *recovery) watchAheadOfNetwork(ctx context.Context, checker *check.Check
 		default:
 			confirmations++
 		}
-		if confirmations >= aheadConfirmations {
+		if err == nil && confirmations >= aheadConfirmations {
 			r.raiseAheadAlarm(alarm)
 		}
 		if loadError(&r.aheadOfNetworkAlarm) != nil {

@@ -36,6 +36,7 @@ func (w *longRunNetwork) saveAndReplaceData(nodes []*machine, saveDir, loadDir s
 			w.Fatal(err)
 		}
 	}
+	w.advanceTo(w.now() + 5*time.Second) // the other nodes fail to compare their ledgers meanwhile
 	for _, m := range nodes {
 		m.discardSyncedCopy()
 		if err := errors.Join(copyTree(m.Dir, filepath.Join(saveDir, m.Name)), replaceTree(m.Dir, filepath.Join(loadDir, m.Name))); err != nil {
