@@ -33,7 +33,8 @@ type Load struct {
 	// - "unary": one call for each check;
 	// - "stream": streams with one check in each message;
 	// - "batch": streams with 64 checks in each message;
-	// - "client": one [Asker] that many goroutines share.
+	// - "client": one [Asker] that many goroutines share;
+	// - "json": one HTTPS request for each check.
 	Mode     string
 	Duration time.Duration
 	Subjects int     // number of subjects in each check
@@ -56,6 +57,10 @@ type Load struct {
 	Rate float64
 	// Asker configures the Asker in the mode "client".
 	Asker AskerConfig
+	// Customers, if not zero, selects the realistic load: distinct payments of this many customers, each
+	// with a transaction id and six raw identifiers. Hits is then the fraction of payments whose device is
+	// listed, and Subjects and Raw are ignored. The mode "client" does not support it.
+	Customers int
 }
 
 // LoadResult is the result of a load test. Latency has one sample for each call or message,
@@ -84,11 +89,10 @@ const (
 	benchListedCount    = 512             // number of devices in BenchListed
 )
 
-// LoadModes are the valid values of Load.Mode.
+// LoadModes are the values of Load.Mode that use gRPC.
 var LoadModes = []string{"unary", "stream", "batch", "client"}
 
-// Load runs a load test for l.Duration. It prepares the questions in advance, so that the client
-// uses little CPU during the test.
+// Load runs a load test for l.Duration.
 func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Mode == "client" {
 		return c.runAskerLoadTest(ctx, l)
@@ -97,13 +101,12 @@ func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 	if err != nil {
 		return LoadResult{}, err
 	}
-	batchSize := 1
-	if l.Mode == "batch" {
-		batchSize = loadBatchSize
-	}
-	pool, err := makeLoadMessages(keys, l, batchSize)
+	newSource, err := l.sources(keys)
 	if err != nil {
 		return LoadResult{}, err
+	}
+	if l.Mode == "json" {
+		return c.runJSONLoadTest(ctx, l, newSource)
 	}
 	streams := cmp.Or(l.Streams, defaultLoadStreams)
 	callers, runMode := streams, sendStreamLoad
@@ -119,15 +122,15 @@ func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 		defer conn.Close()
 		conns = append(conns, conn)
 	}
-	return l.measure(ctx, callers, batchSize, func(ctx context.Context, i int, p *pace, stats *loadStats) {
-		runMode(ctx, p, &loadCaller{conn: conns[i%len(conns)], pool: pool[i%len(pool):], window: l.window(), loadStats: stats})
+	return l.measure(ctx, callers, l.batchSize(), func(ctx context.Context, i int, p *pace, stats *loadStats) {
+		runMode(ctx, p, &loadCaller{conn: conns[i%len(conns)], next: newSource(i), window: l.window(), loadStats: stats})
 	})
 }
 
 // loadCaller is the state of one calling goroutine, or of one stream, in a load test.
 type loadCaller struct {
 	conn   *grpc.ClientConn
-	pool   []*loadQuestion
+	next   loadSource
 	window int
 	*loadStats
 }
@@ -159,6 +162,8 @@ func (l Load) window() int {
 	switch {
 	case l.Callers > 0:
 		return l.Callers
+	case l.Mode == "batch" && l.Customers > 0:
+		return 1 // more would wait longer than limits.check_wait, and be refused
 	case l.Mode == "batch":
 		return 4
 	default:
@@ -230,12 +235,12 @@ func sendUnaryLoad(ctx context.Context, p *pace, c *loadCaller) {
 	drainCtx, cancel := withDrainTime(ctx)
 	defer cancel()
 	answer := &loadResponseCounts{unary: true}
-	for i := 0; ; i++ {
+	for {
 		started, ok := p.next(ctx)
 		if !ok {
 			return
 		}
-		question := c.pool[i%len(c.pool)]
+		question := c.next()
 		if err := c.conn.Invoke(drainCtx, apiv1.Checks_Check_FullMethodName, question, answer, loadCodecOption); err == nil {
 			c.recordAnswer(started, question, answer)
 		} else {
@@ -283,12 +288,12 @@ func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 	var sender sync.WaitGroup
 	sender.Go(func() {
 		defer close(inFlight)
-		for i := 0; drainCtx.Err() == nil; i++ {
+		for drainCtx.Err() == nil {
 			started, ok := p.next(ctx)
 			if !ok {
 				break
 			}
-			question := c.pool[i%len(c.pool)]
+			question := c.next()
 			inFlight <- sentMessage{started, question}
 			if stream.SendMsg(question) != nil {
 				return
@@ -343,34 +348,6 @@ func (v *benchValues) Read(p []byte) (int, error) {
 	n := copy(p, v.unread)
 	v.unread = v.unread[n:]
 	return n, nil
-}
-
-// makeLoadMessages makes the messages of a load test. The seed is fixed, so each run has the same
-// questions.
-func makeLoadMessages(keys *Keyring, l Load, batchSize int) ([]*loadQuestion, error) {
-	random := rand.New(rand.NewPCG(1, 2))
-	pool := make([]*loadQuestion, max(loadPoolSize/batchSize, 2*defaultLoadStreams))
-	for i := range pool {
-		batch := &apiv1.CheckBatchRequest{}
-		for range batchSize {
-			q, err := l.question(random)
-			if err != nil {
-				return nil, err
-			}
-			in, _ := q.request(keys, nil)
-			if l.Raw {
-				for s, subject := range q.subjects {
-					in.Subjects[s].Tokens, in.Subjects[s].Value = nil, subject.subject.Value
-				}
-			}
-			batch.Checks = append(batch.Checks, in)
-		}
-		var err error
-		if pool[i], err = newLoadQuestion(batch, l.Mode == "unary"); err != nil {
-			return nil, err
-		}
-	}
-	return pool, nil
 }
 
 func (l Load) question(random *rand.Rand) (q Question, err error) {
@@ -486,23 +463,8 @@ func (c *Client) runAskerLoadTest(ctx context.Context, l Load) (LoadResult, erro
 }
 
 // A load test runs on the same machine as the node that it measures. Any CPU time that the test
-// spends on encoding and decoding is unavailable to the node. So the questions are encoded in
-// advance, and the answers are inspected in their wire format, without decoding them into structs.
-
-// loadQuestion is an encoded request that a load test sends many times.
-type loadQuestion struct {
-	wire   mem.BufferSlice
-	checks int
-}
-
-// newLoadQuestion encodes a batch for a stream. If unary is set, it encodes only the first check.
-func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, error) {
-	data, err := m.MarshalVT()
-	if unary {
-		data, err = m.Checks[0].MarshalVT()
-	}
-	return &loadQuestion{mem.BufferSlice{mem.SliceBuffer(data)}, len(m.Checks)}, err
-}
+// spends on encoding and decoding is unavailable to the node. So the answers are inspected
+// in their wire format, without decoding them into structs.
 
 // loadResponseCounts counts the answers in one response message. checks is the total.
 // refused counts the checks that the node shed because it was overloaded. errs counts the answers

@@ -33,6 +33,10 @@ type ServerUse struct {
 	// AllowsNotStored is the number of "allow" answers that the node did not store as decisions. It
 	// is 0 for an older node that does not count them.
 	AllowsNotStored int64
+	// NotInJournal is the number of checks that can get no look-back alert, because they were not recorded.
+	NotInJournal int64
+	// Uncounted is the number of payments that the velocity counters have missed.
+	Uncounted int64
 }
 
 // ServerUse reads the metrics of the asked node.
@@ -49,8 +53,13 @@ func (c *Client) ServerUse(ctx context.Context) (use ServerUse, err error) {
 	if cpu, err := sumMetric(bytes.NewReader(text), "process_cpu_seconds_total"); err == nil {
 		use.CPU = cpu
 	}
-	if leftOut, err := sumMetric(bytes.NewReader(text), "risknet_decisions_left_out_total"); err == nil {
-		use.AllowsNotStored = int64(leftOut)
+	for name, count := range map[string]*int64{
+		"risknet_decisions_left_out_total": &use.AllowsNotStored,
+		"risknet_journal_dropped_total":    &use.NotInJournal,
+		"risknet_dynamics_lost_total":      &use.Uncounted,
+	} {
+		sum, _ := sumMetric(bytes.NewReader(text), name) // an older node lacks some
+		*count = int64(sum)
 	}
 	return use, nil
 }

@@ -46,7 +46,7 @@ func main() {
 	flag.IntVar(&opts.runCount, "goes", 5, "number of runs per row, alternating risknet and its baseline; the median is reported")
 	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "duration of one measurement")
 	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "size of the set that the Redis benchmarks query")
-	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks")
+	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks, and of customers in the realistic load")
 	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "number of listings in the largest benchmarks")
 	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "number of answers to verify under load")
 	flag.StringVar(&opts.out, "out", "bench/compare/results.md", "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")

@@ -60,13 +60,14 @@ type network struct {
 	environment []string // of the nodes, NAME=VALUE; see node.Config
 	rules       int      // of a benchmark set that is put in force; 0 leaves the starter rules
 
-	program *program
-	dir     string
-	nodes   []plannedNode
-	client  *client.Client // of the hub, at the first node
-	listed  int            // members that are listed until now
-	learnt  bool           // the Redis door has them by heart
-	beside  *badgerTimes   // what badger takes for as much
+	program   *program
+	dir       string
+	nodes     []plannedNode
+	client    *client.Client // of the hub, at the first node
+	listed    int            // members that are listed until now
+	learnt    bool           // the Redis door has them by heart
+	customers int            // of the realistic load, once it is prepared
+	beside    *badgerTimes   // what badger takes for as much
 }
 
 // plannedNode is what testnet.json says of a node.

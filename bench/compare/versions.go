@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,11 +49,11 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 		}
 		for i := range 2 * o.runCount {
 			side := sides[(i+i/2)%2] // alternate which side runs first
-			rate, err := bench.measure(ctx, side.network)
+			figures, err := bench.measure(ctx, side.network)
 			if err != nil {
 				return fmt.Errorf("%s: %s: %w", side.name, bench.row, err)
 			}
-			fmt.Fprintf(out, "program: %s\nBenchmark%s 1 %.0f answers/s\n", side.name, bench.row, rate)
+			fmt.Fprintf(out, "program: %s\nBenchmark%s 1 %s\n", side.name, bench.row, figures)
 		}
 	}
 	return ctx.Err()
@@ -63,40 +64,53 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 type benchmark struct {
 	row     string
 	prepare func(context.Context, *network) error
-	measure func(context.Context, *network) (float64, error)
+	measure func(context.Context, *network) (figures string, err error)
 }
 
 // benchmarks returns the benchmarks selected by o.rows, or all of them if o.rows is empty.
 func (o *options) benchmarks() ([]benchmark, error) {
 	available := []benchmark{}
 	for _, row := range []string{"unary", "stream", "batch", "raw"} {
-		available = append(available, benchmark{row: row, measure: func(ctx context.Context, n *network) (float64, error) {
-			return n.checksPerSecond(ctx, checkLoads[row], o.runDuration)
+		available = append(available, benchmark{row: row, measure: func(ctx context.Context, n *network) (string, error) {
+			return formatRate(n.checksPerSecond(ctx, checkLoads[row], o.runDuration))
 		}})
 	}
 	for _, depth := range []int{1, 16, 128} {
 		available = append(available, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
 			return errors.Join(ensureRedisInstalled(ctx), n.cacheListedTokens(ctx, o.redisSetSize))
-		}, measure: func(ctx context.Context, n *network) (float64, error) {
-			return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1)
+		}, measure: func(ctx context.Context, n *network) (string, error) {
+			return formatRate(redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1))
 		}})
+	}
+	for _, r := range realisticRows { // last, because they replace the rules
+		available = append(available, o.realisticBenchmark(r.mode))
 	}
 	if o.rows == "" {
 		return available, nil
 	}
-	var requested []benchmark
-	for name := range strings.SplitSeq(o.rows, ",") {
-		found := false
-		for _, bench := range available {
-			if bench.row == name {
-				requested, found = append(requested, bench), true
-			}
-		}
-		if !found {
+	names := strings.Split(o.rows, ",")
+	for _, name := range names {
+		if !slices.ContainsFunc(available, func(b benchmark) bool { return b.row == name }) {
 			return nil, fmt.Errorf("rows: %q is not a row that --against supports", name)
 		}
 	}
-	return requested, nil
+	return slices.DeleteFunc(available, func(b benchmark) bool { return !slices.Contains(names, b.row) }), nil
+}
+
+func formatRate(rate float64, err error) (string, error) {
+	return fmt.Sprintf("%.0f answers/s", rate), err
+}
+
+// realisticBenchmark sends as fast as a node answers, and also reports the work that the node skips.
+func (o *options) realisticBenchmark(mode string) benchmark {
+	return benchmark{
+		row:     "real-" + mode,
+		prepare: func(ctx context.Context, n *network) error { return n.prepareRealistic(ctx, o.importListingCount) },
+		measure: func(ctx context.Context, n *network) (string, error) {
+			run, err := n.runRealistic(ctx, client.Load{Mode: mode, Duration: o.runDuration})
+			return fmt.Sprintf("%.0f answers/s %.3g unrecorded/op %.3g uncounted/op", run.rate, run.unrecorded, run.uncounted), err
+		},
+	}
 }
 
 // checksPerSecond returns the throughput of the first node.

@@ -1,0 +1,79 @@
+package client
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
+)
+
+// runJSONLoadTest runs a load test over HTTPS. Each caller has a connection of its own.
+func (c *Client) runJSONLoadTest(ctx context.Context, l Load, newSource func(int) loadSource) (LoadResult, error) {
+	address := l.Address
+	if address == "" {
+		var err error
+		if address, err = c.metricsAddress(ctx); err != nil {
+			return LoadResult{}, err
+		}
+	}
+	url := "https://" + address + apiv1.Checks_Check_FullMethodName
+	callers := cmp.Or(l.Callers, defaultUnaryCallers)
+	transport := &http.Transport{TLSClientConfig: c.tls.Clone(), MaxIdleConnsPerHost: callers, DisableCompression: true}
+	defer transport.CloseIdleConnections()
+	return l.measure(ctx, callers, 1, func(ctx context.Context, i int, p *pace, stats *loadStats) {
+		drainCtx, cancel := withDrainTime(ctx)
+		defer cancel()
+		next := newSource(i)
+		for started, ok := p.next(ctx); ok; started, ok = p.next(ctx) {
+			err := postCheck(drainCtx, transport, url, next().wire[0].ReadOnlyData())
+			if err == nil {
+				stats.recordLatency(started, 1, 0)
+				continue
+			}
+			stats.recordFailure(err, 1)
+			if p == nil {
+				loop.Pause(ctx, time.Millisecond)
+			}
+		}
+	})
+}
+
+// postCheck sends one check, and returns an error unless the answer has an advice.
+func postCheck(ctx context.Context, transport *http.Transport, url string, body []byte) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	switch {
+	case err != nil:
+		return err
+	case response.StatusCode == http.StatusTooManyRequests:
+		return status.Error(codes.ResourceExhausted, response.Status)
+	case response.StatusCode != http.StatusOK || !bytes.Contains(answer, []byte(`"advice"`)):
+		return errors.New(response.Status)
+	}
+	return nil
+}
+
+// encodeJSONCheck uses the names of the .proto file, which a node accepts too. It is faster than protojson.
+func encodeJSONCheck(request *apiv1.CheckRequest) []byte {
+	body, _ := json.Marshal(request) // a request has only texts, numbers and bytes
+	return body
+}
