@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -92,7 +91,7 @@ func (node *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 }
 
 // BenchmarkBatch measures everything that a node does with batches of 64 checks, except for the
-// transport. It compares tokens with raw identifiers. It also turns on the journal of recent checks
+// transport. It compares tokens with raw identifiers. It also turns on the recording of checks
 // and the payment counters, neither of which should slow checks down. Times are for one check.
 func BenchmarkBatch(b *testing.B) {
 	newCounters := func() *check.VelocityCounters {
@@ -102,33 +101,24 @@ func BenchmarkBatch(b *testing.B) {
 	}
 	velocityRule := "- {id: m, phase: in, when: 'payer.count_1h > 100000', advice: observe, reason: {en: m, zh: m}}\n"
 	for _, c := range []struct {
-		name         string
-		raw, journal bool
-		decisions    bool
-		counters     *check.VelocityCounters
-		extraRules   string
+		name       string
+		raw        bool
+		decisions  bool
+		counters   *check.VelocityCounters
+		extraRules string
 	}{
 		{name: "tokens"},
 		{name: "raw", raw: true},
-		{name: "tokens/journal", journal: true},
 		{name: "tokens/decisions", decisions: true},
 		{name: "tokens/dynamics", counters: newCounters(), extraRules: velocityRule},
 		{name: "tokens/dynamics that no rule reads", counters: newCounters()},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			node := newNodeWithRules(b, c.counters, c.extraRules)
-			journal := node.features.lookback
-			defer func() { node.features.lookback = journal }()
-			if c.journal {
-				ctx, stop := context.WithCancel(context.Background())
-				done := make(chan struct{})
-				go func() { _ = journal.Run(ctx); close(done) }()
-				defer func() { stop(); <-done }()
-			} else {
-				node.features.lookback = nil
-			}
 			if c.decisions {
 				node.storeDecisions(b)
+			} else {
+				node.features.answers.Recorder = nil
 			}
 			service, messages := node.newChecks(), node.unlistedBatches(c.raw)
 			response, caller := &wire.RawResponse{}, Identity{Institution: "member", Role: RoleHub}
@@ -138,9 +128,6 @@ func BenchmarkBatch(b *testing.B) {
 				if _, err := service.Batch(b.Context(), messages[i/benchBatch%len(messages)], caller, response); err != nil {
 					b.Fatal(err)
 				}
-			}
-			if c.journal {
-				b.ReportMetric(100*float64(journal.Dropped())/float64(b.N), "%dropped")
 			}
 		})
 	}

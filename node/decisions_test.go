@@ -47,7 +47,11 @@ func TestAnswerHasIDAndResponseCode(t *testing.T) {
 func (node *testNode) storeDecisions(tb testing.TB) {
 	tb.Helper()
 	node.cfg.Decisions = DefaultConfig().Decisions
-	var err error
+	err := node.features.answers.Close()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	node.features.env.OwnData = nil // the logs are registered already
 	if node.features.answers, err = answers.Open(node.features.env, node.disk.readOnlyReason, node.keys); err != nil {
 		tb.Fatal(err)
 	}

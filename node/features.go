@@ -88,6 +88,7 @@ func (n *Node) openFeatures() (err error) {
 	f.closedDays = closeddays.New(f.env, n.store)
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		resp := n.Status()
+		resp.Recording = n.recordingFor(ctx)
 		if req.Process != "" {
 			n.replication.answerCloneQuery(ctx, req, resp)
 		}
@@ -122,6 +123,9 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
+		return err
+	}
+	if err = f.lookback.UseLog(f.answers.Checks); err != nil {
 		return err
 	}
 	if f.answers.Archive != nil {

@@ -88,11 +88,9 @@ func (node *testNode) listedBatches() (batches [][]byte) {
 	return batches
 }
 
-// answerBatches measures how fast the node answers batches, with the journal of answers disabled.
+// answerBatches measures how fast the node answers batches, without recording them.
 func (node *testNode) answerBatches(b *testing.B, batches [][]byte) {
-	journal := node.features.lookback
-	defer func() { node.features.lookback = journal }()
-	node.features.lookback = nil
+	node.features.answers.Recorder = nil
 	service, response, caller := node.newChecks(), &wire.RawResponse{}, Identity{Institution: "member", Role: RoleHub}
 	b.ReportAllocs()
 	b.ResetTimer()

@@ -149,13 +149,13 @@ func (m *metrics) registerVelocity(view *check.Checker) {
 
 // registerJournal adds the metrics of the journal, which records checks for look-back alerts.
 func (m *metrics) registerJournal(f *features) {
-	m.gauge("risknet_journal_notes", "Answered checks in the journal.",
+	m.gauge("risknet_journal_notes", "Roughly how many answered checks can get a look-back alert.",
 		func() float64 { return float64(f.lookback.Stats().Notes) })
-	m.gauge("risknet_journal_bytes", "Disk space of the checks in the journal, as counted for journal.bytes.",
+	m.gauge("risknet_journal_bytes", "The used part of journal.bytes. The journal shares its records and their space with the stored answers.",
 		func() float64 { return float64(f.lookback.Stats().Bytes) })
 	m.gauge("risknet_journal_reach_seconds", "Age of the oldest check in the journal: how far alerts look back.",
 		func() float64 { return f.lookback.OldestNoteAge().Seconds() })
-	m.gauge("risknet_journal_dropped_total", "Answered checks missing from the journal, because it could not keep up or the disk was too full.",
+	m.gauge("risknet_journal_dropped_total", "Answered checks missing from the journal, because the disk was slow, full or broken.",
 		func() float64 { return float64(f.lookback.Dropped()) })
 	m.gauge("risknet_journal_behind", "Ledger entries that have not been compared with the checks in the journal yet.",
 		func() float64 { return f.lookback.UnsearchedLeaves() })

@@ -35,6 +35,15 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 	}
 }
 
+// recordingFor returns nil for a caller of another institution, because the result reveals the number of payments.
+func (n *Node) recordingFor(ctx context.Context) *apiv1.Recording {
+	if callerOf(ctx).Institution != n.features.env.Institution() {
+		return nil
+	}
+	freeBytes := int64(n.disk.freeBytes.Load()) - int64(n.disk.reserve)
+	return n.features.answers.Recorder.Recording(n.now(), freeBytes)
+}
+
 func roleOf(stats *consensus.Stats) string {
 	switch {
 	case stats.Role == "leader":

@@ -15,14 +15,15 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Journal records the payments and subjects that one node has checked, and the alerts that the node
-// has sent to its institution since then. The record of one check is called a note. The journal is
+// Journal has the alerts that a node has sent to its institution, and a note about each payment whose listings
+// have changed since its check; see loggedchecks.go. Earlier releases wrote a note for each check. The journal is
 // local: it is not part of the replicated state or of an image. It has its own badger
 // directory, with these keys:
 //
 //	n | u64 note              -> the note
 //	t | kind | token 16 | u64 note -> empty; indexes the note by token
 //	p | payment 16            -> u64 note | u64 time of the first check; see payments.go
+//	i | identity 16           -> u64 note, for each note with this identity
 //	a | u64 alert             -> the alert
 //	r | u64 alert             -> an alert from a backup; see journalbackup.go
 //	z                         -> journalCounts
@@ -40,6 +41,7 @@ type Journal struct {
 	version          atomic.Uint64
 	visibleAlertsEnd atomic.Uint64 // alerts with lower numbers are on disk
 	oldest           int64         // time of the oldest note; 0 if it is not known
+	oldestAlert      int64         // no alert is older
 
 	changedMu sync.Mutex
 	changed   chan struct{} // closed when there are new alerts
@@ -65,6 +67,7 @@ type journalCounts struct {
 	Bytes                 int64
 	Cursor                uint64 // see Journal.Cursor
 	Rules                 string `json:",omitempty"` // see SetRules
+	Forgotten             int64  `json:",omitempty"` // see Journal.Forgotten
 
 	Newest    int64     `json:",omitempty"` // latest date of a note or alert; see LimitDates
 	DateLimit dateLimit `json:",omitzero"`
@@ -76,10 +79,11 @@ type journalCounts struct {
 }
 
 const (
-	prefixNote    = 'n'
-	prefixToken   = 't'
-	prefixPayment = 'p'
-	prefixAlert   = 'a'
+	prefixNote     = 'n'
+	prefixToken    = 't'
+	prefixPayment  = 'p'
+	prefixAlert    = 'a'
+	prefixIdentity = 'i'
 
 	prefixRestoredAlert = 'r'
 )
@@ -211,12 +215,15 @@ func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 	return nil
 }
 
-// needsExpiry reports whether notes must be removed.
+// needsExpiry reports whether notes or alerts must be removed.
 func (j *Journal) needsExpiry(now int64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	c := j.counts.Load()
 	if c.RestoredAlerts > 0 && c.OldestRestoredAlert < now-j.opts.Keep {
+		return true
+	}
+	if c.FirstAlert < c.NextAlert && j.oldestAlert < now-j.opts.Keep {
 		return true
 	}
 	return c.Bytes > j.opts.Bytes || c.FirstNote < c.NextNote && j.oldest < now-j.opts.Keep
@@ -280,20 +287,33 @@ func (t *journalTxn) addNote(n *PaymentNote) error {
 	if err != nil {
 		return err
 	}
-	n.ID = t.counts.NextNote
-	t.counts.NextNote++
 	t.counts.Cursor = min(t.counts.Cursor, n.Size)
-	t.counts.Bytes += n.cost()
-	t.counts.Newest = max(t.counts.Newest, n.At)
-	if t.oldest == 0 {
+	if err := t.appendNote(n); err != nil {
+		return err
+	}
+	return t.setPaymentEntry(payment, paymentIndexEntry{n.ID, firstCheck})
+}
+
+// appendNote writes a note with a new id.
+func (t *journalTxn) appendNote(n *PaymentNote) error {
+	if t.counts.FirstNote == t.counts.NextNote {
 		t.oldest = n.At
 	}
+	n.ID = t.counts.NextNote
+	t.counts.NextNote++
+	return t.setNote(n)
+}
+
+// setNote writes a note with its indexes.
+func (t *journalTxn) setNote(n *PaymentNote) error {
+	t.counts.Bytes += n.cost()
+	t.counts.Newest = max(t.counts.Newest, n.At)
 	for k := range n.keys() {
 		if err := t.set(tokenKey(k, n.ID), nil); err != nil {
 			return err
 		}
 	}
-	if err := t.setPaymentEntry(payment, paymentIndexEntry{n.ID, firstCheck}); err != nil {
+	if err := t.indexIdentity(n, true); err != nil {
 		return err
 	}
 	return t.set(numberedKey(prefixNote, n.ID), n.encode())
@@ -307,11 +327,13 @@ func (t *journalTxn) expire(now int64) error {
 		if err != nil {
 			return err
 		}
-		if n != nil && t.counts.Bytes <= o.Bytes {
-			if at := t.counts.DateLimit.noteTime(n.ID, n.At); at >= now-o.Keep {
+		if n != nil {
+			at := t.counts.DateLimit.noteTime(n.ID, n.At)
+			if t.counts.Bytes <= o.Bytes && at >= now-o.Keep {
 				t.oldest = at
 				break
 			}
+			t.counts.Forgotten = max(t.counts.Forgotten, at)
 		}
 		if err := t.removeNote(t.counts.FirstNote, n); err != nil {
 			return err
@@ -331,7 +353,7 @@ func (t *journalTxn) expire(now int64) error {
 func (t *journalTxn) removeNote(id uint64, n *PaymentNote) error {
 	if n != nil {
 		t.counts.Bytes -= n.cost()
-		if err := t.removePaymentKey(id, n); err != nil {
+		if err := errors.Join(t.removePaymentKey(id, n), t.indexIdentity(n, false)); err != nil {
 			return err
 		}
 		for k := range n.keys() {
@@ -399,6 +421,8 @@ func (j *Journal) LimitDates(now int64) error {
 	return j.update(func(t *journalTxn) error {
 		t.counts.DateLimit = dateLimit{t.counts.NextNote, t.counts.NextAlert, now}
 		t.counts.Newest, t.oldest = now, min(t.oldest, now)
+		t.counts.Forgotten = min(t.counts.Forgotten, now)
+		j.oldestAlert = 0
 		return nil
 	})
 }

@@ -38,6 +38,9 @@ type JournalChunk struct {
 // journalChunkRecords is the range of numbers in one chunk.
 const journalChunkRecords = 1 << 14
 
+// The chunk forgottenChunk has one record without a value, whose number is [Journal.Forgotten].
+const forgottenChunk, prefixForgotten = "forgotten-0", 'f'
+
 // Chunks returns the chunks of all notes and alerts, oldest first.
 func (j *Journal) Chunks() (chunks []JournalChunk, err error) {
 	j.mu.Lock()
@@ -59,6 +62,9 @@ func (j *Journal) Chunks() (chunks []JournalChunk, err error) {
 			from = to
 		}
 	}
+	if c.Forgotten != 0 { // even without notes, the backup must say that its logged checks can be examined
+		add(forgottenChunk, prefixForgotten, uint64(c.Forgotten), 0)
+	}
 	if c.RestoredAlerts > 0 {
 		add("alerts-0", prefixRestoredAlert, c.FirstRestoredAlert, c.InitialAlert)
 	}
@@ -69,6 +75,10 @@ func (j *Journal) Chunks() (chunks []JournalChunk, err error) {
 
 // WriteSince writes the records that have changed after a version of the journal.
 func (c *JournalChunk) WriteSince(w io.Writer, version uint64) error {
+	if c.prefix == prefixForgotten {
+		_, err := w.Write(append(numberedKey(c.prefix, c.from), 0))
+		return err
+	}
 	var data []byte // w may be slow, and must not keep the journal from closing
 	err := c.journal.journalDB.view(c.journal.version.Load(), func(txn *badger.Txn) error {
 		return eachJournalRecord(txn, c.prefix, c.from, version, func(number uint64, value []byte) bool {
@@ -258,7 +268,12 @@ func (m *journalMerge) mergeAlerts() error {
 	local := m.local.counts.Load()
 	counts := journalCounts{
 		FirstAlert: local.FirstAlert, NextAlert: local.NextAlert, InitialAlert: local.InitialAlert,
-		Cursor: local.Cursor, Rules: local.Rules, Newest: local.Newest, RestoredAt: max(m.now, local.RestoredAt+1),
+		Rules: local.Rules, Newest: local.Newest, RestoredAt: max(m.now, local.RestoredAt+1),
+		Forgotten: local.Forgotten,
+		Cursor:    0, // the restored checks must be examined
+	}
+	for forgotten := range m.saved("forgotten") {
+		counts.Forgotten = int64(forgotten)
 	}
 	restored := maps.Collect(m.saved("alerts"))
 	maps.Insert(restored, m.stored(prefixRestoredAlert))
@@ -309,12 +324,12 @@ const notesPerWrite = 512
 
 func (m *journalMerge) mergeNotes() error {
 	type checkID struct {
-		at          int64
-		transaction string
+		at       int64
+		identity PaymentKey
 	}
 	isLocal := map[checkID]bool{}
 	for n := range m.notes(m.stored(prefixNote)) {
-		isLocal[checkID{n.At, n.Transaction}] = true
+		isLocal[checkID{n.At, n.Identity()}] = true
 	}
 	var batch []*PaymentNote
 	add := func(n *PaymentNote) {
@@ -329,7 +344,7 @@ func (m *journalMerge) mergeNotes() error {
 		for ; hasLocal && local.At <= saved.At; local, hasLocal = nextLocal() {
 			add(local)
 		}
-		if !isLocal[checkID{saved.At, saved.Transaction}] {
+		if !isLocal[checkID{saved.At, saved.Identity()}] {
 			add(saved)
 		}
 	}

@@ -212,8 +212,14 @@ func (t *journalTxn) dropAlert() error {
 func (t *journalTxn) expireAlerts(before int64) error {
 	for t.removed < 2*maxWrites && t.counts.FirstAlert < t.counts.NextAlert {
 		a, err := t.journal.readAlert(t.txn, t.counts.FirstAlert)
-		if err != nil || a != nil && t.counts.DateLimit.alertTime(t.counts.FirstAlert, a.At) >= before {
+		if err != nil {
 			return err
+		}
+		if a != nil {
+			t.journal.oldestAlert = t.counts.DateLimit.alertTime(t.counts.FirstAlert, a.At)
+			if t.journal.oldestAlert >= before {
+				return nil
+			}
 		}
 		if err := t.dropAlert(); err != nil {
 			return err

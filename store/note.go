@@ -11,9 +11,10 @@ import (
 // PaymentNote is the journal's record of an answered check. It contains tokens, never plain
 // identifiers, and only the payment details that an alert needs.
 type PaymentNote struct {
-	ID          uint64 // number in the journal
-	At          int64  // time of the answer, in milliseconds since 1970
-	Transaction string // the institution's transaction id
+	ID          uint64   // number in the journal
+	Check       [16]byte // id of a logged check; stored only if there is no PaymentKey
+	At          int64    // time of the answer, in milliseconds since 1970
+	Transaction string   // the institution's transaction id
 	Amount      int64
 	Currency    string
 	Phase       risk.Phase
@@ -79,7 +80,8 @@ func (n *PaymentNote) cost() int64 {
 	return int64(96 + len(n.Transaction) + 4*len(n.Subjects) + (26+24+20)*len(n.Asked))
 }
 
-const noteVersion = 1
+// A note of version 2 ends with its Check. Earlier releases cannot read it, so it is used only where needed.
+const noteVersion, noteWithCheckVersion = 1, 2
 
 // encode encodes a note without its id.
 func (n *PaymentNote) encode() []byte {
@@ -104,7 +106,12 @@ func (n *PaymentNote) encode() []byte {
 		dst = append(dst, t.Subject, uint8(t.Advice), uint8(t.Level), uint8(t.List))
 		dst = binary.AppendVarint(binary.AppendUvarint(dst, uint64(t.Code)), t.Expires)
 	}
-	return binary.AppendUvarint(dst, n.Size)
+	dst = binary.AppendUvarint(dst, n.Size)
+	if n.Check != [16]byte{} && n.paymentKey() == nil {
+		dst[0] = noteWithCheckVersion
+		dst = append(dst, n.Check[:]...)
+	}
+	return dst
 }
 
 func appendUvarintString(dst []byte, text string) []byte {
@@ -115,7 +122,8 @@ var errNote = errors.New("invalid encoding")
 
 func decodeNote(raw []byte) (*PaymentNote, error) {
 	r := &noteReader{rest: raw}
-	if r.byte() != noteVersion {
+	version := r.byte()
+	if version != noteVersion && version != noteWithCheckVersion {
 		return nil, errNote
 	}
 	n := &PaymentNote{At: r.readVarint(), Transaction: r.text(), Amount: r.readVarint(), Currency: r.text(),
@@ -138,6 +146,9 @@ func decodeNote(raw []byte) (*PaymentNote, error) {
 			Code: uint16(r.readUvarint()), Expires: r.readVarint()}
 	}
 	n.Size = r.readUvarint()
+	if version == noteWithCheckVersion {
+		n.Check = [16]byte(r.take(len(n.Check)))
+	}
 	if r.hasFailed || len(r.rest) > 0 || total != len(n.Asked) {
 		return nil, errNote
 	}

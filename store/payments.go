@@ -13,7 +13,7 @@ import (
 )
 
 // An institution may check one payment several times: before authorization, during it, and again
-// after a timeout. Each check writes a note to the journal, which records the payment and the
+// after a timeout. Each check is described by a note, which has the payment and the
 // answer. The older note for the same payment is merged into the new one, so that the institution
 // receives only one alert if a party to the payment is listed later.
 
@@ -96,13 +96,14 @@ func (t *journalTxn) joinOlderNote(n *PaymentNote, key []byte) (firstCheck int64
 		return n.At, nil
 	}
 	p, err := t.readPaymentEntry(key)
-	if err != nil || p.firstCheck == 0 || n.At-p.firstCheck >= maxPaymentAge {
+	if err != nil || p.firstCheck == 0 || max(n.At-p.firstCheck, p.firstCheck-n.At) >= maxPaymentAge {
 		return n.At, err
 	}
 	old, err := t.note(p.id)
 	if err != nil || old == nil || !n.join(old) {
 		return n.At, err
 	}
+	n.At = max(n.At, old.At)
 	t.counts.MergedNotes++
 	return p.firstCheck, t.removeNote(p.id, old)
 }
@@ -196,7 +197,7 @@ func wasPaid(txn *badger.Txn, it *badger.Iterator, prefix []byte) (bool, error) 
 		if err != nil {
 			return false, err
 		}
-		if n, err := decodeNote(raw); err == nil && n.wasLetThrough() { // ignore damaged notes
+		if n, err := decodeNote(raw); err == nil && n.WasLetThrough() { // ignore damaged notes
 			return true, nil
 		}
 		it.Next()
@@ -228,8 +229,8 @@ func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 	return oldest, err
 }
 
-// wasLetThrough reports whether the note is a payment check whose advice allowed the money to move.
-func (n *PaymentNote) wasLetThrough() bool {
+// WasLetThrough reports whether the note is a payment check whose advice allowed the money to move.
+func (n *PaymentNote) WasLetThrough() bool {
 	return n.Purpose == risk.PurposeScreening && n.Advice < risk.HoldFunds
 }
 

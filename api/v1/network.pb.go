@@ -4565,7 +4565,9 @@ type NodeStatusResponse struct {
 	Twice  string `protobuf:"bytes,64,opt,name=twice,proto3" json:"twice,omitempty"`
 	// Listings in force, as Status asks for it; left out while they are being counted. What has
 	// expired lately may still be among them: up to 0.1 ms ago for each listing in the state.
-	InForce       *uint64 `protobuf:"varint,70,opt,name=in_force,json=inForce,proto3,oneof" json:"in_force,omitempty"`
+	InForce *uint64 `protobuf:"varint,70,opt,name=in_force,json=inForce,proto3,oneof" json:"in_force,omitempty"`
+	// Only for the node's own institution, and only if the node records checks.
+	Recording     *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4810,6 +4812,13 @@ func (x *NodeStatusResponse) GetInForce() uint64 {
 	return 0
 }
 
+func (x *NodeStatusResponse) GetRecording() *Recording {
+	if x != nil {
+		return x.Recording
+	}
+	return nil
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4929,8 +4938,10 @@ type StatusRow struct {
 	TokenCommitments [][]byte `protobuf:"bytes,30,rep,name=token_commitments,json=tokenCommitments,proto3" json:"token_commitments,omitempty"`
 	ReporterMissing  bool     `protobuf:"varint,31,opt,name=reporter_missing,json=reporterMissing,proto3" json:"reporter_missing,omitempty"`
 	// As in NodeStatusResponse.
-	Alarms        []string `protobuf:"bytes,60,rep,name=alarms,proto3" json:"alarms,omitempty"`
-	InForce       *uint64  `protobuf:"varint,70,opt,name=in_force,json=inForce,proto3,oneof" json:"in_force,omitempty"`
+	Alarms  []string `protobuf:"bytes,60,rep,name=alarms,proto3" json:"alarms,omitempty"`
+	InForce *uint64  `protobuf:"varint,70,opt,name=in_force,json=inForce,proto3,oneof" json:"in_force,omitempty"`
+	// Only for the node's own institution, and only if the node records checks.
+	Recording     *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5103,6 +5114,13 @@ func (x *StatusRow) GetInForce() uint64 {
 		return *x.InForce
 	}
 	return 0
+}
+
+func (x *StatusRow) GetRecording() *Recording {
+	if x != nil {
+		return x.Recording
+	}
+	return nil
 }
 
 type ReadIndexRequest struct {
@@ -6048,6 +6066,88 @@ func (x *CosignResponse) GetOther() []byte {
 	return nil
 }
 
+// Recording says how well a node's disk follows its checks.
+type Recording struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How long the space holds the checks at the rate of the last five minutes; 0 without checks.
+	HoldsMs int64 `protobuf:"varint,1,opt,name=holds_ms,json=holdsMs,proto3" json:"holds_ms,omitempty"`
+	// How long the settings want "allow" answers kept.
+	WantedMs int64 `protobuf:"varint,2,opt,name=wanted_ms,json=wantedMs,proto3" json:"wanted_ms,omitempty"`
+	// Checks since the node's start that were not recorded, because the disk was slow, full or broken.
+	Unrecorded uint64 `protobuf:"varint,3,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`
+	// The space for wanted_ms at that rate.
+	NeededBytes int64 `protobuf:"varint,4,opt,name=needed_bytes,json=neededBytes,proto3" json:"needed_bytes,omitempty"`
+	// The disk has less space than the settings give the records.
+	DiskTooSmall  bool `protobuf:"varint,5,opt,name=disk_too_small,json=diskTooSmall,proto3" json:"disk_too_small,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recording) Reset() {
+	*x = Recording{}
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recording) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recording) ProtoMessage() {}
+
+func (x *Recording) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recording.ProtoReflect.Descriptor instead.
+func (*Recording) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *Recording) GetHoldsMs() int64 {
+	if x != nil {
+		return x.HoldsMs
+	}
+	return 0
+}
+
+func (x *Recording) GetWantedMs() int64 {
+	if x != nil {
+		return x.WantedMs
+	}
+	return 0
+}
+
+func (x *Recording) GetUnrecorded() uint64 {
+	if x != nil {
+		return x.Unrecorded
+	}
+	return 0
+}
+
+func (x *Recording) GetNeededBytes() int64 {
+	if x != nil {
+		return x.NeededBytes
+	}
+	return 0
+}
+
+func (x *Recording) GetDiskTooSmall() bool {
+	if x != nil {
+		return x.DiskTooSmall
+	}
+	return false
+}
+
 var File_risknet_v1_network_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_network_proto_rawDesc = "" +
@@ -6396,7 +6496,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\x98\a\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\xcd\a\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -6429,12 +6529,13 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\aprocess\x18> \x01(\tR\aprocess\x12\x16\n" +
 	"\x06moment\x18? \x01(\x04R\x06moment\x12\x14\n" +
 	"\x05twice\x18@ \x01(\tR\x05twice\x12\x1e\n" +
-	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01B\v\n" +
+	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
+	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecordingB\v\n" +
 	"\t_in_force\"\x0f\n" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"\xa7\x05\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"\xdc\x05\n" +
 	"\tStatusRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -6457,7 +6558,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11token_commitments\x18\x1e \x03(\fR\x10tokenCommitments\x12)\n" +
 	"\x10reporter_missing\x18\x1f \x01(\bR\x0freporterMissing\x12\x16\n" +
 	"\x06alarms\x18< \x03(\tR\x06alarms\x12\x1e\n" +
-	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01B\v\n" +
+	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
+	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecordingB\v\n" +
 	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +
@@ -6521,7 +6623,15 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"checkpoint\":\n" +
 	"\x0eCosignResponse\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\tR\x04line\x12\x14\n" +
-	"\x05other\x18\x02 \x01(\fR\x05other2\x85\x01\n" +
+	"\x05other\x18\x02 \x01(\fR\x05other\"\xac\x01\n" +
+	"\tRecording\x12\x19\n" +
+	"\bholds_ms\x18\x01 \x01(\x03R\aholdsMs\x12\x1b\n" +
+	"\twanted_ms\x18\x02 \x01(\x03R\bwantedMs\x12\x1e\n" +
+	"\n" +
+	"unrecorded\x18\x03 \x01(\x04R\n" +
+	"unrecorded\x12!\n" +
+	"\fneeded_bytes\x18\x04 \x01(\x03R\vneededBytes\x12$\n" +
+	"\x0edisk_too_small\x18\x05 \x01(\bR\fdiskTooSmall2\x85\x01\n" +
 	"\bCommands\x128\n" +
 	"\x06Submit\x12\x19.risknet.v1.SubmitRequest\x1a\x13.risknet.v1.Receipt\x12?\n" +
 	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\x98\t\n" +
@@ -6580,7 +6690,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -6666,30 +6776,31 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*ExceptionGroup)(nil),           // 81: risknet.v1.ExceptionGroup
 	(*CosignRequest)(nil),            // 82: risknet.v1.CosignRequest
 	(*CosignResponse)(nil),           // 83: risknet.v1.CosignResponse
-	(*Head)(nil),                     // 84: risknet.v1.Head
-	(*Scope)(nil),                    // 85: risknet.v1.Scope
-	(*Exit)(nil),                     // 86: risknet.v1.Exit
-	(*Taken)(nil),                    // 87: risknet.v1.Taken
+	(*Recording)(nil),                // 84: risknet.v1.Recording
+	(*Head)(nil),                     // 85: risknet.v1.Head
+	(*Scope)(nil),                    // 86: risknet.v1.Scope
+	(*Exit)(nil),                     // 87: risknet.v1.Exit
+	(*Taken)(nil),                    // 88: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	84, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	85, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	84, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	85, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	84, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	85, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	85, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	86, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	86, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	87, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	87, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	88, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	84, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	85, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -6702,99 +6813,101 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	84, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	85, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	85, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	86, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	85, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	86, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	85, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	86, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
 	58, // 38: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
 	58, // 39: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	67, // 40: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	78, // 41: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	80, // 42: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	81, // 43: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	85, // 44: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	85, // 45: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 46: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 47: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 48: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 49: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 50: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 51: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 52: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 53: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 54: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 55: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 56: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 57: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 58: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 59: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 60: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 61: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 62: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 63: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 64: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 65: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	61, // 66: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	61, // 67: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	78, // 68: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	59, // 69: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	59, // 70: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	63, // 71: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	65, // 72: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	70, // 73: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	72, // 74: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 75: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	68, // 76: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	74, // 77: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	76, // 78: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	82, // 79: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	78, // 80: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	79, // 81: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 82: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 83: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 84: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 85: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 86: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 87: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 88: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 89: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 90: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 91: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 92: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 93: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 94: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 95: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 96: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 97: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 98: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 99: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	62, // 100: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	62, // 101: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	62, // 102: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	62, // 103: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	80, // 104: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	60, // 105: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	60, // 106: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	64, // 107: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	66, // 108: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	71, // 109: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	73, // 110: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 111: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	69, // 112: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	75, // 113: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	77, // 114: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	83, // 115: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	80, // 116: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	80, // 117: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	82, // [82:118] is the sub-list for method output_type
-	46, // [46:82] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	84, // 40: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	67, // 41: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	84, // 42: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	78, // 43: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	80, // 44: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	81, // 45: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	86, // 46: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	86, // 47: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 48: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 49: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 50: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 51: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 52: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 53: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 54: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 55: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 56: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 57: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 58: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 59: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 60: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 61: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 62: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 63: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 64: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 65: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 66: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 67: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	61, // 68: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	61, // 69: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	78, // 70: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	59, // 71: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	59, // 72: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	63, // 73: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	65, // 74: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	70, // 75: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	72, // 76: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 77: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	68, // 78: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	74, // 79: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	76, // 80: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	82, // 81: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	78, // 82: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	79, // 83: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 84: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 85: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 86: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 87: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 88: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 89: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 90: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 91: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 92: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 93: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 94: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 95: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 96: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 97: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 98: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 99: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 100: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 101: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	62, // 102: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	62, // 103: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	62, // 104: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	62, // 105: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	80, // 106: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	60, // 107: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	60, // 108: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	64, // 109: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	66, // 110: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	71, // 111: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	73, // 112: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 113: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	69, // 114: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	75, // 115: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	77, // 116: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	83, // 117: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	80, // 118: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	80, // 119: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	84, // [84:120] is the sub-list for method output_type
+	48, // [48:84] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -6813,7 +6926,7 @@ func file_risknet_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   84,
+			NumMessages:   85,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -25,7 +25,7 @@ func (l *Log) SegmentFiles() (files []SegmentFile, err error) {
 	if err := l.Flush(); errors.Is(err, os.ErrClosed) {
 		return nil, err // other errors have already been logged
 	}
-	cutoff := l.cutoffAt(l.opts.TrustedTime.DeletionTime(l.opts.Now().UnixMilli()))
+	cutoff := l.removalCutoff()
 	for _, s := range l.allSegments() {
 		if s.records > 0 && s.newest >= cutoff {
 			files = append(files, SegmentFile{l.path(s.number, recordsSuffix), s.size, int64(s.records)})
@@ -115,7 +115,7 @@ func appendMissing(toDir, fromDir string, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, from.Close()) }()
-	if from.Stats().Records == 0 {
+	if from.StatsSince(math.MinInt64).Records == 0 {
 		return nil
 	}
 	to, err := Open(toDir, o)
@@ -192,7 +192,7 @@ type restoreWriter struct {
 
 func (w *restoreWriter) append(rec record) error {
 	l := w.log
-	span := l.opts.Retention.Milliseconds() / minSegments
+	span := l.segmentSpan().Milliseconds()
 	startsSegment := span > 0 && rec.timeMillis > w.segmentStart+span
 	if startsSegment || w.queuedBytes >= chunkBytes {
 		if err := l.Flush(); err != nil {

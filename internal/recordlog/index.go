@@ -38,14 +38,14 @@ type entry struct {
 	start uint32
 }
 
-func (x *index) add(start, end int64, timestamp int64, keys [2]uint64) {
+func (x *index) add(start, end int64, timestamp int64, keys []uint64) {
 	if x.records == 0 {
 		x.oldest, x.newest = math.MaxInt64, math.MinInt64
 	}
 	x.records++
 	x.oldest, x.newest = min(x.oldest, timestamp), max(x.newest, timestamp)
-	for i, key := range keys {
-		if key != 0 && (i == 0 || key != keys[0]) {
+	for _, key := range keys {
+		if key != 0 {
 			x.keys, x.starts = append(x.keys, key), append(x.starts, uint32(start))
 		}
 	}

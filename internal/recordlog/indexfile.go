@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math/bits"
+	"sort"
 )
 
 const (
@@ -91,6 +92,9 @@ type indexFile struct {
 	entries, blocks int
 
 	page [pageBytes]byte
+	// The page that was read last, and its number. Sorted keys often need it again.
+	last       entries
+	lastNumber int
 }
 
 // openIndex reads the header of an index and verifies that it matches a segment of this size.
@@ -125,10 +129,15 @@ func (f *indexFile) allBlocks() ([]block, error) {
 	return blocks, nil
 }
 
-func (f *indexFile) read(page int) (entries, error) {
+func (f *indexFile) read(page int) (_ entries, err error) {
+	if f.last != nil && f.lastNumber == page {
+		return f.last, nil
+	}
 	n := min(pageEntries, f.entries-page*pageEntries)
 	offset := int64(indexHeaderBytes+f.blocks*blockEntryBytes+checksumBytes) + int64(page)*pageBytes
-	return readWithChecksum(f.source, offset, f.page[:n*entryBytes+checksumBytes])
+	f.last, err = readWithChecksum(f.source, offset, f.page[:n*entryBytes+checksumBytes])
+	f.lastNumber = page
+	return f.last, err
 }
 
 // entries are the encoded entries of a page.
@@ -144,6 +153,9 @@ func (e entries) start(i int) uint32 { return byteOrder.Uint32(e[i*entryBytes+8:
 func (f *indexFile) find(key uint64) ([]uint32, error) {
 	if f.entries == 0 {
 		return nil, nil
+	}
+	if f.last != nil && f.last.key(0) < key && key <= f.last.key(f.last.len()-1) {
+		return f.collect(key, f.lastNumber, f.last)
 	}
 	rank, _ := bits.Mul64(key, uint64(f.entries))
 	// The target is the first page whose last key is >= key. If it exists, it lies between the
@@ -175,13 +187,12 @@ func (f *indexFile) find(key uint64) ([]uint32, error) {
 // collect returns the offsets for a key, starting at the given page.
 func (f *indexFile) collect(key uint64, pageIndex int, page entries) (offsets []uint32, err error) {
 	for {
-		for i := range page.len() {
-			switch entryKey := page.key(i); {
-			case entryKey == key:
-				offsets = append(offsets, page.start(i))
-			case entryKey > key:
+		first := sort.Search(page.len(), func(i int) bool { return page.key(i) >= key })
+		for i := first; i < page.len(); i++ {
+			if page.key(i) > key {
 				return offsets, nil
 			}
+			offsets = append(offsets, page.start(i))
 		}
 		if pageIndex++; pageIndex*pageEntries >= f.entries {
 			return offsets, nil

@@ -34,7 +34,7 @@ func TestKeyTableFindsAllEntries(t *testing.T) {
 		x := &index{}
 		grow := func(to int) *index {
 			for i := x.records; i < to; i++ {
-				x.add(int64(i), int64(i+1), 0, [2]uint64{keyFunc(i + 1)})
+				x.add(int64(i), int64(i+1), 0, []uint64{keyFunc(i + 1)})
 			}
 			return x.snapshot()
 		}

@@ -167,7 +167,7 @@ func (l *Log) openNewest() error {
 		l.number++
 		return errors.Join(err, file.Close())
 	}
-	content := readSegment(file, l.number, info.Size())
+	content := l.opts.readSegment(file, l.number, info.Size())
 	l.file, l.index, l.size, l.needsTruncate = file, content.index, content.end, content.end < info.Size()
 	l.firstRecordAt = time.UnixMilli(l.index.oldest)
 	if info.Size() < segmentHeaderBytes {
@@ -196,16 +196,18 @@ type segmentContent struct {
 }
 
 // readSegment reads a whole segment and builds its index.
-func readSegment(file io.ReaderAt, number uint32, size int64) segmentContent {
+func (o *Options) readSegment(file io.ReaderAt, number uint32, size int64) segmentContent {
 	r := &reader{from: file, number: number, size: size, readAhead: 1 << 20}
 	s := segmentContent{end: segmentHeaderBytes}
+	var keys []uint64
 	for {
 		rec, ok := r.next(s.end)
 		if !ok {
 			s.failed = r.unreadableBytes > 0
 			return s
 		}
-		s.add(rec.start, rec.end, rec.timeMillis, rec.keys)
+		keys = o.appendKeys(keys[:0], rec.keys, rec.data)
+		s.add(rec.start, rec.end, rec.timeMillis, keys)
 		s.lost += rec.start - s.end
 		s.end = rec.end
 	}
@@ -218,7 +220,7 @@ func (l *Log) reindex(s *segment) (*index, error) {
 		return nil, err
 	}
 	defer file.Close()
-	content := readSegment(file, s.number, s.size)
+	content := l.opts.readSegment(file, s.number, s.size)
 	if lost := content.lost + s.size - content.end; lost > 0 {
 		l.reportDamage(s.segmentFlags, s.number, lostBytesError(lost))
 	}

@@ -256,7 +256,7 @@ func TestIndexFileFindsEachKey(t *testing.T) {
 			x, want := &index{}, map[uint64][]uint32{1 << 63: nil, 3 << 60: nil, math.MaxUint64 / 3: nil}
 			for i := range records {
 				key := keyFunc(i)
-				x.add(int64(i), int64(i+1), 0, [2]uint64{key})
+				x.add(int64(i), int64(i+1), 0, []uint64{key})
 				want[key] = append(want[key], uint32(i))
 			}
 			delete(want, 0)

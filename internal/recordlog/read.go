@@ -49,7 +49,7 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 		r.readAhead = recordReadAhead
 		for _, start := range slices.Backward(starts) {
 			rec, ok := r.record(int64(start))
-			if !ok || !slices.Contains(rec.keys[:], key) {
+			if !ok || !slices.Contains(l.opts.appendKeys(nil, rec.keys, rec.data), key) {
 				l.reportDamage(s.segmentFlags, s.number, lostBytesError(max(headerBytes, rec.end-int64(start))))
 				continue
 			}

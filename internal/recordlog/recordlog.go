@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/risknet/risknet/internal/durable"
@@ -19,11 +20,17 @@ type Options struct {
 	Logger *slog.Logger
 	// Retention is how long a record is kept, counted from its timestamp. Zero means no limit.
 	Retention time.Duration
+	// KeepOnDisk, if longer than Retention, delays the removal. Only [Log.Segments] finds the records meanwhile.
+	KeepOnDisk time.Duration
+	// MoreKeys, if not nil, appends further keys of a record, which it derives from the data. They are only
+	// in the index, and [Segment.Find] finds them.
+	MoreKeys func(keys []uint64, data []byte) []uint64
 	// MaxBytes is the approximate limit of the log's disk usage. At the limit, the oldest segment is
 	// removed. Zero means no limit.
 	MaxBytes int64
 	// ExtraBytes, if not nil, returns how many bytes the log may currently use beyond MaxBytes. When
-	// the result drops, the oldest segments are removed.
+	// the result drops, the oldest segments are removed. If it is negative, the log keeps a quarter of
+	// MaxBytes at least.
 	ExtraBytes func() int64
 	// QueueBytes is the size of the write buffer. Zero means 16 MiB.
 	QueueBytes int
@@ -56,14 +63,17 @@ const (
 
 // Log is an append-only log of records. It is safe for concurrent use.
 type Log struct {
-	dir   string
-	opts  Options
-	lock  *os.File
-	queue *queue
+	dir       string
+	opts      Options
+	lock      *os.File
+	queue     *queue
+	uncounted atomic.Uint64 // see UncountLost
 
 	// writeMu is held while files are changed. It guards the fields in this group.
 	writeMu       sync.Mutex
 	chunks        [][]byte  // chunks that are being written
+	keys          []uint64  // keys of the records that are being written
+	keyEnds       []int     // for each of these records, the end of its keys
 	file          *os.File  // the open segment; nil if it could not be created
 	needsTruncate bool      // the file may be longer than size
 	firstRecordAt time.Time // when the open segment got its first record
@@ -77,21 +87,23 @@ type Log struct {
 	reindexMu sync.Mutex // held while a read rebuilds an index
 
 	// mu guards the fields that reads use. It is never held during disk I/O.
-	mu     sync.Mutex
-	sealed []*segment // oldest first; copy-on-write
-	number uint32     // number of the open segment
-	size   int64
-	index  index
+	mu      sync.Mutex
+	sealed  []*segment // oldest first; copy-on-write
+	number  uint32     // number of the open segment
+	size    int64
+	index   index
+	written int64 // see Stats.Written
 	*segmentFlags
 }
 
 // Stats describes the content of a log.
 type Stats struct {
-	Records    int64  // on disk
+	Records    int64  // in segments that have a readable record
 	Bytes      int64  // on disk, indexes included
 	FullBytes  int64  // size at which the log counts as full; 0 if unlimited
 	Oldest     int64  // Unix milliseconds of the oldest readable record; 0 if there is none
 	Lost       uint64 // records dropped since Open
+	Written    int64  // bytes written since Open, indexes included
 	HasRemoved bool   // some records have expired or were removed
 }
 
@@ -173,16 +185,21 @@ func (l *Log) Flush() error {
 }
 
 // Stats returns the size of the log, its oldest record and the number of lost records.
-func (l *Log) Stats() Stats {
-	s := Stats{Lost: l.queue.lostRecords()}
+func (l *Log) Stats() Stats { return l.StatsSince(l.retentionCutoff()) }
+
+// StatsSince is like [Log.Stats], but takes the records before cutoff as expired.
+func (l *Log) StatsSince(cutoff int64) Stats {
+	uncounted := l.uncounted.Load()
+	s := Stats{Lost: l.queue.lostRecords() - uncounted}
 	if limit := l.maxBytes(); limit > 0 {
 		s.FullBytes = limit - l.segmentSizeLimit() // each removal frees a whole segment
 	}
-	cutoff := l.retentionCutoff()
 	add := func(x summary, bytes int64) {
 		s.HasRemoved = s.HasRemoved || x.records > 0 && x.oldest < cutoff
 		s.Bytes += bytes
-		s.Records += int64(x.records)
+		if x.newest >= cutoff {
+			s.Records += int64(x.records)
+		}
 		if oldest := max(x.oldest, cutoff); x.records > 0 && x.newest >= cutoff && (s.Oldest == 0 || oldest < s.Oldest) {
 			s.Oldest = oldest
 		}
@@ -193,6 +210,7 @@ func (l *Log) Stats() Stats {
 		first = l.sealed[0].number
 	}
 	s.HasRemoved = first > 1
+	s.Written = l.written
 	for _, sealed := range l.sealed {
 		add(sealed.summary, sealed.size+sealed.indexBytes)
 	}
@@ -200,6 +218,9 @@ func (l *Log) Stats() Stats {
 	l.mu.Unlock()
 	return s
 }
+
+// UncountLost takes one record out of Stats.Lost, because the caller will append it again.
+func (l *Log) UncountLost() { l.uncounted.Add(1) }
 
 // Close flushes and closes the log. Records that are appended afterwards are lost.
 func (l *Log) Close() error {

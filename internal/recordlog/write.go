@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -70,31 +71,47 @@ func (l *Log) segmentSizeLimit() int64 {
 	return min(maxSegmentBytes, l.opts.MaxBytes/minSegments)
 }
 
-// bytesThatFit returns the total size of the leading frames that fit into the open segment. An empty
-// segment accepts at least one frame.
+// bytesThatFit returns the total size of the leading frames that fit into the open segment, and puts their keys
+// into l.keys. An empty segment accepts at least one frame.
 func (l *Log) bytesThatFit(frames []byte) (n int) {
 	available := l.segmentSizeLimit() - l.size - l.index.fileBytes()
+	l.keys, l.keyEnds = l.keys[:0], l.keyEnds[:0]
 	for n < len(frames) {
-		frameLength := frameBytes(frames[n:])
-		if available -= int64(frameLength + 2*entryBytes); available < 0 && (n > 0 || l.index.records > 0) {
+		frame := frames[n:][:frameBytes(frames[n:])]
+		keys := l.opts.appendKeys(l.keys, readHeader(frame).keys, frame[headerBytes:])
+		available -= int64(len(frame) + (len(keys)-len(l.keys))*entryBytes)
+		if available < 0 && (n > 0 || l.index.records > 0) {
 			break
 		}
-		n += frameLength
+		l.keys = keys
+		l.keyEnds = append(l.keyEnds, len(keys))
+		n += len(frame)
 	}
 	return n
 }
 
+// appendKeys appends all keys of a record.
+func (o *Options) appendKeys(keys []uint64, inHeader [2]uint64, data []byte) []uint64 {
+	if inHeader[1] == inHeader[0] {
+		inHeader[1] = 0
+	}
+	keys = append(keys, inHeader[0], inHeader[1])
+	if o.MoreKeys != nil {
+		keys = o.MoreKeys(keys, data)
+	}
+	return keys
+}
+
+// writeRecords writes the frames that bytesThatFit has chosen.
 func (l *Log) writeRecords(frames []byte) error {
 	if err := l.prepareFile(); err != nil {
 		return err
 	}
-	records := 0
 	for n, frameLength := 0, 0; n < len(frames); n += frameLength {
 		frameLength = frameBytes(frames[n:])
 		setChecksums(frames[n:n+frameLength], newPosition(l.number, l.size+int64(n)))
-		records++
 	}
-	if err := l.removeSegmentsToFit(int64(len(frames)) + indexFileBytes(2*records, 1+len(frames)/blockBytes)); err != nil {
+	if err := l.removeSegmentsToFit(int64(len(frames)) + indexFileBytes(len(l.keys), 1+len(frames)/blockBytes)); err != nil {
 		return err
 	}
 	if l.index.records == 0 {
@@ -106,12 +123,14 @@ func (l *Log) writeRecords(frames []byte) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for len(frames) > 0 {
+	l.written += int64(len(frames) + len(l.keys)*entryBytes)
+	keysStart := 0
+	for _, keysEnd := range l.keyEnds {
 		frameLength := frameBytes(frames)
-		h := readHeader(frames)
-		l.index.add(l.size, l.size+int64(frameLength), h.timeMillis, h.keys)
+		l.index.add(l.size, l.size+int64(frameLength), readHeader(frames).timeMillis, l.keys[keysStart:keysEnd])
 		l.size += int64(frameLength)
 		frames = frames[frameLength:]
+		keysStart = keysEnd
 	}
 	return nil
 }
@@ -191,7 +210,7 @@ func (l *Log) maintain() {
 	if l.index.records > 0 && (l.size+l.index.fileBytes() >= l.segmentSizeLimit() || l.isOld()) {
 		l.seal()
 	}
-	cutoff := l.cutoffAt(l.opts.TrustedTime.DeletionTime(l.opts.Now().UnixMilli()))
+	cutoff := l.removalCutoff()
 	for _, s := range l.sealed {
 		if s.newest < cutoff && l.canRemove(s) {
 			if err := l.remove(s); err != nil {
@@ -208,11 +227,22 @@ func (l *Log) maintain() {
 // the clock was set back.
 func (l *Log) isOld() bool {
 	age := l.opts.Now().Sub(l.firstRecordAt)
-	return l.opts.Retention > 0 && (age < 0 || age > l.opts.Retention/minSegments)
+	return l.opts.Retention > 0 && (age < 0 || age > l.segmentSpan())
 }
 
 // retentionCutoff returns the time before which records have expired, in Unix milliseconds.
 func (l *Log) retentionCutoff() int64 { return l.cutoffAt(l.opts.Now().UnixMilli()) }
+
+// removalCutoff returns the time before which records leave the disk.
+func (l *Log) removalCutoff() int64 {
+	now := l.opts.TrustedTime.DeletionTime(l.opts.Now().UnixMilli())
+	return min(l.cutoffAt(now), now-l.opts.KeepOnDisk.Milliseconds())
+}
+
+// segmentSpan returns the longest time that a segment covers.
+func (l *Log) segmentSpan() time.Duration {
+	return max(l.opts.Retention, l.opts.KeepOnDisk) / minSegments
+}
 
 // cutoffAt is like retentionCutoff, but for the time now, in Unix milliseconds.
 func (l *Log) cutoffAt(now int64) int64 {
@@ -227,7 +257,7 @@ func (l *Log) maxBytes() int64 {
 	if l.opts.MaxBytes == 0 || l.opts.ExtraBytes == nil {
 		return l.opts.MaxBytes
 	}
-	return l.opts.MaxBytes + max(0, l.opts.ExtraBytes())
+	return max(l.opts.MaxBytes/4, l.opts.MaxBytes+l.opts.ExtraBytes())
 }
 
 // removeSegmentsToFit removes the oldest segments until n more bytes fit into the limit.

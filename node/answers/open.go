@@ -16,13 +16,13 @@ package answers
 
 import (
 	"context"
-	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/node/serving"
 )
 
@@ -34,26 +34,34 @@ type Service struct {
 	*env.Env
 	Recorder *decisions.Recorder
 	Archive  *decisions.Archive // nil if this node keeps no decisions
+	Checks   *checklog.Log      // nil if the journal is off
 
-	logs *decisions.Logs // nil if this node keeps no decisions
-	keys *serving.Keys
+	logs    *decisions.Logs // nil if both Archive and Checks are
+	options *decisions.Options
+	keys    *serving.Keys
 }
 
 // Open opens the logs in the node's data directory. checkWritable returns an error while the node must not
 // write, for example because the disk is nearly full.
 func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service, error) {
 	s, c := &Service{Env: e, keys: keys}, &e.Config.Decisions
-	if c.Keep != 0 && c.Bytes != 0 {
-		s.register()
-		// The option Hold suspends writing while checkWritable returns an error.
-		logs, err := decisions.Open(filepath.Join(e.Config.Data, "decisions"),
-			decisions.Options{Logger: e.Log, Keep: c.Keep, KeepAllowed: c.KeepAllowed, Bytes: c.Bytes,
-				Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable})
-		if err != nil {
+	if journal := &e.Config.Journal; journal.Keep != 0 && journal.Bytes != 0 {
+		s.Checks = &checklog.Log{Institution: e.Institution(), Keep: journal.Keep, Bytes: journal.Bytes}
+	}
+	s.options = &decisions.Options{Logger: e.Log, Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable, Journal: s.Checks}
+	keepsDecisions := c.Keep != 0 && c.Bytes != 0
+	if keepsDecisions {
+		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes
+	}
+	if keepsDecisions || s.Checks != nil {
+		s.register(keepsDecisions)
+		var err error
+		if s.logs, err = decisions.Open(s.path(""), *s.options); err != nil {
 			return nil, err
 		}
-		s.logs = logs
-		s.Archive = decisions.NewArchive(logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
+	}
+	if keepsDecisions {
+		s.Archive = decisions.NewArchive(s.logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.
 	s.Recorder = decisions.NewRecorder(decisions.NodeIDPrefixOf(e.ID), s.logs, c.Allowed)

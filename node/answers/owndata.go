@@ -15,28 +15,28 @@ import (
 
 // register declares the logs as kinds of own data, before they are opened. They are not copied, because
 // a search asks all nodes of the institution.
-func (s *Service) register() {
-	for _, kind := range []struct {
-		name string
-		logs []string
-	}{
-		{"answers", []string{"advised", "allowed"}},
-		{"outcomes", []string{"outcomes"}},
-		{"questions", []string{"questions"}},
-	} {
-		var files []string
-		for _, log := range kind.logs {
-			files = append(files, "decisions/"+log, "decisions/"+log+".*")
-		}
-		s.OwnData.Register(owndata.Kind{
-			Name: kind.name, Files: files,
-			Save:    func() (owndata.Snapshot, error) { return s.snapshot(kind.logs) },
-			Restore: func(from *owndata.Restored) (bool, error) { return true, s.restore(from, kind.logs) },
-		})
+func (s *Service) register(keepsDecisions bool) {
+	s.registerLogs("answers", "advised", "allowed")
+	if !keepsDecisions {
+		return
 	}
+	s.registerLogs("outcomes", "outcomes")
+	s.registerLogs("questions", "questions")
 	s.OwnData.Register(owndata.Kind{
 		Name: "noise-secret", Files: []string{"decisions/" + secretFile}, IsAuxiliary: true,
 		Save: s.snapshotSecret, Restore: s.restoreSecret,
+	})
+}
+
+func (s *Service) registerLogs(kind string, logs ...string) {
+	var files []string
+	for _, log := range logs {
+		files = append(files, "decisions/"+log, "decisions/"+log+".*")
+	}
+	s.OwnData.Register(owndata.Kind{
+		Name: kind, Files: files,
+		Save:    func() (owndata.Snapshot, error) { return s.snapshot(logs) },
+		Restore: func(from *owndata.Restored) (bool, error) { return true, s.restore(from, logs) },
 	})
 }
 
@@ -66,14 +66,8 @@ func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error
 }
 
 func (s *Service) restore(from *owndata.Restored, names []string) error {
-	settings := &s.Config.Decisions
 	for _, name := range names {
-		options := recordlog.Options{
-			Logger: s.Log, Now: s.Now, TrustedTime: s.TrustedTime, Retention: settings.Keep, MaxBytes: settings.Bytes / 8,
-		}
-		if name == "allowed" && settings.KeepAllowed != 0 {
-			options.Retention = settings.KeepAllowed
-		}
+		options := s.options.LogOptions(name)
 		if err := recordlog.Restore(filepath.Join(from.Dir, name), s.path(name), options); err != nil {
 			return err
 		}

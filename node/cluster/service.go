@@ -126,5 +126,8 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
 	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce
+	if nodeStatus.Recording != nil && s.Caller(ctx).Institution == n.Institution {
+		row.Recording = nodeStatus.Recording
+	}
 	return row
 }

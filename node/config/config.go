@@ -183,8 +183,8 @@ type Disk struct {
 type Journal struct {
 	// How long a check and an alert are kept.
 	Keep time.Duration `yaml:"keep"`
-	// Approximate disk space for the journal, in bytes. If it is exceeded, the oldest checks are
-	// deleted early.
+	// Approximate disk space for the journal, in bytes. It is added to `decisions.bytes`. If the sum is
+	// exceeded, the oldest checks are deleted early.
 	Bytes int64 `yaml:"bytes"`
 }
 
@@ -258,7 +258,7 @@ func Default() Config {
 		Stale:         Stale{AskEvery: 250 * time.Millisecond, MaxAge: 30 * time.Second, Advice: risk.StepUp.String()},
 		Disk:          Disk{Reserve: 1 << 30, VerifyEvery: time.Hour},
 		Journal:       Journal{Keep: 30 * 24 * time.Hour, Bytes: 2 << 30},
-		Decisions:     Decisions{Keep: 180 * 24 * time.Hour, Bytes: 4 << 30, Allowed: 5_000},
+		Decisions:     Decisions{Keep: 180 * 24 * time.Hour, Bytes: 4 << 30, Allowed: maxAllowedPerSecond},
 		ResponseCodes: ResponseCodes{Allow: "00", Observe: "00", StepUp: "01", Limit: "61", DelaySettlement: "02", HoldFunds: "59", Deny: "59"},
 		Raft: Raft{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond,
 			CommitTimeout: 50 * time.Millisecond, TrailingLogs: 8192, TrailingBytes: 128 << 20, SnapshotThreshold: 8192,

@@ -8,7 +8,9 @@ import (
 
 // Decisions: the answers that the node stores for its own institution and for those listed in the
 // `serves` setting. Stored answers have tokens instead of identifiers. If `decisions.keep` or
-// `decisions.bytes` is 0, the node stores none.
+// `decisions.bytes` is 0, the node stores none. A check is recorded once for these settings and for
+// `journal`. The record stays as long as one of the two wants it, in the sum of their bytes. So
+// with 0 here, earlier answers are deleted after `journal.keep`.
 type Decisions struct {
 	// How long an answer is kept, 1h to 87600h. A chargeback can arrive four months after the
 	// payment.
@@ -20,9 +22,9 @@ type Decisions struct {
 	// oldest answers are deleted early. `allow` answers never displace other answers. See [Earlier
 	// answers](../desk/decisions.md#how-long-answers-are-kept) for how many bytes you need.
 	Bytes int64 `yaml:"bytes"`
-	// Rate limit for storing answers whose advice is `allow`, in answers per second. All other
-	// answers are always stored. Storing an answer takes about 2 microseconds of CPU time. Skipped
-	// answers are counted, and look-ups report their number.
+	// Rate limit for storing answers whose advice is `allow`, in answers per second. 1000000 means no
+	// limit, and 0 stores none. Look-ups report the number of skipped answers. These checks still get
+	// look-back alerts.
 	Allowed int `yaml:"allowed"`
 }
 

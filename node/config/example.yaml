@@ -119,8 +119,8 @@ backup:
 journal:
   # How long a check and an alert are kept.
   #keep: 720h
-  # Approximate disk space for the journal, in bytes. If it is exceeded, the oldest checks
-  # are deleted early.
+  # Approximate disk space for the journal, in bytes. It is added to decisions.bytes. If
+  # the sum is exceeded, the oldest checks are deleted early.
   #bytes: 2147483648
 
 # Lists that the institution imports. All nodes of the institution need the same settings.
@@ -230,7 +230,9 @@ words:
 
 # The answers that the node stores for its own institution and for those listed in the
 # serves setting. Stored answers have tokens instead of identifiers. If decisions.keep or
-# decisions.bytes is 0, the node stores none.
+# decisions.bytes is 0, the node stores none. A check is recorded once for these settings
+# and for journal. The record stays as long as one of the two wants it, in the sum of
+# their bytes. So with 0 here, earlier answers are deleted after journal.keep.
 decisions:
   # How long an answer is kept, 1h to 87600h. A chargeback can arrive four months after
   # the payment.
@@ -243,10 +245,10 @@ decisions:
   # [Earlier answers](../desk/decisions.md#how-long-answers-are-kept) for how many bytes
   # you need.
   #bytes: 4294967296
-  # Rate limit for storing answers whose advice is allow, in answers per second. All other
-  # answers are always stored. Storing an answer takes about 2 microseconds of CPU time.
-  # Skipped answers are counted, and look-ups report their number.
-  #allowed: 5000
+  # Rate limit for storing answers whose advice is allow, in answers per second. 1000000
+  # means no limit, and 0 stores none. Look-ups report the number of skipped answers.
+  # These checks still get look-back alerts.
+  #allowed: 1000000
 
 # The response code (ISO 8583, data element 39) that an answer carries for each advice. A
 # code is two digits or capital letters. A payment host that reads only this code can

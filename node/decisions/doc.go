@@ -12,13 +12,15 @@
 //	questions  the hub's queries about past answers; the hub operates the network
 //
 // A record consists of a one-byte kind followed by data. The first two logs also contain gap
-// records, which count the answers that could not be stored.
+// records, which count the answers that could not be stored. Look-back alerts read the same two logs, through
+// package checklog.
 //
 // The main files are:
 //
 //	id.go                 the id of an answer
 //	record.go             the records and their lookup keys
 //	recorder.go           records answers without waiting for the disk
+//	quota.go              the time and disk space of each log
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go           records how payments ended
 //	walk.go               reads all decisions in a time range, to try out rules

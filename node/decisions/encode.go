@@ -1,6 +1,9 @@
 package decisions
 
 import (
+	"encoding/binary"
+	"slices"
+
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -19,33 +22,42 @@ type encoder struct{ data []byte }
 // because payments are stored for months.
 const maxTextBytes = risk.MaxNameBytes
 
-// beginMessage starts a nested message and returns its position. It reserves three bytes for
-// endMessage to fill in the length, which limits a message to 2 MiB.
+// beginMessage starts a nested message and returns its position. It reserves one byte for the length,
+// which is enough for most messages.
 func (e *encoder) beginMessage(field protowire.Number) (start int) {
-	e.data = protowire.AppendTag(e.data, field, protowire.BytesType)
-	e.data = append(e.data, 0x80, 0x80, 0)
+	e.writeTag(field, protowire.BytesType)
+	e.data = append(e.data, 0)
 	return len(e.data)
 }
 
 func (e *encoder) endMessage(start int) {
-	n := len(e.data) - start
-	e.data[start-3], e.data[start-2], e.data[start-1] = byte(n)|0x80, byte(n>>7)|0x80, byte(n>>14)
+	size := len(e.data) - start
+	if size < 0x80 {
+		e.data[start-1] = byte(size)
+		return
+	}
+	var length [binary.MaxVarintLen64]byte
+	e.data = slices.Replace(e.data, start-1, start, protowire.AppendVarint(length[:0], uint64(size))...)
+}
+
+func (e *encoder) writeTag(field protowire.Number, kind protowire.Type) {
+	e.data = binary.AppendUvarint(e.data, protowire.EncodeTag(field, kind))
 }
 
 func (e *encoder) writeText(field protowire.Number, s string) {
 	if s == "" {
 		return
 	}
-	e.data = protowire.AppendTag(e.data, field, protowire.BytesType)
-	e.data = protowire.AppendString(e.data, s)
+	e.writeTag(field, protowire.BytesType)
+	e.data = append(binary.AppendUvarint(e.data, uint64(len(s))), s...)
 }
 
 func (e *encoder) writeNumber(field protowire.Number, n uint64) {
 	if n == 0 {
 		return
 	}
-	e.data = protowire.AppendTag(e.data, field, protowire.VarintType)
-	e.data = protowire.AppendVarint(e.data, n)
+	e.writeTag(field, protowire.VarintType)
+	e.data = binary.AppendUvarint(e.data, n)
 }
 
 func (e *encoder) writeFlag(field protowire.Number, value bool) {
@@ -65,21 +77,18 @@ func (e *encoder) writeNumbers(field protowire.Number, list []int64) {
 	}
 	start := e.beginMessage(field)
 	for _, n := range list {
-		e.data = protowire.AppendVarint(e.data, uint64(n))
+		e.data = binary.AppendUvarint(e.data, uint64(n))
 	}
 	e.endMessage(start)
 }
 
 // writeDecision writes a decision. It omits the fields id, at_ms and node, which a reader can
-// derive.
+// derive, and the fields in the head of the record.
 func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answer *apiv1.CheckResponse) {
 	e.writeText(3, caller.Institution)
 	e.writeText(4, caller.Name)
 	facts := q.Facts()
 	e.writePayment(&facts.Payment)
-	for i := range q.Subjects {
-		e.writeSubject(&q.Subjects[i])
-	}
 	e.writeAnswer(answer)
 	e.writeText(11, facts.Payment.Products)
 	e.writeFlag(12, facts.Payment.ProductsInUse)
@@ -96,6 +105,12 @@ func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answe
 	}
 }
 
+// writeForJournal writes only those fields of a decision that look-back alerts need.
+func (e *encoder) writeForJournal(p *risk.Payment, answer *apiv1.CheckResponse) {
+	e.writePayment(&risk.Payment{TransactionID: p.TransactionID, Amount: p.Amount, Currency: p.Currency})
+	e.writeAnswer(&apiv1.CheckResponse{Advice: answer.Advice, Reasons: answer.Reasons, Size: answer.Size})
+}
+
 func (e *encoder) writePayment(p *risk.Payment) {
 	start := e.beginMessage(6)
 	e.writeText(1, truncate(p.TransactionID))
@@ -107,48 +122,22 @@ func (e *encoder) writePayment(p *risk.Payment) {
 	e.writeText(7, truncate(p.Scene))
 	e.writeText(8, p.Country)
 	e.writeText(9, p.PayerCountry)
-	e.writeText(10, p.Phase.String())
-	e.writeText(11, p.Purpose.String())
-	e.endMessage(start)
-}
-
-func (e *encoder) writeSubject(s *check.Subject) {
-	start := e.beginMessage(7)
-	e.writeText(1, s.Kind.String())
-	e.writeText(2, s.Role.String())
-	for i := range s.Asked { // Asked lists the subject's hashed identifiers
-		e.writeToken(s.Kind, &s.Asked[i])
-	}
-	e.endMessage(start)
-}
-
-func (e *encoder) writeToken(kind risk.Kind, lookup *risk.TokenLookup) {
-	start := e.beginMessage(4)
-	if lookup.Kind != kind {
-		e.writeText(1, lookup.Kind.String())
-	}
-	if lookup.Scope != (risk.Scope{}) {
-		scope := e.beginMessage(2)
-		e.writeNumber(1, uint64(lookup.Scope.Family))
-		e.writeNumber(2, uint64(lookup.Scope.Length))
-		e.endMessage(scope)
-	}
-	e.writeNumber(3, uint64(lookup.Epoch))
-	e.data = protowire.AppendTag(e.data, 4, protowire.BytesType)
-	e.data = protowire.AppendBytes(e.data, lookup.Token[:])
 	e.endMessage(start)
 }
 
 func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
+	id := answer.DecisionId
+	answer.DecisionId = ""
 	size := answer.SizeVT()
-	e.data = protowire.AppendTag(e.data, 8, protowire.BytesType)
-	e.data = protowire.AppendVarint(e.data, uint64(size))
+	e.writeTag(8, protowire.BytesType)
+	e.data = binary.AppendUvarint(e.data, uint64(size))
 	start := len(e.data)
 	for cap(e.data) < start+size {
 		e.data = append(e.data[:cap(e.data)], 0)
 	}
 	e.data = e.data[:start+size]
 	_, _ = answer.MarshalToSizedBufferVT(e.data[start:]) // the buffer is large enough, so this cannot fail
+	answer.DecisionId = id
 }
 
 // writeFacts writes the facts that the rules saw about a payment's subjects. The name argument is

@@ -32,7 +32,7 @@ func (r *gapRecorder) record(end int64, skipped uint64) {
 		written := r.log.Append(end, [2]uint64{gapKey}, RecordingGap{r.from, end, r.unrecorded}.append(nil))
 		_ = r.log.Flush() // if this fails, the log counts a lost record
 		if !written || r.log.Stats().Lost > lost {
-			r.previousLostCount++ // the lost record was the gap itself, not an answer
+			r.log.UncountLost() // the lost record was the gap itself, not an answer
 			return
 		}
 		r.unrecorded = 0
@@ -40,12 +40,13 @@ func (r *gapRecorder) record(end int64, skipped uint64) {
 	r.from = end
 }
 
-// RecordGaps periodically writes gaps until ctx is done. Under high load, some "allow" answers are
-// skipped. Other answers are lost only if the disk is full or too slow.
+// RecordGaps periodically writes gaps and samples the rate until ctx is done. Above a rate limit, "allow" answers are
+// skipped. Otherwise answers are lost only if the disk is full or too slow.
 func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	if r.logs == nil {
 		return nil
 	}
+	r.sampleRate(now())
 	start := now().UnixMilli()
 	allowed, stricter := &gapRecorder{log: r.logs.Allowed, from: start}, &gapRecorder{log: r.logs.Advised, from: start} // Advised holds the answers stricter than "allow"
 	record := func() {
@@ -56,6 +57,7 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	schedule := loop.Schedule{Every: gapInterval, WaitFirst: true}
 	for range schedule.Rounds(ctx) {
 		record()
+		r.sampleRate(now())
 	}
 	record() // the time since the last round
 	return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/node/internal/checklog"
 )
 
 // Options configures the logs.
@@ -26,6 +27,9 @@ type Options struct {
 	Hold        func() error // checks the disk space; writing pauses while it returns an error
 	// TrustedTime, if not nil, delays the removal of old records while Now may be ahead.
 	TrustedTime *trustedtime.Clock
+	// Journal, if not nil, wants the institution's checks too. If Keep is zero then, only the journal reads
+	// the logs, and Outcomes and Questions are not opened.
+	Journal *checklog.Log
 }
 
 // Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
@@ -37,54 +41,39 @@ type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
 
 	keep, keepAllowed time.Duration
+	journal           *checklog.Log // nil if the journal is off
 }
-
-// advisedQueueBytes is the size of the Advised log's write queue. It holds several seconds of
-// answers at 20,000 per second.
-const advisedQueueBytes = 64 << 20
-
-// minQuestionsBytes is the minimum disk quota of the Questions log. The node enforces a daily limit
-// on the hub's questions by counting them in this log, so they must not be evicted early. The quota
-// is enough for two days of maximum-length questions.
-const minQuestionsBytes = 32 << 20
 
 // Open opens the logs in a directory.
 func Open(dir string, o Options) (*Logs, error) {
-	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep)}
-	for _, spec := range []struct {
-		name       string
-		target     **recordlog.Log
-		keep       time.Duration
-		bytes      int64
-		extraBytes func() int64
-		queueBytes int
-	}{
-		{"advised", &l.Advised, o.Keep, o.Bytes * 3 / 8, nil, advisedQueueBytes},
-		{"outcomes", &l.Outcomes, o.Keep, o.Bytes / 8, nil, 0},
-		{"questions", &l.Questions, o.Keep, max(o.Bytes/64, minQuestionsBytes), nil, 0},
-		{"allowed", &l.Allowed, l.keepAllowed, o.Bytes * 31 / 64, l.unusedBytes, 0},
-	} {
-		log, err := recordlog.Open(filepath.Join(dir, spec.name),
-			recordlog.Options{Logger: o.Logger, Retention: spec.keep, MaxBytes: spec.bytes,
-				ExtraBytes: spec.extraBytes, QueueBytes: spec.queueBytes,
-				Now: o.Now, TrustedTime: o.TrustedTime, CheckDiskSpace: o.Hold})
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("decisions: %w", err), l.Close())
+	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal}
+	var err error
+	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
+		if err == nil {
+			log, err = recordlog.Open(filepath.Join(dir, name), options)
 		}
-		*spec.target = log
+		return log
+	}
+	l.Advised = open("advised", o.LogOptions("advised"))
+	if l.keepsDecisions() {
+		l.Outcomes = open("outcomes", o.LogOptions("outcomes"))
+		l.Questions = open("questions", o.LogOptions("questions"))
+	}
+	allowed := o.LogOptions("allowed")
+	extraBytes := allowed.ExtraBytes
+	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes() }
+	l.Allowed = open("allowed", allowed)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("decisions: %w", err), l.Close())
+	}
+	if l.journal != nil {
+		l.journal.Logs = []*recordlog.Log{l.Allowed, l.Advised}
 	}
 	return l, nil
 }
 
-// unusedBytes returns the unused quota of the Outcomes and Advised logs. The much busier Allowed
-// log borrows this space until those two logs need it.
-func (l *Logs) unusedBytes() (bytes int64) {
-	for _, log := range []*recordlog.Log{l.Advised, l.Outcomes} {
-		stats := log.Stats()
-		bytes += max(0, stats.FullBytes-stats.Bytes) // FullBytes is the log's capacity
-	}
-	return bytes
-}
+// keepsDecisions returns false if the logs are only for the journal.
+func (l *Logs) keepsDecisions() bool { return l.keep != 0 || l.journal == nil }
 
 func (l *Logs) allLogs() []*recordlog.Log {
 	var logs []*recordlog.Log

@@ -8,12 +8,13 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/token"
 )
 
 // The first byte of a record is its kind. Unknown kinds come from newer releases and are ignored.
 const (
-	kindDecision           = 'd' // a Decision without its outcomes
+	kindDecision           = 'd' // a Decision of an earlier release; package checklog has today's kind
 	kindGap                = 'g' // a RecordingGap: From, To and Count as varints
 	kindOutcome            = 'o' // a PaymentOutcome with its decision id and transaction id
 	kindQuestion           = 'q' // the hub's query about past payments, and the reply
@@ -60,13 +61,23 @@ func mixBits(h uint64) uint64 {
 	return max(1, h^h>>31)
 }
 
+func isDecision(record []byte) bool {
+	return len(record) > 0 && record[0] == kindDecision || checklog.IsFor(checklog.Decisions, record)
+}
+
 // ReadDecision decodes a decision. It returns nil for other kinds of records.
 func ReadDecision(record []byte) (*apiv1.Decision, error) {
-	if len(record) == 0 || record[0] != kindDecision {
+	if !isDecision(record) {
 		return nil, nil
 	}
+	var err error
 	d := &apiv1.Decision{}
-	if err := d.UnmarshalVT(record[1:]); err != nil {
+	if record[0] == kindDecision {
+		err = d.UnmarshalVT(record[1:])
+	} else {
+		d, err = checklog.ReadDecision(record)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("cannot decode a stored decision: %w", err)
 	}
 	return d, nil

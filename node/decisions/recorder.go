@@ -11,10 +11,11 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/internal/checklog"
 )
 
-// Recorder assigns ids to answers and writes the answers to the logs. Storing "allow" answers is
-// rate limited. Other answers have no such limit. Each goroutine that answers checks needs its
+// Recorder assigns ids to answers and writes the answers to the logs. Storing "allow" answers as
+// decisions can be rate limited. Each goroutine that answers checks needs its
 // own [RequestState].
 type Recorder struct {
 	node           NodeIDPrefix // the bytes of an id that identify this node
@@ -31,18 +32,22 @@ type Recorder struct {
 	reservedUntil   atomic.Int64
 	skippedSinceGap atomic.Uint64 // skipped "allow" answers not yet counted in a gap record
 	skippedTotal    atomic.Uint64 // "allow" answers skipped in total
+	rate            writeRate
 }
 
 // NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. The
-// rate limit allowAnswersPerSecond keeps the storing of "allow" answers from slowing down checks.
+// rate limit allowAnswersPerSecond does not apply to the journal. A million or more means no limit.
 func NewRecorder(node NodeIDPrefix, logs *Logs, allowAnswersPerSecond int) *Recorder {
-	r := &Recorder{node: node, logs: logs, grantCostNanos: int64(grantSize * time.Second / time.Duration(max(1, allowAnswersPerSecond)))}
+	r := &Recorder{node: node, logs: logs}
+	if allowAnswersPerSecond < 1_000_000 {
+		r.grantCostNanos = int64(grantSize * time.Second / time.Duration(max(1, allowAnswersPerSecond)))
+	}
 	r.lastCounter.Store(rand.Uint64())
 	return r
 }
 
-// IsEnabled reports whether the recorder stores answers.
-func (r *Recorder) IsEnabled() bool { return r.logs != nil }
+// IsEnabled reports whether the recorder stores answers as decisions.
+func (r *Recorder) IsEnabled() bool { return r.logs != nil && r.logs.keepsDecisions() }
 
 // RequestState is a [Recorder]'s per-request state. A request can contain many checks. A goroutine can
 // reuse its RequestState for the next request.
@@ -105,24 +110,50 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 	if r.logs == nil {
 		return
 	}
-	log := r.logs.Advised
-	if isAllowed {
-		if log = r.logs.Allowed; !r.reserve(req) {
-			req.skipped++
-			return
-		}
+	readers := r.readersOf(req, caller, isAllowed)
+	if readers == 0 {
+		return
 	}
 	var id ID
 	if _, err := hex.Decode(id[:], unsafe.Slice(unsafe.StringData(answer.DecisionId), len(answer.DecisionId))); err != nil {
 		return // unreachable: AssignID wrote a valid id
 	}
-	req.encoder.data = append(req.encoder.data[:0], kindDecision)
-	req.encoder.writeDecision(caller, q, answer)
-	log.Append(req.nowMillis, [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}, req.encoder.data)
+	e := &req.encoder
+	e.data = checklog.AppendHead(e.data[:0], readers, id, q)
+	var keys [2]uint64
+	if readers == checklog.Journal {
+		e.writeForJournal(&q.Payment, answer)
+	} else {
+		e.writeDecision(caller, q, answer)
+		keys = [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}
+	}
+	log := r.logs.Advised
+	if isAllowed {
+		log = r.logs.Allowed
+	}
+	log.Append(req.nowMillis, keys, e.data)
+}
+
+// readersOf returns the features that want an answer recorded.
+func (r *Recorder) readersOf(req *RequestState, caller *identity.Identity, isAllowed bool) (readers checklog.Readers) {
+	if r.logs.journal != nil && caller.Institution == r.logs.journal.Institution {
+		readers = checklog.Journal
+	}
+	switch {
+	case !r.logs.keepsDecisions():
+	case isAllowed && !r.reserve(req):
+		req.skipped++
+	default:
+		readers |= checklog.Decisions
+	}
+	return readers
 }
 
 // reserve reports whether the rate limit permits storing one more "allow" answer.
 func (r *Recorder) reserve(req *RequestState) bool {
+	if r.grantCostNanos == 0 {
+		return true
+	}
 	if req.grantedAnswersLeft > 0 {
 		req.grantedAnswersLeft--
 		return true

@@ -35,7 +35,7 @@ func (a *Archive) walkLog(ctx context.Context, w *Walk, log *recordlog.Log, subs
 	institution := []byte(w.Institution)
 	var visitErr error
 	err := log.Scan(ctx, w.From, w.To, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
-		if len(record) == 0 || record[0] != kindDecision || !bytes.Contains(record, substring) {
+		if !isDecision(record) || !bytes.Contains(record, substring) {
 			return true
 		}
 		var d *apiv1.Decision

@@ -35,7 +35,7 @@ const minTimeForEstimate = 24 * time.Hour
 // Stats returns the current statistics. It may be called at any time.
 func (r *Recorder) Stats(now time.Time) Stats {
 	s := Stats{LeftOut: r.skippedTotal.Load()}
-	if r.logs == nil {
+	if !r.IsEnabled() {
 		return s
 	}
 	allowed, advised, outcomes := r.logs.Allowed.Stats(), r.logs.Advised.Stats(), r.logs.Outcomes.Stats()

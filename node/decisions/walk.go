@@ -72,7 +72,7 @@ func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 				if d != nil && d.Institution == w.Institution {
 					visitErr = w.See(d)
 				} else {
-					w.sawOtherInstitution = w.sawOtherInstitution || len(record) > 0 && record[0] == kindDecision
+					w.sawOtherInstitution = w.sawOtherInstitution || isDecision(record)
 				}
 				return visitErr == nil
 			})

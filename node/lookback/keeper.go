@@ -1,11 +1,13 @@
 // Package lookback raises alerts about past payments when the blacklist or the rules change.
 //
-// Each payment check leaves a note in a journal (see [store.Journal]). The note records the
-// payment, its subjects and the answer. When a listing changes, the [Keeper] finds the notes about
-// the listed subject and alerts the node's institution.
+// The node records each check in a log (see package checklog). When a listing changes, the [Keeper] finds the
+// checks of the listed subject and alerts the node's institution. The journal (see [store.Journal]) keeps the
+// alerts, and a note of what the institution knows about each of these payments.
 //
-//   - keeper.go: queues notes without blocking checks, and writes them to the journal
-//   - search.go: collects changed listings and searches the journal for them
+//   - keeper.go: opens the journal, and removes its old notes
+//   - search.go: collects changed listings
+//   - pass.go, review.go: find the payments that a change concerns
+//   - examine.go: decides which alerts a payment gets
 //   - pace.go: throttles the search during bulk imports
 //   - stopped.go: re-evaluates stopped payments after a rule change
 //   - paid.go: finds the subjects of earlier payments
@@ -17,9 +19,9 @@ package lookback
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,7 +29,9 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -46,21 +50,17 @@ type Keeper struct {
 	checker    *check.Checker
 	writeError func() error // returns an error if writes must be skipped, e.g. on a full disk
 
-	journal  *store.Journal
-	queue    chan *store.PaymentNote
-	notePool sync.Pool // of *store.PaymentNote
-	dropped  atomic.Uint64
-	backlog  backlog
+	journal *store.Journal
+	checks  *checklog.Log // has no records before UseLog
+	backlog backlog
+	// reviewMu is held while notes are examined and changed, which can take several transactions.
+	reviewMu sync.Mutex
 
-	// cursorMu guards the journal's cursor, which is the ledger size up to which the search has
-	// processed changes. The lock is held while new notes are written and examined. Otherwise the
-	// cursor could advance past a change that affects these notes.
-	cursorMu sync.Mutex
+	queue   chan *store.PaymentNote // nil after UseLog; see notequeue.go
+	dropped atomic.Uint64
 }
 
 const (
-	// maxQueuedNotes is the capacity of the queue. A note takes about 1 kB.
-	maxQueuedNotes = 4096
 	// maxAlerts is how many alerts the journal keeps, about 300 bytes each.
 	maxAlerts = 100_000
 	// maxTransactionIDBytes is the length to which transaction IDs are truncated.
@@ -80,7 +80,7 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		Logger: e.Log, Keep: settings.Keep.Milliseconds(), Bytes: settings.Bytes,
 		Alerts: maxAlerts, First: uint64(e.Now().UnixMicro()),
 	}
-	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError}
+	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, checks: &checklog.Log{}}
 	k.register(dir, options)
 	var err error
 	if k.journal, err = store.OpenJournal(dir, options); err != nil {
@@ -88,33 +88,46 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 	}
 	k.queue = make(chan *store.PaymentNote, maxQueuedNotes)
 	k.backlog.wake = make(chan struct{}, 1)
-	k.notePool.New = func() any { return &store.PaymentNote{} }
 	return k, nil
 }
 
-// Record queues a note about a check. It ignores checks made on behalf of other institutions, which
-// must keep their own records.
+// UseLog makes the keeper search the node's log of checks. Call it before [Keeper.Record] and [Keeper.Run].
+func (k *Keeper) UseLog(checks *checklog.Log) error {
+	if k == nil {
+		return nil
+	}
+	k.checks, k.queue = checks, nil
+	if k.journal.Forgotten() != 0 {
+		return nil
+	}
+	// The journal is new, or from an earlier release. So it knows nothing of alerts about the logged checks.
+	newest, err := checks.Newest()
+	if err != nil {
+		return err
+	}
+	return k.journal.Forget(min(newest, k.Now().UnixMilli()))
+}
+
+// oldestWanted returns the time of the oldest logged check that can get an alert, in Unix milliseconds.
+func (k *Keeper) oldestWanted() int64 { return max(k.expiredBefore(), k.journal.Forgotten()+1) }
+
+func (k *Keeper) expiredBefore() int64 {
+	return k.DeletionTime() - k.Config.Journal.Keep.Milliseconds()
+}
+
+// Record must be called for each check, after the check was added to the log. It ignores checks made on behalf
+// of other institutions, which must keep their own records.
 //
-// Record never blocks. If the queue is full, it drops the note and returns true. The caller should
-// then call [Keeper.CountDropped].
+// Record never waits for the disk. If it returns true, the caller should call [Keeper.CountDropped].
 func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
-	if k == nil || caller.Institution != k.Institution() ||
-		!slices.ContainsFunc(q.Subjects, func(s check.Subject) bool { return len(s.Asked) > 0 }) {
-		return false
+	switch {
+	case k == nil || caller.Institution != k.Institution():
+	case k.queue != nil:
+		return k.queueNote(q, v)
+	case v.Head.Size < k.backlog.searchedSize.Load():
+		k.backlog.addLateCheck(q.Now.UnixMilli())
 	}
-	if len(k.queue) == cap(k.queue) {
-		return true
-	}
-	note := k.notePool.Get().(*store.PaymentNote)
-	fillNote(note, q, v)
-	note.At = k.Now().UnixMilli()
-	select {
-	case k.queue <- note:
-		return false
-	default:
-		k.notePool.Put(note)
-		return true
-	}
+	return false
 }
 
 // CountDropped adds to the count of dropped notes.
@@ -139,7 +152,7 @@ func fillNote(note *store.PaymentNote, q *check.Query, v *risk.Verdict) {
 	note.Told = appendListings(note.Told, v)
 }
 
-// Run writes notes and searches the journal until the context ends. If the journal loses a table, Run
+// Run searches for alerts and removes old notes until the context ends. If the journal loses a table, Run
 // returns [store.ErrDamaged], and the journal must be opened again.
 func (k *Keeper) Run(ctx context.Context) error {
 	if k == nil {
@@ -149,7 +162,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	defer group.Wait()
 	defer stop()
-	group.Go(func() { k.writeLoop(ctx) })
+	group.Go(func() { k.maintain(ctx) })
 	group.Go(func() { k.searchChanges(ctx) })
 	select {
 	case <-ctx.Done():
@@ -159,125 +172,60 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-const (
-	// maxNotesPerBatch is the maximum number of notes that the keeper writes at a time.
-	maxNotesPerBatch = 512
-	// minTimePerNote limits writing to 5,000 notes a second. Writing a note costs at least as much
-	// CPU as ten checks, so under sustained overload it is better to drop notes than to slow down
-	// checks.
-	minTimePerNote = 200 * time.Microsecond
-)
-
-// pauseFactor limits writing to a tenth of the wall time. On a busy machine each write takes
-// longer, so the rate of notes drops further.
-const pauseFactor = 10
-
-// maxPause caps the pause after a very slow write, such as a disk stall. A longer pause would
-// overflow the queue.
-const maxPause = 5 * time.Second
-
-// notePause returns how long to pause after writing a batch.
-func notePause(noteCount int, elapsed time.Duration) time.Duration {
-	return min(maxPause, max(time.Duration(noteCount)*minTimePerNote, pauseFactor*elapsed)-elapsed)
-}
-
-// writeLoop writes the queued notes in batches. When idle, it writes empty batches, because the
-// journal removes old notes during writes.
-func (k *Keeper) writeLoop(ctx context.Context) {
-	examiner := k.newExaminer()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		var batch []*store.PaymentNote
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case note := <-k.queue:
-			batch = append(batch, note)
-		}
-		batch = k.drainQueue(batch)
-		started := time.Now()
-		if err := k.write(batch, examiner); err != nil {
-			k.dropped.Add(uint64(len(batch)))
+// maintain removes old notes and alerts until the context ends.
+func (k *Keeper) maintain(ctx context.Context) {
+	const idlePause, busyPause = time.Second, 20 * time.Millisecond
+	schedule := loop.Schedule{Pause: idlePause, WaitFirst: true}
+	for range schedule.Rounds(ctx) {
+		before := k.journal.Stats()
+		if err := errors.Join(k.writeQueuedNotes(), k.expire()); err != nil {
 			k.Log.Error("alarm", "error", err)
 		}
-		for _, note := range batch {
-			k.notePool.Put(note)
-		}
-		if !env.Pause(ctx, notePause(len(batch), time.Since(started))) {
-			return
+		after := k.journal.Stats()
+		k.checks.NoteBytes.Store(after.Bytes)
+		schedule.Pause = idlePause
+		if after.Notes != before.Notes { // one round removes a few hundred notes at most
+			schedule.Pause = busyPause
 		}
 	}
 }
 
-// drainQueue moves queued notes into batch. It must not be called concurrently.
-func (k *Keeper) drainQueue(batch []*store.PaymentNote) []*store.PaymentNote {
-	for len(batch) < maxNotesPerBatch && len(k.queue) > 0 {
-		batch = append(batch, <-k.queue)
-	}
-	return batch
-}
-
-// Flush writes the remaining notes when the node stops.
-func (k *Keeper) Flush() error {
-	if k == nil {
-		return nil
-	}
-	for examiner := k.newExaminer(); len(k.queue) > 0; {
-		if err := k.write(k.drainQueue(nil), examiner); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// write adds a batch of notes to the journal.
-//
-// If a listing changed while a note was queued, the search for that change has missed the note. So
-// write examines every note whose check used an outdated ledger. Journal.Write first rewinds the
-// cursor to the oldest ledger size that those checks used. If the node crashes before the notes are
-// examined, the rewound cursor triggers a full search at the next start.
-func (k *Keeper) write(batch []*store.PaymentNote, examiner *noteExaminer) (err error) {
+func (k *Keeper) expire() error {
 	if k.writeError() != nil {
-		k.dropped.Add(uint64(len(batch)))
 		return nil
 	}
-	k.cursorMu.Lock()
-	defer k.cursorMu.Unlock()
-	defer func() {
-		if err != nil { // some notes may have been written but not examined
-			k.backlog.add(0, true)
-		}
-	}()
-	cursor := k.journal.Cursor()
 	if now := k.Now().UnixMilli(); k.TrustedTime.IsTrusted(now) {
 		if err := k.journal.LimitDates(now); err != nil {
 			return err
 		}
 	}
-	if err := k.journal.Write(batch, k.DeletionTime()); err != nil {
-		return err
-	}
-	size := k.checker.Load().Head.Size
-	var outdatedIDs []uint64
-	for _, note := range batch {
-		if note.Since < size { // Since is the oldest ledger size that the note's lookups used
-			outdatedIDs = append(outdatedIDs, note.ID)
-		}
-	}
-	if err := k.journal.SearchNotes(outdatedIDs, examiner.examine); err != nil {
-		return err
-	}
-	return k.journal.SetCursor(cursor)
+	return k.journal.Write(nil, k.DeletionTime())
 }
 
-// Stats returns the size of the journal.
+// Flush saves the unfinished work when the node stops.
+func (k *Keeper) Flush() error {
+	if k == nil {
+		return nil
+	}
+	err := k.writeQueuedNotes()
+	if k.backlog.hasLateChecks() && k.writeError() == nil {
+		err = errors.Join(err, k.journal.SetCursor(0)) // the next start searches everything
+	}
+	return err
+}
+
+// Stats returns the size of the journal. Its notes include the logged checks.
 func (k *Keeper) Stats() store.JournalStats {
 	if k == nil {
 		return store.JournalStats{}
 	}
-	return k.journal.Stats()
+	stats, logged := k.journal.Stats(), k.checks.Stats(k.oldestWanted())
+	stats.Notes = max(stats.Notes, logged.Records) // most notes are about logged checks
+	stats.Bytes = max(stats.Bytes, logged.Bytes)
+	if logged.Oldest != 0 && (stats.Oldest == 0 || stats.Oldest > k.journal.Forgotten()) {
+		stats.Oldest = logged.Oldest // older notes are from an earlier release, which had one for each check
+	}
+	return stats
 }
 
 // Close closes the journal.
@@ -288,15 +236,15 @@ func (k *Keeper) Close() error {
 	return k.journal.Close()
 }
 
-// Dropped returns the number of notes that were dropped.
+// Dropped returns the number of checks that could not be recorded.
 func (k *Keeper) Dropped() uint64 {
 	if k == nil {
 		return 0
 	}
-	return k.dropped.Load()
+	return k.dropped.Load() + k.checks.Stats(0).Lost
 }
 
-// OldestNoteAge returns the age of the oldest note. There are no alerts about older payments.
+// OldestNoteAge returns the age of the oldest check. There are no alerts about older payments.
 func (k *Keeper) OldestNoteAge() time.Duration {
 	oldest := k.Stats().Oldest
 	if oldest == 0 {

@@ -1,58 +1,59 @@
 package lookback
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/benchload"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules/industry"
 )
 
-// Each check queues a note about the payment, which is written to a journal in the background. When
-// a listing changes, the node searches the journal and creates alerts for the affected payments.
-
-// BenchmarkCheckWithJournal measures checks with the journal on and off. The percentage of dropped
-// notes shows how well the journal keeps up.
-func BenchmarkCheckWithJournal(b *testing.B) {
-	for _, mode := range []string{"off", "on"} {
-		b.Run("journal="+mode, func(b *testing.B) {
-			d := newTestNode(b)
-			journal := d.keeper
-			ctx, stop := context.WithCancel(context.Background())
-			done := make(chan struct{})
-			go func() { d.keeper.writeLoop(ctx); close(done) }()
-			defer func() { stop(); <-done }()
-			if mode == "off" {
-				stop()
-				<-done
-				d.startService(nil)
-			}
-			next := atomic.Int64{}
-			b.ReportAllocs()
-			b.RunParallel(func(pb *testing.PB) {
-				for pb.Next() {
-					i := next.Add(1)
-					req := &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: fmt.Sprint("T-", i), Amount: 9900, Currency: "CNY"},
-						Subjects: []*apiv1.Subject{
-							{Kind: "phone", Role: "payee", Value: fmt.Sprintf("138%08d", i%1_000_000)},
-							{Kind: "merchant", Role: "payee", Value: fmt.Sprintf("0102/M%07d", i%5000)},
-							{Kind: "device", Role: "payer", Value: fmt.Sprintf("device-%d", i%300_000)},
-							{Kind: "ip", Role: "payer", Value: fmt.Sprintf("203.0.%d.%d", i>>8&255, i&255)},
-						}}
-					if _, err := d.service.Answer(b.Context(), req, identity.Identity{Institution: "member", Role: identity.RoleHub}); err != nil {
-						b.Error(err)
-						return
-					}
-				}
-			})
-			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "checks/s")
-			b.ReportMetric(100*float64(journal.Dropped())/float64(b.N), "%dropped")
-		})
+// BenchmarkAmongFiveMillion records five million realistic checks, of which 1,000 pay one payee. It measures the
+// disk space of a check, the time to the alerts about this payee, and the look-ups. Use -benchtime 1x.
+func BenchmarkAmongFiveMillion(b *testing.B) {
+	const checkCount, payeeCount = 5_000_000, 1_000
+	d := &rulesNode{testNode: newTestNode(b), sources: map[uint32][]byte{}}
+	d.activateSource(string(benchload.Rules(industry.Source)))
+	payments := benchload.New(1_000_000, 0)
+	var first *apiv1.CheckResponse
+	for i := range checkCount {
+		if i%(checkCount/payeeCount) == 0 {
+			first = cmp.Or(first, d.checkPayment("member", fmt.Sprint("T-", i), phone))
+			d.writeNotes()
+			d.At = d.At.Add(time.Second)
+			d.checker.MarkViewComplete(d.At)
+		} else if _, err := d.service.Answer(b.Context(), payments.Next(), identity.Identity{Institution: "member"}); err != nil {
+			b.Fatal(err)
+		}
 	}
+	d.keeper.backlog.take()
+	measure := func(unit string, work func()) {
+		started := time.Now()
+		work()
+		b.ReportMetric(time.Since(started).Seconds()*1000, unit)
+	}
+	measure("ms/alerts", func() {
+		d.reportPhones(d.Members[0], 1, phone)
+		d.searchListingChanges()
+	})
+	measure("ms/look-up", func() {
+		id, _ := decisions.ParseID(first.DecisionId)
+		if _, err := d.answers.Archive.Get(b.Context(), id, "member"); err != nil {
+			b.Fatal(err)
+		}
+	})
+	measure("ms/full-search", d.searchEverything)
+	if alerts := len(d.alerts(0)); alerts != payeeCount {
+		b.Errorf("got %d alerts, want %d", alerts, payeeCount)
+	}
+	b.ReportMetric(float64(d.answers.Stats().Bytes)/checkCount, "B/check")
 }
 
 // BenchmarkExamineNote measures the cost of each note when the whole journal is searched, such as after a crash.
@@ -60,7 +61,7 @@ func BenchmarkExamineNote(b *testing.B) {
 	d := newTestNode(b)
 	for i := range b.N {
 		d.checkPayment("member", fmt.Sprint("T-", i), fmt.Sprintf("138%08d", i))
-		if len(d.keeper.queue) == maxNotesPerBatch {
+		if i%1000 == 0 {
 			d.writeNotes()
 		}
 	}
@@ -100,17 +101,5 @@ func BenchmarkAlertLatency(b *testing.B) {
 				<-alertAdded
 			}
 		})
-	}
-}
-
-func TestPauseGrowsWithWriteTime(t *testing.T) {
-	for took, want := range map[time.Duration]time.Duration{
-		time.Millisecond:      99 * time.Millisecond, // determined by minTimePerNote
-		10 * time.Millisecond: 90 * time.Millisecond,
-		30 * time.Millisecond: 270 * time.Millisecond, // determined by pauseFactor
-	} {
-		if got := notePause(500, took); got != want {
-			t.Errorf("500 notes in %v: got a pause of %v, want %v", took, got, want)
-		}
 	}
 }

@@ -15,8 +15,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -114,26 +117,35 @@ func TestStricterListingCreatesAlert(t *testing.T) {
 	node.wantAlerts(cursor, "risen T-1 step_up deny", "listed T-1 step_up deny")
 }
 
-func TestListingWhileNoteIsQueuedCreatesAlert(t *testing.T) {
-	node := newTestNode(t)
-	node.searchListingChanges()
-	node.checkPayment("member", "T-1", phone) // its note is still in the queue
-	node.reportPhones(node.Members[0], 1, phone)
-	if keys, _, _ := node.keeper.backlog.take(); len(keys) != 1 {
-		t.Fatalf("got %d tokens in the backlog, want 1", len(keys))
+// checkLate answers a check, lists its payee and searches. Only then does the check reach the log.
+func (node *testNode) checkLate() {
+	node.t.Helper()
+	caller := &identity.Identity{Institution: "member"}
+	q := &check.Query{
+		Now:      node.At,
+		Payment:  risk.Payment{TransactionID: "T-1", Phase: risk.PhaseIn, Purpose: risk.PurposeScreening},
+		Subjects: []check.Subject{{Kind: risk.KindPhone, Role: risk.RolePayee, Asked: node.phoneTokens(phone)}},
 	}
-	node.writeNotes()
-	node.wantAlerts(0, "listed T-1 allow step_up")
+	var verdict risk.Verdict
+	if err := node.checker.Check(q, &verdict); err != nil {
+		node.t.Fatal(err)
+	}
+	node.reportPhones(node.Members[0], 1, phone)
+	node.searchListingChanges()
+
+	request := &decisions.RequestState{}
+	request.Begin(node.At)
+	answer := &apiv1.CheckResponse{Advice: verdict.Advice.String(), Size: verdict.Head.Size}
+	node.answers.Recorder.AssignID(request, answer, &decisions.IDText{})
+	node.answers.Recorder.Record(request, caller, q, answer, true)
+	node.keeper.Record(caller, q, &verdict)
 }
 
-func TestFlushWritesQueuedNotes(t *testing.T) {
+func TestListingDuringCheckCreatesAlert(t *testing.T) {
 	node := newTestNode(t)
-	for i := range maxNotesPerBatch + 1 {
-		node.checkPayment("member", fmt.Sprint("T-", i), phone)
-	}
-	if err := node.keeper.Flush(); err != nil || node.keeper.Stats().Notes != maxNotesPerBatch+1 {
-		t.Errorf("got %d notes and error %v, want all notes written", node.keeper.Stats().Notes, err)
-	}
+	node.checkLate()
+	node.searchListingChanges()
+	node.wantAlerts(0, "listed T-1 allow step_up")
 }
 
 // The node stops with searches pending. After a restart it completes them without repeating any
@@ -168,17 +180,10 @@ func TestRestartNeitherMissesNorRepeatsAlerts(t *testing.T) {
 	node.wantAlerts(cursor)
 }
 
-// A listing changes while a note is queued. The node crashes after writing the note but before
-// examining it.
-func TestNoteIsExaminedAfterCrash(t *testing.T) {
+func TestListingDuringLastCheckCreatesAlertAfterRestart(t *testing.T) {
 	node := newTestNode(t)
-	node.checkPayment("member", "T-1", phone)
-	node.reportPhones(node.Members[0], 1, phone)
-	node.keeper.backlog.take()
-	if err := node.keeper.journal.SetCursor(node.Store.Head().Size); err != nil {
-		t.Fatal(err)
-	}
-	if err := node.keeper.journal.Write([]*store.PaymentNote{<-node.keeper.queue}, node.At.UnixMilli()); err != nil {
+	node.checkLate()
+	if err := node.keeper.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	node.close()
@@ -203,7 +208,7 @@ func TestRebuiltNodeCreatesNoFalseAlerts(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(node.env.Config.Data, "state")); err != nil {
 		t.Fatal(err)
 	}
-	if err := node.keeper.Close(); err != nil {
+	if err := errors.Join(node.keeper.Close(), node.answers.Close()); err != nil {
 		t.Fatal(err)
 	}
 	node.open()
@@ -249,6 +254,7 @@ func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 
 func TestFullQueueDropsAndCountsNotes(t *testing.T) {
 	node := newTestNode(t)
+	node.restart(func(*config.Config) { node.writesNotes = true })
 	node.keeper.queue = make(chan *store.PaymentNote, 3)
 	for i := range 10 {
 		if got := node.checkPayment("member", fmt.Sprint("T-", i), phone).Advice; got != "allow" {
@@ -279,19 +285,21 @@ func TestChecksOfOtherInstitutionsAreNotRecorded(t *testing.T) {
 	node.checkPayment("guest", "T-1", phone)
 	node.checkPayment("member", "T-2", phone)
 	node.checkWithTokens("member", "T-3", phone)
+	node.checkWithTokens("stranger", "T-4", phone)
+	node.reportPhones(node.Members[0], 1, phone)
 	node.searchListingChanges()
-	if notes := node.keeper.Stats().Notes; notes != 2 {
-		t.Errorf("got %d notes, want 2 (T-2 and T-3)", notes)
-	}
+	node.searchEverything()
+	node.wantAlerts(0, "listed T-2 allow step_up", "listed T-3 allow step_up")
 }
 
 func TestJournalOmitsRawIdentifiers(t *testing.T) {
 	node := newTestNode(t)
 	node.checkPayment("member", "T-1-in-clear", phone)
+	node.reportPhones(node.Members[0], 1, phone)
 	node.searchListingChanges()
 	node.close()
 	var content []byte
-	err := filepath.WalkDir(filepath.Join(node.env.Config.Data, "journal"), func(path string, entry os.DirEntry, err error) error {
+	err := filepath.WalkDir(node.env.Config.Data, func(path string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}

@@ -1,7 +1,6 @@
 package lookback
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"time"
@@ -16,7 +15,7 @@ import (
 // stale.
 //
 // So during an import, the search pauses between steps. Tokens from small transactions are urgent.
-// They are handled before each step, so that they do not wait for the import.
+// They are handled after each step, so that they do not wait for the import.
 
 const (
 	// maxUrgentChanges is the maximum number of tokens that a transaction can change without
@@ -62,42 +61,22 @@ func (b *backlog) takeUrgent(now time.Time) (keys []store.Key, isImporting bool)
 	return keys, now.Sub(b.lastImportAt).Abs() < importIdleTime
 }
 
-// runStep searches for the urgent tokens, runs step, and then pauses if an import is in progress.
-func (k *Keeper) runStep(ctx context.Context, examine store.Examine, step func() error) error {
-	started := time.Now()
-	urgent, isImporting := k.backlog.takeUrgent(k.Now())
-	if err := k.searchTokens(ctx, urgent, examine); err != nil {
-		return err
+// endStep searches for the urgent tokens, and then pauses if an import is in progress.
+func (p *pass) endStep() error {
+	if p.isUrgent {
+		return p.ctx.Err()
 	}
-	if err := step(); err != nil {
-		return err
+	keys, isImporting := p.backlog.takeUrgent(p.Now())
+	if len(keys) > 0 {
+		urgent := p.newPass(p.ctx)
+		urgent.isUrgent = true
+		if err := urgent.searchTokens(keys); err != nil {
+			return err
+		}
 	}
 	if isImporting {
-		env.Pause(ctx, min(importIdleTime, (importPauseFactor-1)*time.Since(started)))
+		env.Pause(p.ctx, min(importIdleTime, (importPauseFactor-1)*time.Since(p.stepStarted)))
 	}
-	return ctx.Err()
-}
-
-func (k *Keeper) searchTokens(ctx context.Context, keys []store.Key, examine store.Examine) error {
-	for _, key := range keys {
-		if err := k.journal.SearchToken(ctx, key, examine); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// searchAll examines all notes (recorded checks) currently in the journal. Later notes are examined
-// as they are written.
-func (k *Keeper) searchAll(ctx context.Context, examine store.Examine) error {
-	ids := make([]uint64, 0, notesPerStep)
-	for id, end := k.journal.NoteIDs(); id < end; {
-		for ids = ids[:0]; id < end && len(ids) < notesPerStep; id++ {
-			ids = append(ids, id)
-		}
-		if err := k.runStep(ctx, examine, func() error { return k.journal.SearchNotes(ids, examine) }); err != nil {
-			return err
-		}
-	}
-	return nil
+	p.stepStarted = time.Now()
+	return p.ctx.Err()
 }

@@ -1,7 +1,6 @@
 package lookback
 
 import (
-	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -19,25 +18,13 @@ func TestAlertForNewListingDoesNotWaitForFullSearch(t *testing.T) {
 		node.checkPayment("member", fmt.Sprint("O-", i), fmt.Sprint(13900000000+i))
 	}
 	node.checkPayment("member", "T-1", phone)
-	node.writeNotes()
-	examiner, examined, examinedBeforeAlert := node.keeper.newExaminer(), 0, 0
-	err := node.keeper.search(t.Context(), nil, true, node.Store.Head().Size, func(note *store.PaymentNote) ([]store.Alert, bool) {
-		if examined++; examined == 1 {
-			node.reportPhones(node.Members[0], 1, phone)
-		}
-		alerts, changed := examiner.examine(note)
-		if len(alerts) > 0 {
-			examinedBeforeAlert = examined - 1
-		}
-		return alerts, changed
-	})
-	if err != nil {
+	node.reportPhones(node.Members[0], 1, "13900000000")
+	node.keeper.backlog.takeUrgent(node.At) // only the full search finds this one
+	node.reportPhones(node.Members[0], 1, phone)
+	if err := node.keeper.search(t.Context(), nil, true, node.Store.Head().Size); err != nil {
 		t.Fatal(err)
 	}
-	node.wantAlerts(0, "listed T-1 allow step_up")
-	if examinedBeforeAlert != notesPerStep {
-		t.Errorf("got %d notes examined before the alert, want %d", examinedBeforeAlert, notesPerStep)
-	}
+	node.wantAlerts(0, "listed T-1 allow step_up", "listed O-0 allow step_up")
 }
 
 func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
@@ -45,10 +32,9 @@ func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
 		keeper := &Keeper{Env: &env.Env{Now: time.Now}}
 		timeStep := func() time.Duration {
 			start := time.Now()
-			if err := keeper.runStep(t.Context(), nil, func() error {
-				env.Pause(context.Background(), time.Millisecond)
-				return nil
-			}); err != nil {
+			p := &pass{Keeper: keeper, ctx: t.Context(), stepStarted: start}
+			env.Pause(t.Context(), time.Millisecond)
+			if err := p.endStep(); err != nil {
 				t.Fatal(err)
 			}
 			return time.Since(start)

@@ -8,10 +8,6 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Each check of a payment leaves a note in the node's journal. The note records the payment, its
-// subjects and the listings in the answer. When a listing changes, the node's keeper searches the
-// journal and creates alerts.
-
 // checkWithPhase checks a payment and returns the advice. phase is "pre" or "in", for a check
 // before or during the payment. payee is a phone number.
 func (node *testNode) checkWithPhase(phase, transaction, payee string, extraSubjects ...*apiv1.Subject) string {
@@ -35,7 +31,7 @@ func TestPaymentWithSeveralChecksGetsOneAlert(t *testing.T) {
 	node.searchListingChanges()
 	node.reportPhones(node.Members[0], 1, phone)
 	node.searchListingChanges()
-	cursor := node.wantAlerts(0, "listed T-2 allow step_up", "listed T-1 allow step_up")
+	cursor := node.wantAlerts(0, "listed T-1 allow step_up", "listed T-2 allow step_up")
 	node.reportPhones(node.Members[0], 1, thirdPhone) // appears only in the first check
 	node.searchListingChanges()
 	cursor = node.wantAlerts(cursor, "listed T-1 allow step_up")
@@ -64,7 +60,7 @@ func TestNoAlertForListingAlreadyInAnswer(t *testing.T) {
 	node.checkWithPhase("in", "T-2", otherPhone) // still queued, not yet in the journal
 	node.reportPhones(node.Members[0], 1, otherPhone)
 	keys, searchAll, size := node.keeper.backlog.take()
-	if err := node.keeper.search(t.Context(), keys, searchAll, size, node.keeper.newExaminer().examine); err != nil {
+	if err := node.keeper.search(t.Context(), keys, searchAll, size); err != nil {
 		t.Fatal(err)
 	}
 	cursor = node.wantAlerts(cursor, "listed T-2 allow step_up")
@@ -77,7 +73,6 @@ func TestSubjectsOfFirstCheckStayWatched(t *testing.T) {
 	node := newTestNode(t)
 	node.checkWithPhase("pre", "T-1", phone, &apiv1.Subject{Kind: "phone", Role: "payer", Value: thirdPhone})
 	node.reportPhones(node.Members[0], 1, thirdPhone)
-	node.keeper.backlog.take() // as if the search ran before the check was recorded
 	node.checkWithPhase("in", "T-1", phone)
 	node.searchListingChanges()
 	node.wantAlerts(0, "listed T-1 allow step_up")

@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -22,7 +23,7 @@ import (
 // each payment that may now proceed.
 //
 // It reads each payment's rule inputs from the recorded answers, and writes the alerts to the
-// journal. The journal also holds a short record of each recent payment, called a note.
+// journal.
 type StoppedPayments struct {
 	*Keeper
 	answers  Answers
@@ -149,7 +150,8 @@ func (s *StoppedPayments) rulesFingerprint() (string, error) {
 // releasablePayment is a stopped payment that would now pass.
 type releasablePayment struct {
 	*apiv1.Decision
-	payment store.PaymentKey
+	note   *store.PaymentNote
+	logKey uint64
 }
 
 var errStale = errors.New("this node's data is stale")
@@ -176,8 +178,8 @@ func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 			return true
 		}
 		seen[payment] = struct{}{}
-		if _, key, canProceed := s.reevaluate(d); canProceed {
-			candidates = append(candidates, releasablePayment{d, key})
+		if _, candidate, canProceed := s.reevaluate(d); canProceed {
+			candidates = append(candidates, candidate)
 		}
 		if len(candidates) == alertsPerBatch {
 			flushCandidates()
@@ -195,7 +197,7 @@ func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 
 // reevaluate checks a payment against the current rules and builds its alert. canProceed is false
 // if the payment is still stopped or the result is uncertain.
-func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Alert, payment store.PaymentKey, canProceed bool) {
+func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Alert, payment releasablePayment, canProceed bool) {
 	if alert.Rules, alert.Cause = s.findCause(decision); alert.Cause == "" {
 		return alert, payment, false
 	}
@@ -203,9 +205,9 @@ func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Aler
 	if !ok || v.Advice > risk.Observe || s.hasSuspendedListing(q) {
 		return alert, payment, false
 	}
-	note := &store.PaymentNote{}
-	fillNote(note, q, v)
-	payment, canProceed = note.PaymentKey()
+	payment = releasablePayment{decision, &store.PaymentNote{}, checklog.PaymentKey(q)}
+	fillNote(payment.note, q, v)
+	_, canProceed = payment.note.PaymentKey()
 	alert.What, alert.At, alert.Now, alert.Size = store.PaymentCanGoOn, max(s.Now().UnixMilli(), s.checker.Load().Time), v.Advice, v.Head.Size
 	alert.Decision, alert.RulesChange, alert.RulesVersion = decision.Id, s.rulesChangeID, v.RulesVersion
 	return alert, payment, canProceed
@@ -266,31 +268,25 @@ func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasa
 	if len(candidates) == 0 {
 		return 0, nil
 	}
-	decisions, keys := make([]*apiv1.Decision, len(candidates)), make([]store.PaymentKey, 0, len(candidates))
+	decisions := make([]*apiv1.Decision, len(candidates))
 	for i, c := range candidates {
 		decisions[i] = c.Decision
 	}
+	review := s.newReview()
+	byIdentity := map[store.PaymentKey]*apiv1.Decision{}
 	for i, isSuperseded := range s.answers.HaveLaterAnswers(ctx, decisions) {
-		if !isSuperseded {
-			keys = append(keys, candidates[i].payment)
+		if c := &candidates[i]; !isSuperseded {
+			review.add(c.note, c.logKey)
+			byIdentity[c.note.Identity()] = c.Decision
 		}
 	}
-	notes, err := s.journal.FindPayments(keys)
-	if err != nil {
-		return 0, err
-	}
-	var ids []uint64
-	byNote := map[uint64]*apiv1.Decision{}
-	for _, c := range candidates {
-		if id, hasNote := notes[c.payment]; hasNote && byNote[id] == nil {
-			ids, byNote[id] = append(ids, id), c.Decision
-		}
-	}
-	err = s.journal.SearchNotes(ids, func(n *store.PaymentNote) ([]store.Alert, bool) {
-		if n.Advice <= risk.StepUp || n.At >= endMillis {
+	err = review.run(ctx, func(n *store.PaymentNote) ([]store.Alert, bool) {
+		decision := byIdentity[n.Identity()]
+		delete(byIdentity, n.Identity()) // only the newest payment with this transaction id counts
+		if decision == nil || n.Advice <= risk.StepUp || n.At >= endMillis {
 			return nil, false
 		}
-		alert, _, canProceed := s.reevaluate(byNote[n.ID]) // a subject may have been listed meanwhile
+		alert, _, canProceed := s.reevaluate(decision) // a subject may have been listed meanwhile
 		if !canProceed {
 			return nil, false
 		}

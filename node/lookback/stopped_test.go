@@ -10,7 +10,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/trials"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -20,7 +19,6 @@ import (
 // after rule changes.
 type rulesNode struct {
 	*testNode
-	archive                *decisions.Archive
 	stopped                *StoppedPayments
 	latestVersion          uint32
 	sources                map[uint32][]byte
@@ -29,17 +27,6 @@ type rulesNode struct {
 
 func newRulesNode(t *testing.T) *rulesNode {
 	node := &rulesNode{testNode: newTestNode(t), sources: map[uint32][]byte{}}
-	logs, err := decisions.Open(t.TempDir(), decisions.Options{Logger: node.env.Log, Keep: 30 * 24 * time.Hour, Bytes: 1 << 30, Now: node.now})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := logs.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	node.archive = decisions.NewArchive(logs, "n1", func() int64 { return node.At.UnixMilli() }, nil)
-	node.answers = decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, 1_000)
 	node.start()
 	return node
 }
@@ -57,7 +44,7 @@ func (node *rulesNode) start() {
 }
 
 func (node *rulesNode) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {
-	return node.archive.VisitAdvised(ctx, "member", from, to, visit)
+	return node.answers.Archive.VisitAdvised(ctx, "member", from, to, visit)
 }
 
 func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Decision) []bool {
@@ -88,6 +75,11 @@ func (node *rulesNode) activateRules(ruleSpecs ...string) {
 		fields := strings.SplitN(rule, " ", 3)
 		text += fmt.Sprintf("  - id: %s\n    phase: [pre, in]\n    when: %s\n    advice: %s\n    reason: {en: A test., zh: 测试。}\n", fields[0], fields[2], fields[1])
 	}
+	node.activateSource(text)
+}
+
+func (node *rulesNode) activateSource(text string) {
+	node.t.Helper()
 	node.latestVersion++
 	node.sources[node.latestVersion] = []byte(text)
 	body := risk.NewBody([]byte(text))

@@ -2,6 +2,7 @@ package lookback
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"path/filepath"
 	"testing"
@@ -14,18 +15,16 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
 
-// testNode answers checks for the institution "member". Each check queues a note, which is a record
-// of the payment and its answer. The node's [Keeper] writes the notes to a journal, and searches
-// them when a listing changes. Tests apply other institutions' blacklist entries (listings)
-// directly to the node's state.
+// testNode answers checks for the institution "member". It records each check in a log, which its
+// [Keeper] searches when a listing changes. Tests apply other institutions' listings directly to its state.
 type testNode struct {
 	*ledgertest.Ledger
 	keeper  *Keeper
@@ -35,8 +34,10 @@ type testNode struct {
 
 	t       testing.TB
 	env     *env.Env
-	diskErr error               // returned by the keeper's writeError
-	answers *decisions.Recorder // nil if answers are not recorded
+	diskErr error // returned by the keeper's writeError
+	answers *answers.Service
+	// writesNotes makes the node write a note for each check and mark no record, as v0.3.0 did.
+	writesNotes bool
 }
 
 func newTestNode(t testing.TB) *testNode {
@@ -70,6 +71,16 @@ func (node *testNode) open() {
 	must(err)
 	node.keeper, err = Open(node.env, node.Store, node.checker, func() error { return node.diskErr })
 	must(err)
+	answersEnv, settings := *node.env, *node.env.Config
+	if node.writesNotes {
+		settings.Journal.Keep = 0
+		answersEnv.Config = &settings
+	}
+	node.answers, err = answers.Open(&answersEnv, func() error { return node.diskErr }, node.keys)
+	must(err)
+	if !node.writesNotes {
+		must(node.keeper.UseLog(node.answers.Checks))
+	}
 	must(node.keys.Refresh(node.Store))
 	view, err := serving.WholeState(node.Store)
 	must(err)
@@ -83,9 +94,9 @@ func (node *testNode) open() {
 func (node *testNode) startService(keeper *Keeper) {
 	node.service = serving.New(serving.Config{Institution: "member", Now: node.now, Checker: node.checker, Keys: node.keys, Stage: &serving.AnswerUsage{},
 		Metrics:    serving.NewMetrics(prometheus.NewRegistry()),
-		IsServed:   func(caller identity.Identity) bool { return caller.Institution == "member" },
+		IsServed:   func(caller identity.Identity) bool { return caller.Institution != "stranger" },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: keeper.Record, Unrecorded: keeper.CountDropped,
-		Decisions: node.answers})
+		Decisions: node.answers.Recorder})
 }
 
 func (node *testNode) close() {
@@ -93,9 +104,24 @@ func (node *testNode) close() {
 	if err := node.Store.Close(); err != nil {
 		node.t.Error(err)
 	}
-	if err := node.keeper.Close(); err != nil {
+	if err := errors.Join(node.keeper.Close(), node.answers.Close()); err != nil {
 		node.t.Error(err)
 	}
+}
+
+// restart calls change while the node is down.
+func (node *testNode) restart(change func(*config.Config)) {
+	node.t.Helper()
+	node.close()
+	change(node.env.Config)
+	node.open()
+}
+
+// searchEverything performs the daily search.
+func (node *testNode) searchEverything() {
+	node.t.Helper()
+	node.keeper.backlog.add(0, true)
+	node.searchListingChanges()
 }
 
 // handleTransaction passes a store transaction to the checker and the keeper, as a real node does.
@@ -175,14 +201,15 @@ func (node *testNode) searchListingChanges() {
 	node.t.Helper()
 	node.writeNotes()
 	keys, searchAll, size := node.keeper.backlog.take()
-	if err := node.keeper.search(context.Background(), keys, searchAll, size, node.keeper.newExaminer().examine); err != nil {
+	if err := node.keeper.search(context.Background(), keys, searchAll, size); err != nil {
 		node.t.Fatal(err)
 	}
 }
 
 func (node *testNode) writeNotes() {
 	node.t.Helper()
-	if err := node.keeper.Flush(); err != nil {
+	_, err := node.keeper.checks.Newest() // flushes the log
+	if err := errors.Join(err, node.keeper.writeQueuedNotes(), node.keeper.expire()); err != nil {
 		node.t.Fatal(err)
 	}
 }

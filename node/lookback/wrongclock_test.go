@@ -29,10 +29,10 @@ func TestClockThatIsAheadNeitherEmptiesTheJournalNorStopsItsExpiry(t *testing.T)
 
 	node.At = start.Add(node.env.Config.Journal.Keep + time.Minute)
 	node.env.TrustedTime.Confirm(node.At, 0)
-	if err := node.keeper.write(nil, node.keeper.newExaminer()); err != nil {
+	if err := node.keeper.expire(); err != nil {
 		t.Fatal(err)
 	}
-	if stats := node.keeper.Stats(); stats.Notes != 0 || stats.Alerts != 0 {
+	if stats := node.keeper.journal.Stats(); stats.Notes != 0 || stats.Alerts != 0 {
 		t.Errorf("%d notes and %d alerts have not expired", stats.Notes, stats.Alerts)
 	}
 }

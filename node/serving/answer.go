@@ -85,15 +85,15 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	scratch.tally.add(decoded.payment.Phase, &scratch.verdict)
 	s.countPayment(scratch)
-	if s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
-		scratch.unrecorded++
-	}
 	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
 	response.message.Unenforced = scratch.usage.IsAdvisoryOnly() // for example, the institution is not live yet
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
 	s.recordDecision(scratch, response)
+	if s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
+		scratch.unrecorded++
+	}
 	wire.AddChinese(&response.message)
 	if decoded.explain {
 		return s.explain(&scratch.query, &response.message)

@@ -33,11 +33,14 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	// A rule is "braked" if the node has reverted it for stopping too many payments.
 	message.BrakedRules = scratch.verdict.BrakedRules
 	message.ResponseCode = s.config.ResponseCodes.codeFor(advice, message.Unenforced)
-	if s.config.Decisions == nil || !scratch.isServedCaller || !s.config.Decisions.IsEnabled() {
+	if s.config.Decisions == nil || !scratch.isServedCaller {
 		return
 	}
 	s.config.Decisions.AssignID(&scratch.recorderState, message, &response.id)
 	s.config.Decisions.Record(&scratch.recorderState, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isStepUpWaived(&scratch.verdict))
+	if !s.config.Decisions.IsEnabled() {
+		message.DecisionId = "" // nobody could look it up
+	}
 }
 
 // isStepUpWaived reports whether the advice step_up was waived because the payer's identity had been

@@ -36,9 +36,8 @@ type Config struct {
 	// MaySendRaw authorizes a caller to send plain identifiers. It returns an error if the caller
 	// must send tokens (keyed hashes) instead.
 	MaySendRaw func(identity.Identity) error
-	// Record adds an answer to the journal, so that the payment can be found if its payee is
-	// blacklisted later. It returns true if the answer could not be recorded. It must not retain
-	// its arguments.
+	// Record is called for each answer, after Decisions has stored it. It returns true if it had to drop
+	// the answer. It must not retain its arguments.
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
 	// Prefetch is called before a check. It warms the CPU cache for Record. It may be nil.
 	Prefetch func(*check.Query)

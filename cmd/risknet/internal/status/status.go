@@ -38,12 +38,13 @@ type statusJSON struct {
 }
 
 type nodeJSON struct {
-	Name         string   `json:"name"`
-	Role         string   `json:"role"`
-	Lag          uint64   `json:"lag"`
-	AgeMillis    int64    `json:"age_ms"`
-	RulesVersion uint32   `json:"rules_version"`
-	Alarms       []string `json:"alarms"`
+	Name         string         `json:"name"`
+	Role         string         `json:"role"`
+	Lag          uint64         `json:"lag"`
+	AgeMillis    int64          `json:"age_ms"`
+	RulesVersion uint32         `json:"rules_version"`
+	Alarms       []string       `json:"alarms"`
+	Recording    *recordingJSON `json:"recording,omitempty"`
 }
 
 // waitingJSON counts the open inbox entries of one event type.
@@ -130,6 +131,7 @@ func (s *statusJSON) addNodes(rows []*apiv1.StatusRow) (ownRows []*apiv1.StatusR
 			AgeMillis:    row.AgeMs,
 			RulesVersion: row.RulesVersion,
 			Alarms:       append([]string{}, row.Alarms...),
+			Recording:    newRecordingJSON(row.Recording),
 		})
 	}
 	return ownRows
@@ -219,6 +221,9 @@ func (s *statusJSON) printNodes(w io.Writer) {
 		cli.PrintTable(w, cli.Columns("node", "role", "lag", "age", "rules"), rows)
 	} else {
 		cli.Printf(w, "your institution runs no node; you use the node at %s\n", s.Endpoint)
+	}
+	for _, n := range s.OwnNodes {
+		n.Recording.print(w, cli.OneLine(n.Name))
 	}
 	cli.Printf(w, "nodes that are up in the whole network: %d of %d\n", s.NodesUp, s.NodeCount)
 	switch {

@@ -1,0 +1,73 @@
+package decisions
+
+import (
+	"sync"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
+
+// The present rate is the mean of the last rateSamples intervals of gapInterval, which is five minutes.
+const rateSamples = 30
+
+// sample has the bytes that were written to the logs Allowed and Advised until a time.
+type sample struct {
+	at      time.Time
+	written [2]int64
+}
+
+// writeRate remembers the last samples.
+type writeRate struct {
+	mu      sync.Mutex
+	samples [rateSamples]sample // a ring
+	count   int
+}
+
+func (w *writeRate) add(s sample) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.samples[max(0, w.count-rateSamples)%rateSamples].written == s.written {
+		w.count = 0 // an idle time says nothing about the load that follows it
+	}
+	w.samples[w.count%rateSamples] = s
+	w.count++
+}
+
+func (w *writeRate) oldest() (s sample, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.samples[max(0, w.count-rateSamples)%rateSamples], w.count > 0
+}
+
+func (r *Recorder) sampleRate(now time.Time) {
+	r.rate.add(sample{now, [2]int64{r.logs.Allowed.Stats().Written, r.logs.Advised.Stats().Written}})
+}
+
+// Recording says how long the disk holds the checks at the present rate, and how many were not recorded.
+// freeBytes is the space that the node may still take. The result is nil if no checks are recorded.
+func (r *Recorder) Recording(now time.Time, freeBytes int64) *apiv1.Recording {
+	if r.logs == nil {
+		return nil
+	}
+	allowed, advised := r.logs.Allowed.Stats(), r.logs.Advised.Stats()
+	wanted := r.logs.keepAllowed
+	if r.logs.journal != nil {
+		wanted = max(wanted, r.logs.journal.Keep)
+	}
+	recording := &apiv1.Recording{WantedMs: wanted.Milliseconds(), Unrecorded: allowed.Lost + advised.Lost}
+	first, hasSample := r.rate.oldest()
+	elapsed := now.Sub(first.at)
+	advisedBytes := advised.Written - first.written[1]
+	allBytes := advisedBytes + allowed.Written - first.written[0]
+	if !hasSample || elapsed <= 0 || allBytes == 0 {
+		return recording
+	}
+	// The Allowed log has borrowed the space that the Advised log does not use yet.
+	space := min(allowed.FullBytes, allowed.Bytes+max(0, freeBytes)) + advised.Bytes
+	periods := min(float64(space)/float64(allBytes), float64(advised.FullBytes)/float64(max(1, advisedBytes)))
+	recording.HoldsMs = max(1, int64(periods*float64(elapsed.Milliseconds())))
+	// With many stricter answers, their three eighths of the space decide.
+	recording.NeededBytes = int64(float64(max(allBytes, advisedBytes*8/3)) * wanted.Seconds() / elapsed.Seconds())
+	recording.DiskTooSmall = allowed.Bytes+freeBytes < allowed.FullBytes
+	return recording
+}

@@ -1,0 +1,111 @@
+package checklog
+
+import (
+	"encoding/hex"
+	"errors"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+var errMalformed = errors.New("the record is incomplete")
+
+// ReadDecision decodes a record that [IsFor] Decisions.
+func ReadDecision(record []byte) (*apiv1.Decision, error) {
+	d := &apiv1.Decision{}
+	var subject *apiv1.Subject
+	addSubject := func(s store.NoteSubject) {
+		subject = &apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}
+		d.Subjects = append(d.Subjects, subject)
+	}
+	addToken := func(lookup risk.TokenLookup) {
+		token := &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
+		if kind := lookup.Kind.String(); kind != subject.Kind {
+			token.Kind = kind
+		}
+		if lookup.Scope != (risk.Scope{}) {
+			token.Scope = &apiv1.Scope{Family: uint32(lookup.Scope.Family), Length: uint32(lookup.Scope.Length)}
+		}
+		subject.Tokens = append(subject.Tokens, token)
+	}
+	if err := decodeMessage(d, readSubjects(record, addSubject, addToken)); err != nil {
+		return nil, err
+	}
+	d.Payment.Phase = risk.Phase(record[phaseOffset]).String()
+	d.Payment.Purpose = risk.Purpose(record[purposeOffset]).String()
+	d.Answer.DecisionId = hex.EncodeToString(record[idOffset:hashOffset])
+	return d, nil
+}
+
+func decodeMessage(d *apiv1.Decision, message []byte) error {
+	if err := d.UnmarshalVT(message); err != nil {
+		return err
+	}
+	if d.Payment == nil || d.Answer == nil {
+		return errMalformed
+	}
+	return nil
+}
+
+// decodeNote fills note from a record, and reuses its slices. It returns false if the record is not for the journal.
+func decodeNote(note *store.PaymentNote, timeMillis int64, record []byte) bool {
+	if !IsFor(Journal, record) {
+		return false
+	}
+	*note = store.PaymentNote{
+		At: timeMillis, Check: [16]byte(record[idOffset:]),
+		Phase: risk.Phase(record[phaseOffset]), Purpose: risk.Purpose(record[purposeOffset]),
+		Subjects: note.Subjects[:0], Asked: note.Asked[:0], Told: note.Told[:0],
+	}
+	addSubject := func(s store.NoteSubject) { note.Subjects = append(note.Subjects, s) }
+	addToken := func(lookup risk.TokenLookup) { note.Asked = append(note.Asked, lookup) }
+	var d apiv1.Decision
+	if decodeMessage(&d, withoutFacts(readSubjects(record, addSubject, addToken))) != nil {
+		return false
+	}
+	note.Transaction, note.Amount, note.Currency = d.Payment.TransactionId, d.Payment.Amount, d.Payment.Currency
+	note.Size = d.Answer.Size
+	// The node has written the names itself. One that it cannot read becomes zero.
+	note.Advice, _ = risk.ParseAdvice(d.Answer.Advice)
+	for _, r := range d.Answer.Reasons {
+		if r.Rule == "" && r.Subject >= 0 && int(r.Subject) < len(note.Subjects) {
+			addListing(note, r)
+		}
+	}
+	return true
+}
+
+// withoutFacts cuts an encoded decision after its answer, because a full search decodes millions of them.
+func withoutFacts(message []byte) []byte {
+	const answerField = 8
+	for end := 0; ; {
+		number, _, size := protowire.ConsumeField(message[end:])
+		if size < 0 {
+			return nil
+		}
+		end += size
+		if number == answerField {
+			return message[:end]
+		}
+	}
+}
+
+// addListing adds the listing of a reason to note.Told. The answer has merged the listings of a case.
+func addListing(note *store.PaymentNote, r *apiv1.Reason) {
+	told := store.NotifiedListing{
+		Subject: uint8(r.Subject), Level: risk.Level(r.Level), Code: uint16(r.Code), Expires: r.ExpiresAtMs,
+	}
+	told.Listing, _ = risk.ParseItemID(r.Listing)
+	told.Advice, _ = risk.ParseAdvice(r.Advice)
+	told.List, _ = risk.ParseList(r.List)
+	for i := range note.Told {
+		if earlier := &note.Told[i]; earlier.Listing == told.Listing { // two subjects have the same identifier
+			earlier.Advice = max(earlier.Advice, told.Advice)
+			return
+		}
+	}
+	note.Told = append(note.Told, told)
+}

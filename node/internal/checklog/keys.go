@@ -1,0 +1,56 @@
+package checklog
+
+import (
+	"encoding/binary"
+
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// TokenKey returns the index key of a token. A token is a hash already, also of its kind.
+func TokenKey(token risk.Token) uint64 { return max(1, binary.LittleEndian.Uint64(token[:])) }
+
+// PaymentKey returns the index key that all checks of a payment share, or zero if the payment has no usable
+// transaction id. The id alone would be a poor key, because terminals of different merchants repeat it.
+func PaymentKey(q *check.Query) uint64 { return spread(paymentHash(q)) }
+
+// spread maps a hash to the whole range of keys, and zero to zero.
+func spread(hash uint32) uint64 { return uint64(hash) * 0x9e3779b97f4a7c15 }
+
+// paymentHash is FNV-1a of some of the fields of store.PaymentNote.PaymentKey. It is stored, so it cannot change.
+func paymentHash(q *check.Query) uint32 {
+	const prime = 1099511628211
+	id := q.Payment.TransactionID
+	if id == "" || len(id) >= risk.MaxNameBytes {
+		return 0
+	}
+	hash := (payeeKey(q.Subjects) ^ uint64(q.Payment.Amount)) * prime
+	for i := range len(id) {
+		hash = (hash ^ uint64(id[i])) * prime
+	}
+	return max(1, uint32(hash^hash>>32))
+}
+
+// payeeKey returns the key of the payee's identifier with the lowest kind.
+func payeeKey(subjects []check.Subject) (key uint64) {
+	lowest := risk.Kinds
+	for i := range subjects {
+		if s := &subjects[i]; s.Role == risk.RolePayee && len(s.Asked) > 0 && s.Kind < lowest {
+			lowest = s.Kind
+			key = TokenKey(risk.PrimaryToken(s.Kind, s.Asked).Token)
+		}
+	}
+	return key
+}
+
+// AppendKeys appends the further index keys of a record. It implements recordlog.Options.MoreKeys.
+func AppendKeys(keys []uint64, record []byte) []uint64 {
+	if !IsFor(Journal, record) {
+		return keys
+	}
+	keys = append(keys, spread(binary.LittleEndian.Uint32(record[hashOffset:])))
+	addToken := func(lookup risk.TokenLookup) { keys = append(keys, TokenKey(lookup.Token)) }
+	readSubjects(record, func(store.NoteSubject) {}, addToken)
+	return keys
+}
