@@ -47,6 +47,7 @@ func (w *workspace) setVelocity(q *Query) {
 	d := w.checker.config.Dynamics
 	w.addCounterNotes(d)
 	w.filledFacts.Moves = true
+	w.warmCounters(d.store)
 	hasPayer := slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return q.Subjects[s.subject].IsPayer() })
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
@@ -65,6 +66,14 @@ func (w *workspace) setVelocity(q *Query) {
 			mergeHabit(&w.facts.ByRole[s.role].Moves, &m)
 		}
 	}
+}
+
+func (w *workspace) warmCounters(store *counters.Store) {
+	hashes := make([]uint64, 0, counters.MaxWarmed)
+	for i := range min(len(w.countedSubjects), counters.MaxWarmed) {
+		hashes = append(hashes, w.countedSubjects[i].hash)
+	}
+	store.Warm(&w.payment, hashes)
 }
 
 // readsCounters reports whether a program, which may be nil, reads the counters of a subject of the check.

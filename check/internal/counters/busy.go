@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -244,6 +245,7 @@ func (t *totals) merge(other *totals) {
 type busyTable struct {
 	subjects []uint64 // 0 for a free entry
 	entries  []*busySubject
+	memory   *hugepages.Slab[busySubject]
 }
 
 func (t *busyTable) find(subject uint64) *busySubject {
@@ -261,7 +263,7 @@ func (t *busyTable) isFull(limit int) bool {
 func (t *busyTable) reserve(limit int) {
 	if len(t.subjects) < limit && !slices.Contains(t.subjects, 0) {
 		t.subjects = append(t.subjects, 0)
-		t.entries = append(t.entries, &busySubject{})
+		t.entries = append(t.entries, &t.memory.Make(1)[0])
 	}
 }
 

@@ -25,7 +25,7 @@ import (
 //	varint      amount
 //
 // Type 6 has for each busy subject its hash in 8 bytes, and then a varint for each number that
-// [busySubject.eachNumber] visits.
+// [busySubject.eachNumber] visits, and for each cell of its sketch.
 //
 // Type 7 has for each habit
 //
@@ -80,7 +80,7 @@ func (r *reader) recent(savedAt int64) (e recentPayment) {
 	return e
 }
 
-// eachNumber replaces each number of b by the result of visit, in the order of the format.
+// eachNumber replaces each number of b, except its cells, by the result of visit, in the order of the format.
 func (b *busySubject) eachNumber(visit func(int64) int64) {
 	short := func(n *uint32) { *n = uint32(visit(int64(*n))) }
 	long := func(n *int64) { *n = visit(*n) }
@@ -109,9 +109,6 @@ func (b *busySubject) eachNumber(visit func(int64) int64) {
 		short(&t.last)
 		short(&t.before)
 	}
-	for i := range b.parties.cells {
-		short(&b.parties.cells[i])
-	}
 }
 
 func (b *busySubject) appendTo(dst []byte, subject uint64) []byte {
@@ -120,6 +117,18 @@ func (b *busySubject) appendTo(dst []byte, subject uint64) []byte {
 		dst = binary.AppendVarint(dst, n)
 		return n
 	})
+	return b.parties.appendCells(dst)
+}
+
+// appendCells writes a varint for each cell. They are most of a save, so they do not go through eachNumber.
+func (c *partyCounter) appendCells(dst []byte) []byte {
+	for _, stamp := range &c.cells {
+		if stamp == 0 {
+			dst = append(dst, 0)
+		} else {
+			dst = binary.AppendVarint(dst, int64(stamp))
+		}
+	}
 	return dst
 }
 
@@ -127,6 +136,9 @@ func (r *reader) busy(into *busySubject) (subject uint64) {
 	subject = r.subject()
 	*into = busySubject{}
 	into.eachNumber(func(int64) int64 { return r.varint() })
+	for i := range into.parties.cells {
+		into.parties.cells[i] = uint32(r.varint())
+	}
 	r.require(into.paidCount >= 0)
 	return subject
 }

@@ -3,7 +3,6 @@ package counters
 import (
 	"iter"
 	"math"
-	"math/bits"
 
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -132,6 +131,7 @@ type habitTable struct {
 	entries []habit
 	heads   []uint32 // position of the first entry of each chain, plus 1
 	cursor  int      // where the search for an entry to evict continues
+	memory  *tableMemory[habit]
 	// lostUntil is the time of the last payment of the customer's habit that was evicted last.
 	lostUntil int64
 }
@@ -194,8 +194,7 @@ func (t *habitTable) grow(limit int) {
 }
 
 func (t *habitTable) resize(capacity int) {
-	t.entries = append(make([]habit, 0, capacity), t.entries...)
-	t.heads = make([]uint32, 1<<(bits.Len(uint(capacity))-1))
+	t.entries, t.heads = t.memory.resize(t.entries, capacity)
 	for position := range t.entries {
 		if t.entries[position].subject != 0 {
 			t.link(position)

@@ -1,12 +1,27 @@
 package counters
 
 import (
+	"math/bits"
 	"slices"
 	"time"
+
+	"github.com/risknet/risknet/internal/hugepages"
 )
 
 // maxRetention is the idle time after which a subject is forgotten even if there is enough memory.
 const maxRetention = time.Duration(IdleMillis) * time.Millisecond
+
+// tableMemory allocates one kind of table for all shards, which grow at about the same time.
+type tableMemory[Entry any] struct {
+	entries hugepages.Slab[Entry]
+	heads   hugepages.Slab[uint32]
+}
+
+// resize returns a copy of the entries with a new capacity, and empty heads for their chains.
+func (m *tableMemory[Entry]) resize(old []Entry, capacity int) (entries []Entry, heads []uint32) {
+	entries = append(m.entries.Make(capacity)[:0], old...)
+	return entries, m.heads.Make(1 << (bits.Len(uint(capacity)) - 1))
+}
 
 // eachShard calls visit for each shard, with its lock held.
 func (s *Store) eachShard(visit func(*shard)) {

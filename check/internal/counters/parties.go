@@ -36,6 +36,8 @@ type partyList struct {
 	parties [4 * busyPayments]Party
 	times   [4 * busyPayments]int64 // of each one's newest payment
 	length  int
+	// seen spares most new counterparties the search. Its word is chosen by the bits of a short hash.
+	seen [shortPartyBit]uint32
 }
 
 func (l *partyList) isFull() bool { return l.length == len(l.parties) }
@@ -44,8 +46,14 @@ func (l *partyList) add(party Party, at int64) {
 	if party == 0 {
 		return
 	}
-	for i, known := range l.parties[:l.length] {
-		if known.matches(party) {
+	word, bit := &l.seen[party%shortPartyBit], uint32(1)<<(party/shortPartyBit%32)
+	if party&fullParty == 0 {
+		bit = math.MaxUint32
+	}
+	mayBeKnown := *word&bit != 0
+	*word |= bit
+	for i := 0; mayBeKnown && i < l.length; i++ {
+		if known := l.parties[i]; known.matches(party) {
 			l.parties[i] = max(known, party) // the full hash
 			l.times[i] = max(l.times[i], at)
 			return
@@ -168,13 +176,20 @@ func (c *partyCounter) count(from, to int64, own Party, ownAt int64) int64 {
 	if listed <= exactParties {
 		return listed
 	}
-	stamped := 0
-	for _, stamp := range &c.cells {
-		if stamp-first <= last-first {
-			stamped++
-		}
+	return max(listed, int64(partyEstimates()[c.countCells(first, last)]))
+}
+
+// countCells returns the number of cells with first <= stamp <= last. It has no branches and takes four cells at a
+// time, because a check can call it a dozen times.
+func (c *partyCounter) countCells(first, last uint32) int {
+	span := uint64(last - first)
+	isOutside := func(stamp uint32) uint64 { return (span - uint64(stamp-first)) >> 63 }
+	var outside uint64
+	for i := 0; i < len(c.cells); i += 4 {
+		four := (*[4]uint32)(c.cells[i:])
+		outside += isOutside(four[0]) + isOutside(four[1]) + isOutside(four[2]) + isOutside(four[3])
 	}
-	return max(listed, int64(partyEstimates()[stamped]))
+	return len(c.cells) - int(outside)
 }
 
 // maxEstimate is the estimate for a full sketch.

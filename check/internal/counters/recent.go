@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"math"
-	"math/bits"
 	"slices"
 
 	"github.com/risknet/risknet/rules"
@@ -19,12 +18,17 @@ type recentPayment struct {
 	id       uint32 // the low bits of Payment.Key
 	currency Currency
 	back     uint16 // distance to the previous entry of its chain; 0 for none
+	shortcut uint16 // like back, but several links further; a hint that only Warm sets and reads
 	isPaid   bool
-	// isLate is set if an entry before this one has a later time. Otherwise a search for newer
-	// payments can end here.
-	isLate    bool
-	isUnsaved bool
+	flags    uint8
 }
+
+const (
+	// recentLate is set if an entry before this one has a later time. Otherwise a search for newer
+	// payments can end here.
+	recentLate = 1 << iota
+	recentUnsaved
+)
 
 // recentRing holds a shard's newest payments. A new one replaces the oldest, whoever made it. So
 // the memory covers the same time for all subjects, and no subject keeps old payments at the cost of
@@ -38,6 +42,7 @@ type recentRing struct {
 	added   uint32   // number of entries ever added
 	next    int      // position of the oldest entry, once the ring is full
 	newest  int64    // latest time of an entry
+	memory  *tableMemory[recentPayment]
 }
 
 const (
@@ -51,19 +56,25 @@ func (r *recentRing) head(subject uint64) *uint32 {
 	return &r.heads[mixBits(subject)&uint64(len(r.heads)-1)]
 }
 
+// positionAt returns the position of the entry after which age others were added.
+func (r *recentRing) positionAt(age uint64) int {
+	position := r.next - 1 - int(age)
+	if position < 0 {
+		position += len(r.entries)
+	}
+	return position
+}
+
 // since yields the positions and payments of a subject from a time on, the last added first.
 func (r *recentRing) since(subject uint64, from int64) iter.Seq2[int, *recentPayment] {
 	return func(yield func(int, *recentPayment) bool) {
 		for age := uint64(r.added - *r.head(subject)); age < uint64(len(r.entries)); {
-			position := r.next - 1 - int(age)
-			if position < 0 {
-				position += len(r.entries)
-			}
+			position := r.positionAt(age)
 			e := &r.entries[position]
 			if e.subject == subject && e.at >= from && !yield(position, e) {
 				return
 			}
-			if e.back == 0 || e.at < from && !e.isLate {
+			if e.back == 0 || e.at < from && e.flags&recentLate == 0 {
 				return
 			}
 			age += uint64(e.back)
@@ -85,12 +96,15 @@ func (r *recentRing) has(p *Payment) bool {
 func (r *recentRing) link(e *recentPayment) {
 	head := r.head(e.subject)
 	r.added++
-	e.back = 0
+	e.back, e.shortcut = 0, 0
 	if distance := r.added - *head; *head != 0 && distance <= maxRecent {
 		e.back = uint16(distance)
 	}
 	*head = r.added
-	e.isLate = e.at < r.newest
+	e.flags &^= recentLate
+	if e.at < r.newest {
+		e.flags |= recentLate
+	}
 	r.newest = max(r.newest, e.at)
 }
 
@@ -102,8 +116,7 @@ func (r *recentRing) grow(limit int) {
 }
 
 func (r *recentRing) resize(capacity int) {
-	r.entries = append(make([]recentPayment, 0, capacity), r.entries...)
-	r.heads = make([]uint32, 1<<(bits.Len(uint(capacity))-1))
+	r.entries, r.heads = r.memory.resize(r.entries, capacity)
 	r.relink()
 }
 

@@ -107,7 +107,7 @@ func (s *Store) touchGroup(t table, sh *shard, group int) {
 }
 
 func (s *Store) touchRecent(sh *shard, position int) {
-	sh.recent.entries[position].isUnsaved = true
+	sh.recent.entries[position].flags |= recentUnsaved
 	s.touchGroup(ofRecent, sh, position/recentPerGroup)
 }
 
@@ -217,9 +217,11 @@ func (s *Store) writeGroup(w *portionWriter, t table, index int) {
 func (w *portionWriter) writeRecent(e *recentPayment) {
 	switch {
 	case w.bounds.isExpired(e.at):
-		*e = recentPayment{at: e.at, back: e.back, isLate: e.isLate} // the chain leads through it
-	case e.subject != 0 && (w.isWhole || e.isUnsaved):
-		e.isUnsaved = e.isUnsaved && w.isCopy
+		*e = recentPayment{at: e.at, back: e.back, flags: e.flags & recentLate} // the chain leads through it
+	case e.subject != 0 && (w.isWhole || e.flags&recentUnsaved != 0):
+		if !w.isCopy {
+			e.flags &^= recentUnsaved
+		}
 		w.data = e.appendTo(w.data, w.now)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/internal/prefetch"
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -60,8 +60,13 @@ func New(bytes int64, payments, habits int) *Store {
 	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(max(1, payments))}
 	s.limits.busy = max(minBusy, bytesEach/busyDivisor/BytesPerBusySubject)
 	s.limits.recent = min(maxRecent, max(firstEntries, (bytesEach-bytesEach/busyDivisor)/bytesPerRecent))
+	empty := shard{
+		recent: recentRing{memory: &tableMemory[recentPayment]{}},
+		habits: habitTable{memory: &tableMemory[habit]{}},
+		busy:   busyTable{memory: &hugepages.Slab[busySubject]{}},
+	}
 	for i := range s.shards {
-		s.shards[i].index = i
+		s.shards[i] = shard{index: i, recent: empty.recent, habits: empty.habits, busy: empty.busy}
 		s.shards[i].recent.resize(firstEntries)
 	}
 	s.SetMaxHabits(habits)
@@ -76,10 +81,14 @@ func (s *Store) SetMaxHabits(habits int) {
 	}
 }
 
+func (s *Store) shardOf(subject uint64) *shard {
+	i, _ := bits.Mul64(mixBits(subject), uint64(len(s.shards)))
+	return &s.shards[i]
+}
+
 // lock locks the shard of a subject.
 func (s *Store) lock(subject uint64) *shard {
-	i, _ := bits.Mul64(mixBits(subject), uint64(len(s.shards)))
-	sh := &s.shards[i]
+	sh := s.shardOf(subject)
 	sh.mu.Lock()
 	return sh
 }
@@ -110,8 +119,6 @@ func (s *Store) Read(p *Payment, into *rules.Velocity) {
 	s.inherit(p)
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
-	prefetch.Line(sh.habits.head(p.Subject))
-	prefetch.Line(sh.recent.head(p.Subject))
 	earlier := s.payments.find(p)
 	s.readHabit(sh, p, &earlier, into)
 	if !p.readsCounts() {
