@@ -28,6 +28,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
 // Config holds the components shared with the gRPC server for the same services.
@@ -89,7 +91,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusNotFound, status.New(codes.Unimplemented, fmt.Sprintf("%s: this path is not a method; see /openapi.json", r.URL.Path)))
 		return
 	}
-	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {
+	if !isJSON(r.Header.Get("Content-Type")) {
 		w.Header().Set("Accept-Post", "application/json")
 		writeError(w, http.StatusUnsupportedMediaType, status.New(codes.InvalidArgument, fmt.Sprintf("Content-Type: %q is not supported; send application/json", r.Header.Get("Content-Type"))))
 		return
@@ -102,6 +104,14 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_, _ = w.Write(body)
+}
+
+func isJSON(contentType string) bool {
+	if contentType == "application/json" {
+		return true
+	}
+	mediaType, _, err := mime.ParseMediaType(contentType)
+	return err == nil && mediaType == "application/json"
 }
 
 func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method) ([]byte, error) {
@@ -119,6 +129,7 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method) ([]byt
 	if err != nil {
 		return nil, err
 	}
+	defer request.Free()
 	response, err := m.Handler(m.service, ctx, func(dst any) error { return h.config.Codec.Unmarshal(request, dst) }, h.config.Before)
 	if err != nil {
 		return nil, err
@@ -176,24 +187,39 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 	if err := rejectMajorUnits(m.path, body, message.ProtoReflect().Descriptor()); err != nil {
 		return nil, err
 	}
-	body = clearPlaceholderTransactionIDs(body)
-	if err := protojson.Unmarshal(body, message); err != nil {
-		return nil, explainJSONError(body, message.ProtoReflect().Descriptor(), err)
+	if protojson.Unmarshal(body, message) != nil {
+		body = clearPlaceholderTransactionIDs(body)
+		if err := protojson.Unmarshal(body, message); err != nil {
+			return nil, explainJSONError(body, message.ProtoReflect().Descriptor(), err)
+		}
 	}
-	data, err := proto.Marshal(message)
-	return mem.BufferSlice{mem.SliceBuffer(data)}, err
+	return h.config.Codec.Marshal(message)
 }
 
-// encodeResponse encodes a response as compact JSON. It strips the whitespace that protojson
-// deliberately varies between builds.
-func (h *Handler) encodeResponse(m *method, response any) ([]byte, error) {
+// responseMessage decodes a response that a method has returned in its binary form.
+func (h *Handler) responseMessage(m *method, response any) (proto.Message, error) {
+	if message, isMessage := response.(proto.Message); isMessage {
+		return message, nil
+	}
 	data, err := h.config.Codec.Marshal(response)
 	if err != nil {
 		return nil, err
 	}
 	defer data.Free()
 	message := m.responseType.New().Interface()
-	if err := proto.Unmarshal(data.Materialize(), message); err != nil {
+	return message, proto.Unmarshal(data.Materialize(), message)
+}
+
+// encodeResponse encodes a response as compact JSON. It strips the whitespace that protojson
+// deliberately varies between builds.
+func (h *Handler) encodeResponse(m *method, response any) ([]byte, error) {
+	if answer, isAnswer := response.(*apiv1.CheckResponse); isAnswer {
+		if text := encodePlainAnswer(answer); text != nil {
+			return text, nil
+		}
+	}
+	message, err := h.responseMessage(m, response)
+	if err != nil {
 		return nil, err
 	}
 	encoded, err := protojson.Marshal(message)

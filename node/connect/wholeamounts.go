@@ -20,6 +20,9 @@ var (
 
 // rejectMajorUnits rejects amounts that appear to be in yuan instead of fen.
 func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDescriptor) error {
+	if !mayHaveDecimalAmount(body) {
+		return nil
+	}
 	for _, service := range strictServices {
 		if !strings.HasPrefix(path, service) {
 			continue
@@ -27,9 +30,6 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 		if match := decimalPointPattern.FindSubmatch(body); match != nil {
 			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; use minor units, such as 5000 for 50 yuan")
 		}
-	}
-	if !bytes.Contains(body, []byte(".")) { // fast path
-		return nil
 	}
 	match := twoDecimalsPattern.FindSubmatchIndex(body)
 	if match == nil {
@@ -39,6 +39,20 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 		return newFieldError(fieldPath, explainValue(field, string(body[match[2]:match[3]])))
 	}
 	return nil // unknown field; protojson reports it
+}
+
+// mayHaveDecimalAmount spares nearly all requests the patterns, which take longer than a check.
+func mayHaveDecimalAmount(body []byte) bool {
+	for {
+		_, rest, found := bytes.Cut(body, []byte(`mount"`))
+		if !found {
+			return false
+		}
+		body = bytes.TrimLeft(rest, " \t\n\f\r:\"-0123456789")
+		if bytes.HasPrefix(body, []byte(".")) {
+			return true
+		}
+	}
 }
 
 // placeholderIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
