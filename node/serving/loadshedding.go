@@ -41,6 +41,8 @@ type loadShedder struct {
 	lastStart          atomic.Int64 // time when the last call started
 	callCost           atomic.Int64 // estimated delay per queued call, in ns
 
+	started [startedSlots]atomic.Int64 // serial numbers of the calls that started last
+
 	queuedBytes atomic.Int64 // bytes of queued messages on all streams
 
 	refusedOnArrival, refusedLate, expired prometheus.Counter
@@ -52,6 +54,7 @@ type loadShedder struct {
 const (
 	// minQueueToShed is the queue length below which no call is refused.
 	minQueueToShed = 64
+	startedSlots   = 16 * minQueueToShed
 	// A refused caller is told to retry after retryDelayFactor * maxWait.
 	retryDelayFactor = 5
 	// When a call is refused on arrival, gRPC retains a 300-byte timer until the call's deadline.
@@ -142,8 +145,9 @@ func (l *loadShedder) start(ctx context.Context) error {
 	now := l.clock()
 	waited := now - call.arrivedAt
 	l.lastStart.Store(now)
-	if call.serial > l.lastStartedSerial.Load() {
-		l.lastStartedSerial.Store(call.serial)
+	l.started[call.serial%startedSlots].Store(call.serial)
+	for last := l.lastStartedSerial.Load(); last < call.serial; last = l.lastStartedSerial.Load() {
+		l.lastStartedSerial.CompareAndSwap(last, call.serial)
 	}
 	if call.ahead >= minQueueToShed/8 { // a short queue says little about the cost per call
 		cost := l.callCost.Load()
@@ -153,11 +157,24 @@ func (l *loadShedder) start(ctx context.Context) error {
 	case ctx.Err() != nil:
 		l.expired.Inc()
 		return status.FromContextError(ctx.Err()).Err()
-	case l.maxWait > 0 && waited > int64(l.maxWait) && l.lastAcceptedSerial.Load()-call.serial >= minQueueToShed:
+	case l.maxWait > 0 && waited > int64(l.maxWait) && l.hasQueueBehind(call.serial):
 		l.refusedLate.Inc()
 		return l.errOverloaded
 	}
 	return nil
+}
+
+// hasQueueBehind reports whether at least minQueueToShed later calls are still waiting. Later arrivals alone are no
+// sign of overload. Each thread has its own queue of goroutines, so while the operating system or the garbage
+// collector holds up one thread, hundreds of calls from a few callers overtake the calls in its queue.
+func (l *loadShedder) hasQueueBehind(serial int64) bool {
+	newest, waiting := l.lastAcceptedSerial.Load(), 0
+	for later := newest; later > max(serial, newest-startedSlots) && waiting < minQueueToShed; later-- {
+		if l.started[later%startedSlots].Load() < later {
+			waiting++
+		}
+	}
+	return waiting == minQueueToShed
 }
 
 // refuse answers every check in a stream message with the overload error.

@@ -87,6 +87,18 @@ func TestCallsThatWaitedTooLongAreRefused(t *testing.T) {
 	}
 }
 
+func TestCallThatFewCallersOvertookIsAnswered(t *testing.T) {
+	shedder := newTestShedder(t)
+	heldUp := shedder.arriveAll(t.Context(), 1)[0]
+	for range 30 {
+		shedder.startAll(shedder.arriveAll(t.Context(), 49), 50*time.Microsecond)
+	}
+	shedder.arriveAll(t.Context(), 49)
+	if err := shedder.start(heldUp); err != nil {
+		t.Error(err)
+	}
+}
+
 // startAll starts the calls in order, advancing the clock by duration before each.
 func (shedder *testShedder) startAll(calls []context.Context, duration time.Duration) {
 	for _, call := range calls {
