@@ -72,10 +72,11 @@ const (
 	// small enough for a node's message size limit, even if each question has risk.MaxTokenLookups
 	// tokens.
 	batchRows = 128
-	// batchWindow is the initial limit on the number of unanswered batches. If the node refuses
-	// checks because they have waited too long, the limit is halved, down to minBatchWindow.
-	batchWindow     = 16
-	minBatchWindow  = 2
+	// batchWindow is the limit on unanswered batches. With more, a busy node could refuse one and answer
+	// the next, which would then be sent, counted and recorded again.
+	batchWindow = 2
+	// preparedBatches is how far reading and hashing may be ahead of sending.
+	preparedBatches = 16
 	defaultPatience = time.Minute
 )
 
@@ -102,7 +103,6 @@ type checkRun struct {
 	hasPayeeColumn     bool
 	keys               atomic.Pointer[Keyring]
 	batchesInFileOrder chan *batch
-	window             int      // current limit on unanswered batches
 	unanswered         []*batch // left over from a broken stream; to be sent again
 	answered           int
 	unknownWords       tally.Values
@@ -137,12 +137,11 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 		sameFieldPairs:     columnsSharingField(rows.Columns),
 		exceptions:         exceptions,
 		hasPayeeColumn:     slices.ContainsFunc(rows.Columns, isPayeeColumn),
-		batchesInFileOrder: make(chan *batch, batchWindow),
-		window:             batchWindow,
+		batchesInFileOrder: make(chan *batch, preparedBatches),
 		lastAnswerAt:       time.Now(),
 	}
 	run.keys.Store(keys)
-	work := make(chan *batch, batchWindow)
+	work := make(chan *batch, preparedBatches)
 	var group errgroup.Group
 	group.Go(func() error { return run.readBatches(ctx, rows, work) })
 	for range runtime.GOMAXPROCS(0) {
@@ -306,9 +305,6 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 			}
 			run.keys.Store(keys)
 		}
-		if nodeBusy {
-			run.window = max(minBatchWindow, run.window/2)
-		}
 	}
 }
 
@@ -324,7 +320,7 @@ func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterfac
 	if err != nil {
 		return err
 	}
-	inFlight := make(chan *batch, run.window-1) // -1 for the batch that is being received
+	inFlight := make(chan *batch, batchWindow-1) // -1 for the batch that is being received
 	var sender sync.WaitGroup
 	resend := run.unanswered
 	sender.Go(func() { run.send(ctx, stream, resend, inFlight) })
@@ -397,13 +393,9 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 				len(out.Checks), len(b.questions))
 		}
 		for _, response := range out.Checks {
-			if codes.Code(response.ErrorCode) != codes.ResourceExhausted {
-				continue
-			}
-			if run.window > minBatchWindow {
+			if codes.Code(response.ErrorCode) == codes.ResourceExhausted {
 				return errNodeBusy
 			}
-			return status.Error(codes.ResourceExhausted, response.Error)
 		}
 		for i, response := range out.Checks {
 			answer := &b.answers[b.answerIndex[i]]

@@ -298,8 +298,6 @@ func TestCertificateFromAnotherCAIsRejected(t *testing.T) {
 	}
 }
 
-// A node refuses batches that have waited too long behind others of the same run. The checker sends them to the same
-// node again, fewer at a time.
 func TestCheckerResendsBatchesRefusedByBusyNode(t *testing.T) {
 	text, listed, want := deviceFile(t, 5000)
 	p := newPKI(t)
