@@ -91,8 +91,8 @@ func (r *Replica) compactLargeLogLoop() {
 }
 
 // lastUnneededIndex returns the last entry that no other server needs. known is false for a leader that has just
-// started. The last entry that another server has is also needed, because raft names it when it
-// sends the next one.
+// started. The last entries that another server has confirmed are also needed: when a connection
+// breaks, raft drops the answers that it has not read yet, and sends those entries again.
 func (r *Replica) lastUnneededIndex() (needed uint64, known bool) {
 	running := r.trans.replica.Load()
 	if running == nil {
@@ -105,7 +105,7 @@ func (r *Replica) lastUnneededIndex() (needed uint64, known bool) {
 	for _, s := range running.Servers() {
 		if s.ID != r.cfg.ID {
 			c, _ := r.peers.lastSeenInAnyTerm(s.ID)
-			needed = min(needed, max(c.matched, 1)-1)
+			needed = min(needed, c.matched-min(c.matched, maxInFlight+1))
 		}
 	}
 	return needed, true

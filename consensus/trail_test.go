@@ -46,7 +46,7 @@ func TestLeaderKeepsTheEntriesOfALateServer(t *testing.T) {
 		n.editConfig = limitLogBytes
 		n.startVoters(3)
 		leader := n.leader()
-		publishMany(n, leader, 20)
+		publishMany(n, leader, maxInFlight+20)
 		n.waitUntilAllEqual(n.servers...)
 		others := withoutServer(n.servers, leader)
 		late, other := others[0], others[1]
