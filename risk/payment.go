@@ -79,6 +79,10 @@ type Reason struct {
 	// payee's money; see [Measures.Advice]. It is set only from protocol 8 on, and only for advice
 	// that is stricter than [Observe].
 	AppliesToPayer bool
+
+	IsOwn                    bool // it comes from the institution's own rule set, or is about its facts
+	Limit                    AmountLimit
+	PublicText, PublicTextZH string // what a customer may be told about a rule; may be empty
 }
 
 // SubjectWeight is the combined [Weight] of all listings about one subject.
@@ -119,6 +123,10 @@ type Verdict struct {
 	Head         Head
 	AgeMillis    int64 // time since the node was last known to be up to date
 	Stale        bool
+
+	Limit         AmountLimit // see [Limits.Smallest]
+	OwnRules      string      // id of the institution's own rule set, if it has run
+	NetworkAdvice Advice      // with OwnRules: the advice without that set
 }
 
 // ValidPaymentCache caches the currency, countries, channel and scene (domestic or cross-border) of a

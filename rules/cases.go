@@ -37,7 +37,7 @@ func (r Result) DiffText() i18n.Text { return r.diff }
 // or by kind, such as device. The field "present" names the subjects that occur in the payment.
 // "seen" sets the counters of their earlier payments, and "listed" describes their listings (entries
 // on risk lists). A listed subject is automatically present. Its listing is also merged into
-// [Facts.Any], the summary of all subjects.
+// [Facts.Any], the summary of all subjects. "facts" has the values of own facts, and want.limit an amount.
 //
 // A test passes if the advice is as wanted, exactly the wanted rules and shadow rules fire, and no
 // rule fails at run time. A shadow rule is evaluated, but does not change the advice.
@@ -76,13 +76,14 @@ type test struct {
 	advice risk.Advice
 	rules  []string
 	shadow []string
+	limit  risk.AmountLimit // compared only if it is set
 }
 
 func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	t := &test{}
 	defer func() { reader.testName = "" }()
 	reader.testName = valueOf(node, "name")
-	fields := reader.fields(node, i18n.Textf("{yaml}the test"), "name", "phase", "payment", "present", "listed", "seen", "want")
+	fields := reader.fields(node, i18n.Textf("{yaml}the test"), "name", "phase", "payment", "present", "listed", "seen", "facts", "want")
 	t.name = reader.text(reader.requiredField(fields, node, "name", "describe what the test checks"), "name", risk.MaxTextBytes)
 	if value := fields["payment"]; value != nil {
 		reader.readPayment(value, &t.facts.Payment)
@@ -106,6 +107,9 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	}
 	if value := fields["seen"]; value != nil {
 		reader.readTestVelocity(value, &t.facts)
+	}
+	if value := fields["facts"]; value != nil {
+		t.facts.Own = reader.readTestFacts(p, value)
 	}
 	if value := reader.requiredField(fields, node, "want", "specify the expected advice and the rules that should fire, such as {advice: deny, rules: [id]}"); value != nil {
 		reader.readWant(p, value, t)
@@ -232,7 +236,10 @@ func (a *SubjectFacts) merge(b *SubjectFacts) {
 }
 
 func (reader *yamlReader) readWant(p *Program, node *yaml.Node, t *test) {
-	fields := reader.fields(node, "want", "advice", "rules", "shadow")
+	fields := reader.fields(node, "want", "advice", "rules", "shadow", "limit")
+	if value := fields["limit"]; value != nil {
+		t.limit = risk.AmountLimit{Amount: reader.number(value, "want.limit", 0, 1<<62), IsSet: true}
+	}
 	if value := reader.requiredField(fields, node, "advice", "specify the expected advice; use allow if no rule should fire"); value != nil {
 		advice, err := risk.ParseAdvice(value.Value)
 		if err != nil {
@@ -245,10 +252,12 @@ func (reader *yamlReader) readWant(p *Program, node *yaml.Node, t *test) {
 			return nil
 		}
 		for _, item := range reader.list(fields[name], "want."+name) {
-			if !slices.ContainsFunc(p.Rules(), func(r *Rule) bool { return r.ID == item.Value }) {
+			index := slices.IndexFunc(p.Rules(), func(r *Rule) bool { return r.ID == item.Value || r.ID == OwnPrefix+item.Value })
+			if index < 0 {
 				reader.errorAt(item, "the rule set has no rule %q", item.Value)
+				continue
 			}
-			ids = append(ids, item.Value)
+			ids = append(ids, p.Rules()[index].ID)
 		}
 		return ids
 	}
@@ -269,6 +278,13 @@ func (t *test) diff(d *Decision) i18n.Text {
 	}
 	if got, want := sortedIDs(d.Failed, nil); !slices.Equal(got, want) {
 		parts = append(parts, i18n.Textf("failed rules are %v, want %v", got, want))
+	}
+	switch got := d.limit(); {
+	case !t.limit.IsSet || got == t.limit:
+	case got.IsSet:
+		parts = append(parts, i18n.Textf("limit is %d, want %d", got.Amount, t.limit.Amount))
+	default:
+		parts = append(parts, i18n.Textf("there is no limit, want %d", t.limit.Amount))
 	}
 	if len(parts) == 0 {
 		return i18n.Text{}

@@ -27,6 +27,8 @@ type closureCompiler struct {
 	ast   *ast.AST
 	table *factCatalog
 	loop  string // the current loop variable
+
+	allowsArithmetic bool // the caller tests Facts.needsCEL; see arithmetic.go
 }
 
 func (c *closureCompiler) kind(e ast.Expr) types.Kind { return c.ast.GetType(e.ID()).Kind() }
@@ -272,6 +274,9 @@ func (c *closureCompiler) num(e ast.Expr) numFunc {
 }
 
 func (c *closureCompiler) callNum(call ast.CallExpr) numFunc {
+	if c.allowsArithmetic && checkedOperators[call.FunctionName()] != nil {
+		return c.arithmetic(call)
+	}
 	args := call.Args()
 	switch call.FunctionName() {
 	case operators.Divide, operators.Modulo:

@@ -36,9 +36,12 @@ type compiledRule struct {
 	*Rule
 	ast             *cel.Ast
 	remainingGuards []guard
-	celProgram      cel.Program // the whole condition in cel-go; nil if the guards suffice
-	needsListingOf  subjects    // the rule fires only if one of these is listed; 0 if no listing is needed
-	listingGroups   []subjects  // for each guard that requires a listing, the subjects that it tests
+	celProgram      cel.Program    // the whole condition in cel-go; nil if the guards suffice
+	arithmetic      flagFunc       // usually stands in for celProgram; may be nil
+	amount          *compiledLimit // nil if the rule names no amount
+	ownListings     subjects       // subjects whose listings an own rule reads
+	needsListingOf  subjects       // the rule fires only if one of these is listed; 0 if no listing is needed
+	listingGroups   []subjects     // for each guard that requires a listing, the subjects that it tests
 	indexKey        indexKeyChoice
 	velocity        subjects // subjects whose velocity counters the rule reads
 	windows         uint8    // bit set of the time windows of those counters
@@ -62,10 +65,11 @@ type guard struct {
 
 // Compile reads, validates and compiles a rule set. If the source is invalid, the error is a
 // [Problems] that lists every problem.
-func Compile(source []byte) (*Program, error) { return compileSet(parse(source), source) }
+func Compile(source []byte) (*Program, error) { return compileSet(parseForHub(source), source) }
 
 func compileSet(set *Set, source []byte) (*Program, error) {
 	p := &Program{set: set, hash: sha256.Sum256(source), table: newTable(set.UTCOffset)}
+	p.table.addDeclared(set.Facts)
 	environment, err := newEnvironment(p.table)
 	if err != nil {
 		return nil, fmt.Errorf("declare the facts: %w", err)
@@ -82,9 +86,9 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	if err := set.reader.problems.asError(); err != nil {
 		return nil, err
 	}
-	set.reader = nil // the text is not needed any more
+	set.reader, set.facts = nil, nil // the text is not needed any more
 	for _, r := range set.Rules {
-		r.when = nil
+		r.when, r.limit = nil, nil
 	}
 	p.buildIndexes()
 	p.celPrograms = sync.OnceValues(func() ([]cel.Program, error) { return buildCostLimitedPrograms(environment, p.rules) })
@@ -148,10 +152,14 @@ func (c *compiler) compile(r *Rule) *compiledRule {
 		c.errorAt(r, offset, "%s", message)
 		return nil
 	}
+	if rule != nil && r.Limit != "" {
+		c.addLimit(rule)
+	}
 	return rule
 }
 
-func (c *compiler) compileCondition(r *Rule) *compiledRule {
+// checkExpression parses r.When and checks its types. It returns nil if it has reported a problem.
+func (c *compiler) checkExpression(r *Rule) *cel.Ast {
 	text := r.when.Value
 	if nested := bracketDepth(text); nested > maxDepth {
 		c.errorAt(r, 0, "the expression nests %d brackets deep; at most %d are allowed", nested, maxDepth)
@@ -168,6 +176,14 @@ func (c *compiler) compileCondition(r *Rule) *compiledRule {
 	checked, issues := c.env.Check(parsed)
 	if issues.Err() != nil {
 		c.reportIssues(r, parsed, issues)
+		return nil
+	}
+	return checked
+}
+
+func (c *compiler) compileCondition(r *Rule) *compiledRule {
+	checked := c.checkExpression(r)
+	if checked == nil {
 		return nil
 	}
 	if !checked.OutputType().IsExactType(cel.BoolType) {
@@ -230,11 +246,10 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 	rule := &compiledRule{Rule: r, ast: checked}
 	guardsSuffice := true
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
-	rule.velocity, rule.windows = closures.countersRead()
-	rule.products = closures.readsFact(func(f *fact) bool { return f.isAboutProducts })
-	rule.habits = closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 && !f.isAboutToday })
-	rule.today = closures.readsFact(func(f *fact) bool { return f.isAboutToday })
-	rule.stolenCardSigns = closures.readsFact(func(f *fact) bool { return f.isAboutStolenCard })
+	rule.addNeededFacts(closures)
+	if c.reader.isOwn {
+		rule.ownListings = closures.listingsRead()
+	}
 	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {
 		test := closures.flag(e)
@@ -263,7 +278,20 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 		return nil
 	}
 	rule.celProgram = celProgram
+	closures.allowsArithmetic = true
+	rule.arithmetic = closures.flag(closures.ast.Expr())
 	return rule
+}
+
+// addNeededFacts records what a node has to count or look up for one expression of the rule.
+func (r *compiledRule) addNeededFacts(closures *closureCompiler) {
+	velocity, windows := closures.countersRead()
+	r.velocity |= velocity
+	r.windows |= windows
+	r.products = r.products || closures.readsFact(func(f *fact) bool { return f.isAboutProducts })
+	r.habits = r.habits || closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 && !f.isAboutToday })
+	r.today = r.today || closures.readsFact(func(f *fact) bool { return f.isAboutToday })
+	r.stolenCardSigns = r.stolenCardSigns || closures.readsFact(func(f *fact) bool { return f.isAboutStolenCard })
 }
 
 // errorAt reports a problem at a character offset in the rule's expression.

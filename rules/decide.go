@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"math/bits"
 
 	"github.com/risknet/risknet/risk"
@@ -9,12 +10,13 @@ import (
 // Decision is the result of evaluating the rules for one payment. Passing it to [Program.Decide]
 // again overwrites its slices.
 type Decision struct {
-	Advice  risk.Advice   // strictest advice of Fired and Failed; Allow if there is none
-	Fired   []*Rule       // rules that fired, in rule set order
-	Given   []risk.Advice // the advice given by each fired rule, after capping; see [Program.Decide]
-	Grounds []Grounds     // why each of those rules fired
-	Shadow  []*Rule       // shadow rules that fired or failed
-	Failed  []*Rule       // rules that failed to evaluate; their advice is [Program.OnError]
+	Advice  risk.Advice        // strictest advice of Fired and Failed; Allow if there is none
+	Fired   []*Rule            // rules that fired, in rule set order
+	Given   []risk.Advice      // the advice given by each fired rule, after capping; see [Program.Decide]
+	Grounds []Grounds          // why each of those rules fired
+	Limits  []risk.AmountLimit // the amount of each of those rules
+	Shadow  []*Rule            // shadow rules that fired or failed
+	Failed  []*Rule            // rules that failed to evaluate; their advice is [Program.OnError]
 
 	// Unknown holds values of fields such as the channel that are neither documented nor used in a
 	// rule. See [Program.RuleAffectedByUnknownWords].
@@ -24,6 +26,7 @@ type Decision struct {
 	cachedProgram *Program
 	cachedRules   bitset // rules of cachedIndex that can match those words
 	cachedIndex   *index
+	unlisted      *Facts // scratch space for ownAdviceLimit
 }
 
 // usesStandardWords is a cached [Program.hasStandardWords]. Words are the values of fields such as
@@ -68,6 +71,7 @@ func (d *Decision) markByWords(idx *index, f *Facts, isStandard bool, marked *bi
 func (p *Program) Decide(f *Facts, d *Decision) {
 	d.Advice = risk.Allow
 	d.Fired, d.Given, d.Grounds = d.Fired[:0], d.Given[:0], d.Grounds[:0]
+	d.Limits = d.Limits[:0]
 	d.Shadow, d.Failed, d.Unknown = d.Shadow[:0], d.Failed[:0], d.Unknown[:0]
 	phase := phaseOf(f.Payment.Phase)
 	idx := &p.index[phase]
@@ -84,8 +88,16 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 	for w, word := range marked[:idx.bitsetLen] {
 		for ; word != 0; word &= word - 1 {
 			r := idx.rules[w*64+bits.TrailingZeros64(word)]
-			if fires, err := r.fires(p.table, f, spellings); fires || err != nil {
-				d.addRule(r.Rule, err, p.set.OnError[phase], r.adviceLimit(f, listed), r.grounds(listed))
+			fires, err := r.fires(p.table, f, spellings)
+			switch {
+			case !fires && err == nil:
+			case r.Mode == Shadow:
+				d.Shadow = append(d.Shadow, r.Rule)
+			case err != nil:
+				d.Failed = append(d.Failed, r.Rule)
+				d.Advice = max(d.Advice, p.set.OnError[phase])
+			default:
+				d.addFired(p, r, f, listed, spellings)
 			}
 		}
 	}
@@ -127,6 +139,12 @@ func (r *compiledRule) run(guards []guard, t *factCatalog, f *Facts) (bool, erro
 	if r.celProgram == nil {
 		return true, nil
 	}
+	if r.arithmetic != nil {
+		f.needsCEL = false
+		if fires := r.arithmetic(f); !f.needsCEL {
+			return fires, nil
+		}
+	}
 	value, _, err := r.celProgram.Eval(activation{t, f})
 	if err != nil {
 		return false, err
@@ -134,21 +152,17 @@ func (r *compiledRule) run(guards []guard, t *factCatalog, f *Facts) (bool, erro
 	return value.Value() == true, nil
 }
 
-// addRule records a rule that fired or failed. If adviceCap is not zero, it caps the rule's advice.
-func (d *Decision) addRule(r *Rule, err error, onError, adviceCap risk.Advice, grounds Grounds) {
-	advice := r.Advice
-	if adviceCap != 0 {
-		advice = min(advice, adviceCap)
+// addFired records a rule that fired, with its capped advice.
+func (d *Decision) addFired(p *Program, r *compiledRule, f *Facts, listed subjects, spellings *paymentSpellings) {
+	advice := min(r.Advice, cmp.Or(r.adviceLimit(f, listed), risk.Deny))
+	if r.ownListings&listed != 0 {
+		advice = min(advice, cmp.Or(d.ownAdviceLimit(p, r, f, spellings), risk.Deny))
 	}
-	switch {
-	case r.Mode == Shadow:
-		d.Shadow = append(d.Shadow, r)
-		return
-	case err != nil:
-		d.Failed = append(d.Failed, r)
-		advice = onError
-	default:
-		d.Fired, d.Given, d.Grounds = append(d.Fired, r), append(d.Given, advice), append(d.Grounds, grounds)
+	var limit risk.AmountLimit
+	if advice == risk.Limit {
+		limit = r.amount.compute(p.table, f, spellings == nil)
 	}
+	d.Fired, d.Given = append(d.Fired, r.Rule), append(d.Given, advice)
+	d.Grounds, d.Limits = append(d.Grounds, r.grounds(listed)), append(d.Limits, limit)
 	d.Advice = max(d.Advice, advice)
 }

@@ -24,7 +24,9 @@ type Facts struct {
 	Any     SubjectFacts             // all subjects of the check combined
 	ByRole  [risk.Roles]SubjectFacts // the payer, the payee, others
 	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
+	Own     *OwnFacts                // from [Program.ReadFacts] of the deciding program; nil means the defaults
 
+	needsCEL bool  // a closure could not compute its result
 	loopCode int64 // current risk code in a CEL exists() or all() loop
 }
 

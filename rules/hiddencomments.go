@@ -20,7 +20,7 @@ import (
 // therefore still accept them. CompileNew accepts such a rule only if it already occurs in one of
 // the known rule sets.
 func CompileNew(source []byte, known ...[]byte) (*Program, error) {
-	set := parse(source)
+	set := parseForHub(source)
 	set.reader.isNewSource = true
 	for _, text := range known {
 		if knownSet, err := Parse(text); err == nil {

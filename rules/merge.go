@@ -77,6 +77,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 func (r *Rule) isEqual(other *Rule) bool {
 	a, b := *r, *other
 	a.Line, b.Line, a.when, b.when = 0, 0, nil, nil
+	a.limit, b.limit = nil, nil
 	return a == b
 }
 

@@ -146,6 +146,9 @@ func (v *review) reportStopRate(r *reviewedRule) {
 // payee.level, the hint includes the fact's value for an unlisted subject.
 func (r *reviewedRule) suggestFix() i18n.Text {
 	for _, f := range r.reads {
+		if f.declared != nil {
+			return i18n.Textf("%s is %s if a check lacks it; change the default or the condition", f.name, f.declared.Default())
+		}
 		subject, attribute, _ := strings.Cut(f.name, ".")
 		// Skip facts of the payment itself, and facts that do not depend on a listing.
 		if f.subjectSet == 0 || f.isKnownIfUnlisted || attribute == "listed" {

@@ -39,7 +39,11 @@ type Rule struct {
 	Mode     Mode
 	Line     int // line of the rule in its file
 
-	when *yaml.Node
+	Limit string // with the advice limit: an expression for the amount; may be empty
+	// The public reason is what a customer may be told. It may be empty.
+	PublicReasonEN, PublicReasonZH string
+
+	when, limit *yaml.Node
 }
 
 // In reports whether the rule runs in the given phase.
@@ -51,8 +55,10 @@ type Set struct {
 	UTCOffset time.Duration
 	OnError   [risk.Phases]risk.Advice // advice to use if a rule fails, by phase
 	Rules     []*Rule
+	Facts     []*Declaration // only in an own set
 
 	reader *yamlReader
+	facts  *yaml.Node
 }
 
 // defaultOffset is the time zone of Beijing.
@@ -64,7 +70,7 @@ const maxRuleID = 64
 
 // Parse reads a rule set without compiling the conditions. Any error is of type [Problems].
 func Parse(source []byte) (*Set, error) {
-	set := parse(source)
+	set := parse(source, false)
 	if err := set.reader.problems.asError(); err != nil {
 		return nil, err
 	}
@@ -72,13 +78,17 @@ func Parse(source []byte) (*Set, error) {
 }
 
 // parse reads as much of the source as it can, and records errors in set.reader.problems.
-func parse(source []byte) *Set {
+func parse(source []byte, isOwn bool) *Set {
 	reader, root := newYAMLReader(source)
 	set := &Set{UTCOffset: defaultOffset, reader: reader}
 	if root == nil {
 		return set
 	}
-	top := reader.fields(root, i18n.Textf("{yaml}the rule set"), "name", "utc_offset", "on_error", "rules")
+	top := reader.fields(root, i18n.Textf("{yaml}the rule set"), "name", "utc_offset", "on_error", "facts", "rules")
+	if set.facts = top["facts"]; set.facts != nil {
+		set.Facts = reader.declarations(set.facts)
+	}
+	reader.isOwn = isOwn || set.facts != nil
 	set.Name = reader.text(reader.requiredField(top, root, "name", "add a name for the rule set"), "name", risk.MaxNameBytes)
 	if n := top["utc_offset"]; n != nil {
 		set.UTCOffset = reader.offset(n)
@@ -145,11 +155,15 @@ func adviceNames() []string {
 
 func (reader *yamlReader) rules(n *yaml.Node) []*Rule {
 	list := reader.list(n, "rules")
+	maxRules := risk.MaxRules
+	if reader.isOwn {
+		maxRules = MaxOwnRules
+	}
 	switch {
-	case n.Kind == yaml.SequenceNode && len(list) == 0:
+	case n.Kind == yaml.SequenceNode && len(list) == 0 && !reader.isOwn:
 		reader.errorAt(n, "rules is empty: an empty set would let everything through; add at least one rule")
-	case len(list) > risk.MaxRules:
-		reader.errorAt(n, "the set has %d rules; at most %d are allowed", len(list), risk.MaxRules)
+	case len(list) > maxRules:
+		reader.errorAt(n, "the set has %d rules; at most %d are allowed", len(list), maxRules)
 		return nil
 	}
 	rules, lines := make([]*Rule, 0, len(list)), map[string]int{}
@@ -175,7 +189,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 		reader.errorAt(n, "a rule must be a mapping with the keys id, phase, when, advice and reason")
 		return r
 	}
-	fields := reader.fields(n, i18n.Textf("{yaml}the rule"), "id", "phase", "when", "advice", "code", "reason", "mode")
+	fields := reader.fields(n, i18n.Textf("{yaml}the rule"), "id", "phase", "when", "advice", "limit", "code", "reason", "public_reason", "mode")
 	if v := reader.requiredField(fields, n, "id", "add a unique id for the rule"); v != nil {
 		r.ID = v.Value
 		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleIDPattern.MatchString(r.ID) {
@@ -196,6 +210,15 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 		reason := reader.fields(v, "reason", "en", "zh")
 		r.ReasonEN = reader.text(reader.requiredField(reason, v, "en", "write the reason in English"), "reason.en", risk.MaxTextBytes)
 		r.ReasonZH = reader.text(reader.requiredField(reason, v, "zh", "write the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
+	}
+	if v := fields["public_reason"]; v != nil {
+		r.PublicReasonEN, r.PublicReasonZH = reader.bothLanguages(v, "public_reason")
+	}
+	if v := fields["limit"]; v != nil {
+		r.limit, r.Limit = v, reader.text(v, "limit", risk.MaxRuleBytes)
+		if r.Advice != risk.Limit {
+			reader.errorAt(v, "limit is only for the advice limit; change the advice, or remove the amount")
+		}
 	}
 	if v := fields["mode"]; v != nil {
 		r.Mode = reader.mode(v)

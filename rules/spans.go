@@ -54,6 +54,9 @@ func possibleNumbers(f *fact) []span {
 	if f == nil {
 		return allNumbers
 	}
+	if f.declared != nil {
+		return f.declared.spans()
+	}
 	subject, attribute, _ := strings.Cut(f.name, ".")
 	switch {
 	case subject == "payment" && attribute == "hour":

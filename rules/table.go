@@ -33,6 +33,8 @@ type fact struct {
 	isKnownIfUnlisted bool     // it is known even if the subject is not listed
 	size              uint64   // maximum number of characters or codes, for cost estimates
 	protocol          uint32   // first protocol in which rule sets may read it; 0 for any
+
+	declared *Declaration // nil unless it is an own fact
 }
 
 // factCatalog holds all facts in documentation order, and indexes them by name.
@@ -40,6 +42,8 @@ type factCatalog struct {
 	facts  []*fact
 	byName map[string]*fact
 	names  []string // facts and constants, sorted
+
+	declaredIndex map[string]int // positions in Set.Facts, by name
 }
 
 // FactDoc is the documentation of a fact, for authors of rules.

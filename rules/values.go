@@ -76,6 +76,9 @@ func (c *valueReview) visit(e ast.Expr) {
 // reviewWords warns about words that are not in the fact's vocabulary.
 func (c *valueReview) reviewWords(operand ast.Expr, words []string) {
 	f := c.fact(operand)
+	if f != nil && f.declared != nil {
+		c.reviewDeclaredWords(f, words)
+	}
 	if f == nil || vocabularies[f.name] == nil {
 		return
 	}
@@ -159,6 +162,9 @@ func identName(e ast.Expr) string {
 
 // rangeText describes the value range of a numeric fact.
 func rangeText(f *fact) i18n.Text {
+	if d := f.declared; d != nil {
+		return i18n.Textf("%d to %d, or %d by default", d.low, d.high, d.defaultValue)
+	}
 	switch f.name {
 	case "payment.hour":
 		return i18n.Textf("0 to 23, or -1 if the time is unknown")

@@ -161,9 +161,16 @@ func (c *closureCompiler) readsFact(test func(*fact) bool) (reads bool) {
 }
 
 // NeededProtocol returns the minimum protocol version required to publish the rule set. If the
-// version is not 0, it also returns the name of a fact that requires it.
+// version is not 0, it also returns the name of a fact or a field that requires it.
 func (p *Program) NeededProtocol() (protocol uint32, fact string) {
 	for _, r := range p.rules {
+		switch {
+		case protocol >= limitsProtocol:
+		case r.Limit != "":
+			protocol, fact = limitsProtocol, "limit"
+		case r.PublicReasonEN != "":
+			protocol, fact = limitsProtocol, "public_reason"
+		}
 		c := &closureCompiler{ast: r.ast.NativeRep(), table: p.table}
 		ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 			if f := c.fact(e); f != nil && f.protocol > protocol {

@@ -40,6 +40,7 @@ func (w Warning) Chinese() string {
 //   - compare a field with an impossible value, or use yuan where fen (1/100 yuan) are expected
 //   - read payment counters but run only in the phase "post", in which payments are not counted
 //   - multiply the result of a division, which has lost its fraction
+//   - match the default of an own fact by accident, or are own rules that a listing caps
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
 	v.trySample()
@@ -50,6 +51,8 @@ func (p *Program) Warnings() []Warning {
 			v.warn(r, "can never be true: its conditions contradict each other; correct one of them")
 			continue
 		}
+		v.reportDefaults(r)
+		v.reportListingCap(r)
 		v.reportStopRate(r)
 		v.reportVelocity(r)
 	}
@@ -167,7 +170,7 @@ func (r *Rule) PhaseNames() (names []string) {
 
 // reportRedundant warns if, in each of r's phases, another rule makes r redundant.
 func (v *review) reportRedundant(r *reviewedRule) {
-	if r.Mode == Shadow || r.warned || r.test == nil {
+	if r.Mode == Shadow || r.warned || r.test == nil || r.Limit != "" {
 		return
 	}
 	var coveringRules []string
@@ -191,7 +194,7 @@ func (v *review) reportRedundant(r *reviewedRule) {
 // returns false if other is itself redundant, so that the author can safely remove all reported
 // rules at once.
 func (v *review) makesRedundant(other, r *reviewedRule) bool {
-	return other != r && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
+	return other != r && other.Limit == "" && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
 // canAdviseAsMuch reports whether other's advice cap is at least as high as r's.

@@ -24,6 +24,7 @@ type yamlReader struct {
 	ruleID      string // rule being read; problems are marked with it
 	testName    string
 	problems    Problems
+	isOwn       bool    // the document is an institution's own rule set
 	isNewSource bool    // apply the stricter validation of [CompileNew]
 	knownRules  []*Rule // existing rules, exempt from the stricter validation
 }

@@ -8,12 +8,21 @@
 // and the types that those three expose.
 package industry
 
-import _ "embed"
+import (
+	_ "embed"
+	"regexp"
+)
 
-// Source has the rule set, as YAML.
+// CompleteProtocol is the first protocol that accepts [Complete].
+const CompleteProtocol = 9
+
+// Complete has the rule set, as YAML.
 //
 //go:embed rules.yaml
-var Source []byte
+var Complete []byte
+
+// Source is Complete without the public reasons, so that a network of protocol 8 accepts it too.
+var Source = regexp.MustCompile(`(?m)^    public_reason:.*\n(      .*\n)*`).ReplaceAll(Complete, nil)
 
 // Tests has the tests of the rule set, as YAML.
 //

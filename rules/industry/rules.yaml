@@ -21,6 +21,9 @@ rules:
     reason:
       en: The payee is on a black list at the gravest level.
       zh: 收款方在黑名单内，风险等级一级。
+    public_reason:
+      en: Risk information about the payee is on record.
+      zh: 收款方存在风险信息记录。
 
   - id: payee-corroborated
     phase: [pre, in]
@@ -29,6 +32,9 @@ rules:
     reason:
       en: At least two independent origins speak of the payee.
       zh: 至少两个独立来源将收款方列入黑名单。
+    public_reason:
+      en: Risk information about the payee is on record.
+      zh: 收款方存在风险信息记录。
 
   - id: payee-gambling
     phase: [pre, in]
@@ -41,6 +47,9 @@ rules:
     reason:
       en: The payee is listed for gambling or for moving gambling money.
       zh: 收款方涉及赌博、跨境赌博或其资金中转。
+    public_reason:
+      en: Risk information about the payee is on record.
+      zh: 收款方存在风险信息记录。
 
   - id: payee-cash-out
     phase: [pre, in, post]
@@ -52,6 +61,9 @@ rules:
     reason:
       en: A payment of 1,000 yuan or more to a payee that is listed for cashing out.
       zh: 向涉嫌套现的收款方支付 1,000 元及以上。
+    public_reason:
+      en: Risk information about the payee is on record.
+      zh: 收款方存在风险信息记录。
 
   - id: payee-hint
     phase: [pre, in]
@@ -60,6 +72,9 @@ rules:
     reason:
       en: A risk hint names the payee; verify the payer first.
       zh: 收款方有风险提示信息，须先核验付款人。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: any-watch
     phase: [pre, in, post]
@@ -81,6 +96,9 @@ rules:
     reason:
       en: The payer is listed as a money mule, for selling accounts or for money laundering.
       zh: 付款方涉嫌协助转移赃款、买卖账户或洗钱。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。
 
   - id: victim-warned
     phase: [pre, in]
@@ -89,6 +107,9 @@ rules:
     reason:
       en: The payer is protected as a victim of fraud; warn and verify before the payment goes on.
       zh: 付款人属受害人保护对象，须提醒并核实后再支付。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   # -- amount by merchant category and channel ------------------------------
 
@@ -101,6 +122,9 @@ rules:
     reason:
       en: 50,000 yuan or more at a merchant that sells money or what is close to it.
       zh: 类现金类商户单笔 50,000 元及以上。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: betting-category
     phase: [pre, in]
@@ -110,6 +134,9 @@ rules:
     reason:
       en: A betting category, accepted where betting by such means is not lawful.
       zh: 境内受理博彩类商户类别码交易。
+    public_reason:
+      en: Payments of this kind are not supported.
+      zh: 不支持此类交易。
 
   - id: jewellery-round-large
     phase: [pre, in]
@@ -131,6 +158,9 @@ rules:
     reason:
       en: More than 500 yuan on a printed code.
       zh: 静态条码支付超过 500 元。
+    public_reason:
+      en: The amount is above the limit for a printed payment code.
+      zh: 交易金额超过静态条码支付限额。
 
   - id: online-listed-address
     phase: [pre, in]
@@ -142,6 +172,9 @@ rules:
     reason:
       en: An online payment from an address, device, mailbox or site that is listed.
       zh: 线上交易的 IP、设备、邮箱、域名或网址在名单内。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: unusual-amount
     phase: [pre, in]
@@ -150,6 +183,9 @@ rules:
     reason:
       en: More than four times the usual spread above what the payer pays at this institution.
       zh: 付款金额明显超出其在本机构的交易习惯。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   # -- time -----------------------------------------------------------------
 
@@ -162,6 +198,9 @@ rules:
     reason:
       en: 20,000 yuan or more between midnight and six.
       zh: 零时至六时单笔 20,000 元及以上。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: night-listed
     phase: [pre, in]
@@ -172,6 +211,9 @@ rules:
     reason:
       en: A listed subject of level one or two pays or is paid at night.
       zh: 夜间交易涉及一、二级风险主体。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。
 
   # -- across the border ----------------------------------------------------
 
@@ -187,6 +229,9 @@ rules:
     reason:
       en: A large payment across the border.
       zh: 跨境大额交易。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: inbound-wallet-listed
     phase: [pre, in]
@@ -197,6 +242,9 @@ rules:
     reason:
       en: A foreign wallet used in China, with a listed wallet, payer or payee.
       zh: 外包内用交易涉及名单内钱包、付款方或收款方。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。
 
   - id: outbound-gambling
     phase: [pre, in]
@@ -209,6 +257,9 @@ rules:
     reason:
       en: A Chinese wallet used abroad for gambling.
       zh: 内包外用交易涉及跨境赌博。
+    public_reason:
+      en: Payments of this kind are not supported.
+      zh: 不支持此类交易。
 
   - id: exchange-fraud
     phase: [pre, in, post]
@@ -220,6 +271,9 @@ rules:
     reason:
       en: A payment across the border by a subject that is listed for evading exchange control.
       zh: 跨境交易主体涉嫌套汇、逃汇或骗汇。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。
 
   # -- mini-programs, e-CNY, agents ------------------------------------------
 
@@ -234,6 +288,9 @@ rules:
     reason:
       en: A listed mini-program merchant; its acquirer is advised to settle later.
       zh: 风险小程序商户：建议收单机构延迟结算，防止卷款跑路。
+    public_reason:
+      en: Risk information about the payee is on record.
+      zh: 收款方存在风险信息记录。
 
   - id: ecny-large-listed
     phase: [pre, in]
@@ -244,6 +301,9 @@ rules:
     reason:
       en: 5,000 yuan or more of e-CNY to or from a listed wallet or payee.
       zh: 数字人民币交易 5,000 元及以上涉及名单内钱包或收款方。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。
 
   - id: agent-struck-off
     phase: [pre, in, post]
@@ -253,6 +313,9 @@ rules:
     reason:
       en: The outsourcing institution behind the merchant is listed.
       zh: 商户的外包服务机构在名单内。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。
 
   # -- on trial --------------------------------------------------------------
 
@@ -264,6 +327,9 @@ rules:
     reason:
       en: An unusual amount, and another payment of this payer was suspicious in the last days.
       zh: 付款金额超出交易习惯，且该付款人近日有可疑交易。
+    public_reason:
+      en: For your safety, this payment needed a further identity check.
+      zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: app-not-open
     phase: [pre, in]
@@ -275,6 +341,9 @@ rules:
     reason:
       en: App payment is not open to the acquirer of the merchant.
       zh: 商户的收单机构尚未开通 App 支付。
+    public_reason:
+      en: This way of paying is not available at this merchant.
+      zh: 该商户暂不支持此支付方式。
 
   - id: terminal-moved
     phase: [pre, in, post]
@@ -287,3 +356,6 @@ rules:
     reason:
       en: A terminal listed as moved is used abroad.
       zh: 移机终端在境外使用。
+    public_reason:
+      en: Risk information about a party to the payment is on record.
+      zh: 交易相关方存在风险信息记录。

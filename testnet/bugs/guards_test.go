@@ -184,7 +184,7 @@ var guards = map[string]bug{
 	"weighing: the advice about a protected subject is limited": {"check/weigh.go",
 		"p != nil && !authorityMayDeny {", "p != nil && !authorityMayDeny && false {", "replay", "TestThreeColluders"},
 	"weighing: a rule's advice is no stricter than the listing allows": {"rules/decide.go",
-		"if adviceCap != 0 {", "if false {", "check", "TestTranscripts"},
+		"cmp.Or(r.adviceLimit(f, listed), risk.Deny)", "risk.Deny", "check", "TestTranscripts"},
 	"weighing: a listing counts only for the purposes it was shared for": {"check/weigh.go",
 		" || detail.Body.Purposes&purpose == 0 {", " {", "check", "TestTranscripts"},
 	"weighing: the listings read for each reporter are limited": {"store/query.go",

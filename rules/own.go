@@ -1,0 +1,177 @@
+package rules
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cel.dev/cel-go/common/ast"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+)
+
+// An own set belongs to one institution, and runs after the hub's. It can declare facts, and it may
+// have no rules, so that facts can be collected first.
+
+const (
+	// OwnPrefix begins the id of each compiled rule of an own set.
+	OwnPrefix = "own/"
+	// MaxOwnRules is the largest number of rules in an own set.
+	MaxOwnRules = 500
+)
+
+// CompileOwn is like [CompileNew], for an institution's own set.
+func CompileOwn(source []byte) (*Program, error) {
+	set := parse(source, true)
+	set.reader.isNewSource = true
+	program, err := compileSet(set, source)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range set.Rules {
+		r.ID = OwnPrefix + r.ID
+	}
+	return program, nil
+}
+
+// DeclaresFacts reports whether source has the key "facts", and so can only be an own set.
+func DeclaresFacts(source []byte) bool { return parse(source, false).facts != nil }
+
+// parseForHub is like parse, but refuses what only an own set may have.
+func parseForHub(source []byte) *Set {
+	set := parse(source, false)
+	if reader := set.reader; set.facts != nil {
+		reader.errorAt(set.facts, "facts: only an institution's own rule set can declare facts; add --here, or remove them")
+	}
+	return set
+}
+
+// OwnSetID returns the name of the own set with this hash.
+func OwnSetID(hash risk.Hash) string { return hex.EncodeToString(hash[:8]) }
+
+// Set returns the parsed rule set. The caller must not change it.
+func (p *Program) Set() *Set { return p.set }
+
+// SetOwnRuleMode returns an own set in which one rule has the given mode. The id may lack [OwnPrefix].
+func SetOwnRuleMode(source []byte, id string, mode Mode) ([]byte, error) {
+	program, err := CompileOwn(source)
+	if err != nil {
+		return nil, err
+	}
+	id = strings.TrimPrefix(id, OwnPrefix)
+	wanted, ids := program.Rules(), ruleIDs(program.Rules())
+	index := slices.Index(ids, OwnPrefix+id)
+	if index < 0 {
+		return nil, problem.Errorf("rule: the own rule set has no rule %q%s", id, SuggestText(OwnPrefix+id, ids))
+	}
+	if wanted[index].Mode == mode {
+		return source, nil
+	}
+	wanted[index].Mode = mode
+	_, list, err := findRuleList(source)
+	if err != nil {
+		return nil, err
+	}
+	nodes := map[string]*yaml.Node{id: withMode(list.Content[index], mode)}
+	changed, err := addByLines(source, []string{id}, nodes)
+	if err != nil || !slices.EqualFunc(ownRulesOf(changed), wanted, (*Rule).isEqual) {
+		return addByNodes(source, []string{id}, nodes)
+	}
+	return changed, nil
+}
+
+// ownRulesOf returns nil if the set does not compile.
+func ownRulesOf(source []byte) []*Rule {
+	program, err := CompileOwn(source)
+	if err != nil {
+		return nil
+	}
+	return program.Rules()
+}
+
+// withMode returns a copy of a rule's mapping, without the comments around it.
+func withMode(rule *yaml.Node, mode Mode) *yaml.Node {
+	changed := &yaml.Node{Kind: yaml.MappingNode, Style: rule.Style}
+	for pair := range slices.Chunk(rule.Content, 2) {
+		if pair[0].Value != "mode" {
+			changed.Content = append(changed.Content, pair...)
+		}
+	}
+	if mode == Shadow {
+		key := &yaml.Node{Kind: yaml.ScalarNode, Value: "mode"}
+		value := &yaml.Node{Kind: yaml.ScalarNode, Value: mode.String()}
+		changed.Content = append(changed.Content, key, value)
+	}
+	return changed
+}
+
+// listingsRead returns the subjects whose listings the expression reads.
+func (c *closureCompiler) listingsRead() (set subjects) {
+	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+		if f := c.fact(e); f != nil && !f.isKnownIfUnlisted {
+			set |= f.subjectSet
+		}
+	}))
+	return set
+}
+
+// ownAdviceLimit returns the cap of an own rule that has fired because of a listing, and
+// otherwise 0. It covers conditions such as "payee.listed || facts.score > 900", in which the
+// compiler cannot tell what decides. Nobody reviews an own set, so no spelling may escape the cap.
+func (d *Decision) ownAdviceLimit(p *Program, r *compiledRule, f *Facts, spellings *paymentSpellings) risk.Advice {
+	if d.unlisted == nil {
+		d.unlisted = &Facts{}
+	}
+	d.unlisted.copyWithoutListings(f)
+	var fires bool
+	var err error
+	if spellings != nil {
+		fires, err = r.firesWithVariants(p.table, d.unlisted, spellings.variants(r))
+	} else {
+		fires, err = r.run(r.allGuards, p.table, d.unlisted)
+	}
+	d.unlisted.Payment = risk.Payment{} // release the strings of the caller's query
+	if fires && err == nil {
+		return 0
+	}
+	return f.adviceCap(r.ownListings & f.listed())
+}
+
+func (f *Facts) copyWithoutListings(from *Facts) {
+	f.Payment, f.Own = from.Payment, from.Own
+	f.Any.Present = from.Any.Present
+	for i := range f.ByRole {
+		f.ByRole[i].Present, f.ByRole[i].Moves = from.ByRole[i].Present, from.ByRole[i].Moves
+	}
+	for i := range f.ByKind {
+		f.ByKind[i].Present, f.ByKind[i].Moves = from.ByKind[i].Present, from.ByKind[i].Moves
+	}
+}
+
+// StopsLike reports whether both programs have a rule with this id, and it matches the same payments
+// with the same effect.
+func (p *Program) StopsLike(other *Program, id string) bool {
+	describe := func(program *Program) (parts []string) {
+		index := slices.IndexFunc(program.rules, func(r *compiledRule) bool { return r.ID == id })
+		if index < 0 {
+			return nil
+		}
+		r := program.rules[index]
+		for _, d := range program.set.Facts {
+			if r.readsDeclared(program.table, d) {
+				parts = append(parts, d.Name, d.Type(), d.Default())
+			}
+		}
+		return append(parts, r.When, fmt.Sprint(r.Phases, r.Advice, r.Mode))
+	}
+	own := describe(p)
+	return own != nil && slices.Equal(own, describe(other))
+}
+
+func (r *compiledRule) readsDeclared(t *factCatalog, d *Declaration) bool {
+	closures := &closureCompiler{ast: r.ast.NativeRep(), table: t}
+	return closures.readsFact(func(f *fact) bool { return f.declared == d })
+}
