@@ -169,7 +169,7 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 		p.formerProgram = removeRules(a.formerProgram, formerOff)
 	}
 	if len(a.brakedRules) > 0 {
-		p.brakeFallback = a.formerProgram.WithOnly(slices.DeleteFunc(a.replacementIDs(), func(id string) bool {
+		p.brakeFallback = a.formerProgram.WithOnly(slices.DeleteFunc(replacementIDs(a.program, a.formerProgram, a.brakedRules), func(id string) bool {
 			return slices.Contains(off, id) || slices.Contains(formerOff, id)
 		})...)
 	}
@@ -182,13 +182,13 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 // replacementIDs returns the ids of the former set's rules that run in place of the braked rules.
 // If a braked rule is new, it may have superseded rules with other ids. Those rules must run
 // again, so the result then includes all rules that exist only in the former set.
-func (a *activeRules) replacementIDs() []string {
-	ids := slices.Clone(a.brakedRules)
-	if !slices.ContainsFunc(ids, func(id string) bool { return !hasRule(a.formerProgram, id) }) {
+func replacementIDs(program, former *rules.Program, braked []string) []string {
+	ids := slices.Clone(braked)
+	if !slices.ContainsFunc(ids, func(id string) bool { return !hasRule(former, id) }) {
 		return ids
 	}
-	for _, r := range a.formerProgram.Rules() {
-		if !hasRule(a.program, r.ID) {
+	for _, r := range former.Rules() {
+		if !hasRule(program, r.ID) {
 			ids = append(ids, r.ID)
 		}
 	}

@@ -84,7 +84,7 @@ func (w *workspace) reportFirstDay(q *Query) {
 	payment.Version, payment.TextHash = w.verdict.RulesVersion, w.verdict.RulesHash
 	payment.Since, payment.StopLimitPPM = w.view.rules.activeSince, w.view.rules.stopLimit
 	if w.verdict.Advice > risk.Observe && w.beforeRules <= risk.Observe && !w.isStoppedByFormer() {
-		payment.Stops = w.appendStoppingRules(payment.Stops)
+		payment.Stops = appendStoppingRules(payment.Stops, &w.decision, w.errorAdvice(), w.unknownWordRule)
 	}
 	w.checker.config.OnFirstDayPayment(payment)
 	payment.Query = nil
@@ -103,23 +103,23 @@ func (w *workspace) isStoppedByFormer() bool {
 	return stopped
 }
 
-// appendStoppingRules appends the ids of the active rules that stop the payment. If the rule set's
+// appendStoppingRules appends the ids of the rules that stop the payment. If the rule set's
 // on_error advice stops payments, it also appends the rules that failed, and the rule that an
 // unknown field value may have kept from matching.
-func (w *workspace) appendStoppingRules(ids []string) []string {
-	for i, r := range w.decision.Fired {
-		if w.decision.Given[i] > risk.Observe {
+func appendStoppingRules(ids []string, d *rules.Decision, onError risk.Advice, unknownWordRule *rules.Rule) []string {
+	for i, r := range d.Fired {
+		if d.Given[i] > risk.Observe {
 			ids = append(ids, r.ID)
 		}
 	}
-	if w.errorAdvice() <= risk.Observe {
+	if onError <= risk.Observe {
 		return ids
 	}
-	for _, r := range w.decision.Failed {
+	for _, r := range d.Failed {
 		ids = append(ids, r.ID)
 	}
-	if w.unknownWordRule != nil {
-		ids = append(ids, w.unknownWordRule.ID)
+	if unknownWordRule != nil {
+		ids = append(ids, unknownWordRule.ID)
 	}
 	return ids
 }

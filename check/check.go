@@ -16,6 +16,8 @@ const maxTries = 4
 // Check answers a query. It fills v and reuses v's slices. The data that v points to is shared and
 // must not be changed. The error is a [*QueryError] or [ErrEmpty]. All other problems are reported
 // in the verdict.
+//
+// v is the network's verdict. [Query.FinalVerdict] has what the institution's own rules add to it.
 func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -35,11 +37,15 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	if q.Foreign != nil {
 		q.Foreign.addRuleResults(w)
 	}
-	w.countPayment(q)
 	w.sharePayer(q)
 	if w.programs.formerProgram != nil {
 		w.reportFirstDay(q)
 	}
+	w.setLimit()
+	if w.own != nil || len(q.OwnFacts) > 0 {
+		w.addOwnRules(q)
+	}
+	w.countPayment(q)
 	w.finish()
 	return nil
 }
@@ -76,6 +82,7 @@ func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 		}
 		w.reset(view, q)
 		if w.findListings(q, try == maxTries) {
+			w.countReporters()
 			return nil
 		}
 		c.counters.retries.Add(1)
@@ -95,7 +102,8 @@ func (w *workspace) reset(view *View, q *Query) {
 	if q.Foreign != nil {
 		q.Foreign.reset()
 	}
-	w.programs = view.rules.periodAt(w.now)
+	w.selectRules(view, q, w.now)
+	w.ownWork.hasVerdict = false
 	w.subjects, w.inForce, w.matching = q.Subjects, w.inForce[:0], w.matching[:0]
 	w.resetTallies()
 	w.resetPayee()
@@ -288,16 +296,19 @@ func (w *workspace) addReason(r risk.Reason) {
 	w.verdict.Advice = max(w.verdict.Advice, r.Advice)
 }
 
-// finish counts the distinct institutions that reported the listings in force. It also removes the
-// references to the view and to the caller's data, so that an idle query keeps no old state in
-// memory.
-func (w *workspace) finish() {
+// countReporters counts the distinct institutions that reported the listings in force.
+func (w *workspace) countReporters() {
 	for i, f := range w.inForce {
 		sameReporter := func(o subjectListing) bool { return o.Report().Listing.Reporter == f.Report().Listing.Reporter }
 		if !slices.ContainsFunc(w.inForce[:i], sameReporter) {
 			w.verdict.Reporters++
 		}
 	}
+}
+
+// finish removes the references to the view and to the caller's data, so that an idle query keeps no
+// old state in memory.
+func (w *workspace) finish() {
 	clear(w.inForce)
 	clear(w.matching)
 	w.resetPayee()
@@ -305,19 +316,25 @@ func (w *workspace) finish() {
 }
 
 // Explain returns a trace of each rule's evaluation in the most recent check of q. If rules were
-// reverted by [Checker.Brake], the traces of their replacements come last.
+// reverted by [Checker.Brake], the traces of their replacements follow. Own rules come last.
 func (c *Checker) Explain(q *Query) ([]rules.Trace, error) {
 	switch {
 	case q.work == nil || q.work.checker == nil:
 		return nil, errors.New("explain: the query has not been checked yet")
-	case q.work.programs == nil || q.work.programs.program == nil:
+	case q.work.programs == nil:
 		return nil, nil
 	}
-	traces, err := q.work.programs.program.Explain(&q.work.facts)
-	if braked := q.work.programs.brakeFallback; braked != nil && err == nil {
-		var fallbackTraces []rules.Trace
-		fallbackTraces, err = braked.Explain(&q.work.facts)
-		traces = append(traces, fallbackTraces...)
+	var traces []rules.Trace
+	network, own := q.Programs(), q.OwnPrograms()
+	for _, program := range append(network[:], own[:]...) {
+		if program == nil {
+			continue
+		}
+		more, err := program.Explain(q.FactsFor(program))
+		if err != nil {
+			return nil, err
+		}
+		traces = append(traces, more...)
 	}
-	return traces, err
+	return traces, nil
 }

@@ -272,6 +272,7 @@ func (w *workspace) countPayment(q *Query) {
 		return
 	}
 	w.setVerdictOfPayment(w.verdict.Advice)
+	w.payment.IsDenied = w.payment.IsDenied || w.isAboveLimit(q.Payment.Amount)
 	hasUnusualAmount := w.hasUnusualAmount()
 	for i := range w.countedSubjects {
 		if s := &w.countedSubjects[i]; !w.isRepeatedSubject(i) {

@@ -30,6 +30,8 @@ type Query struct {
 	// IsPast marks a row of a file of earlier payments. It counts at Payment.Time, but never later than
 	// now. Any other payment counts at the node's time, so that a false time escapes no rule.
 	IsPast bool
+	// OwnFacts are for the institution's own rules.
+	OwnFacts []risk.Fact
 
 	work *workspace
 }
@@ -66,6 +68,9 @@ func (q *Query) validate() error {
 	}
 	if tokenCount > risk.MaxTokenLookups {
 		return badQuery("subjects", "the subjects need %d tokens, but at most %d are allowed in one check; specify fewer subjects", tokenCount, risk.MaxTokenLookups)
+	}
+	if len(q.OwnFacts) > risk.MaxFacts {
+		return badQuery("facts", "%d facts were specified; at most %d are allowed in one check", len(q.OwnFacts), risk.MaxFacts)
 	}
 	if q.MaxAge < 0 {
 		return badQuery("max_age", "%v is negative; use a positive duration", q.MaxAge)
@@ -124,6 +129,9 @@ type workspace struct {
 	lookupsInCheck uint64 // tokens that were looked up in this check
 
 	isRecheck bool // the payment was answered before; see [Checker.CheckAgain]
+
+	own     *ownRules // nil if no own set runs for the caller
+	ownWork ownWorkspace
 }
 
 // subjectListing pairs a listing that is in force with the index of its subject.

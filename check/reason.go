@@ -83,7 +83,8 @@ func staleReason(age, limit time.Duration, advice risk.Advice) risk.Reason {
 }
 
 func ruleReason(r *rules.Rule, advice risk.Advice) risk.Reason {
-	return risk.Reason{Rule: r.ID, Code: r.Code, Advice: advice, Text: r.ReasonEN, TextZH: r.ReasonZH, Subject: noSubject}
+	return risk.Reason{Rule: r.ID, Code: r.Code, Advice: advice, Text: r.ReasonEN, TextZH: r.ReasonZH, Subject: noSubject,
+		PublicText: r.PublicReasonEN, PublicTextZH: r.PublicReasonZH}
 }
 
 func failedReason(r *rules.Rule, advice risk.Advice) risk.Reason {

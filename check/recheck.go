@@ -18,10 +18,13 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 	w.copyVelocity(original)
 	w.isRecheck = true // so that the metrics do not count unknown field values twice
 	w.runRules()
-	w.isRecheck = false
 	if v.Advice > risk.Observe {
 		v.Advice = w.setSettlement()
 	}
+	if w.own != nil {
+		w.addOwnRules(q)
+	}
+	w.isRecheck = false
 	w.finish()
 	return nil
 }

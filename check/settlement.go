@@ -130,6 +130,7 @@ var faultReasons = []string{risk.ReasonStale, risk.ReasonDamage, risk.ReasonErro
 // firedReason returns the reason for the rule d.Fired[i].
 func (w *workspace) firedReason(d *rules.Decision, i int) risk.Reason {
 	r := ruleReason(d.Fired[i], d.Given[i])
+	r.Limit = d.Limits[i]
 	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
 		return r
 	}

@@ -25,7 +25,8 @@ func (c *Checker) FindMemoryShortage() *MemoryShortage {
 		return nil
 	}
 	now := c.config.Now()
-	needed := c.view.Load().rules.periodAt(now.UnixMilli()).neededFacts
+	view := c.Load()
+	needed := view.own.extend(view.rules.periodAt(now.UnixMilli())).neededFacts
 	neededCounts := counters.LongestWindow(needed.Windows)
 	if needed.Today {
 		neededCounts = max(neededCounts, 24*time.Hour)

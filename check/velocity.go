@@ -180,7 +180,7 @@ func (c *Checker) Correct(q *Query, advice risk.Advice, correction Correction) {
 	view := c.Load()
 	w := &workspace{checker: c, now: q.Now.UnixMilli(), phase: q.Payment.Phase}
 	now := max(c.config.Now().UnixMilli(), view.Time, w.now)
-	w.programs = view.rules.periodAt(now)
+	w.selectRules(view, q, now)
 	isAboutPayer := correction > NotDeclined
 	wants := w.programs.neededFacts
 	wants.Roles[risk.RolePayer] = wants.Roles[risk.RolePayer] || isAboutPayer

@@ -19,6 +19,8 @@ type View struct {
 	ProgramVersion uint32         // the version of Program; differs from RulesVersion if the active set does not compile
 
 	rules       *activeRules          // the rule sets in use
+	own         *ownRules             // the institution's own rule set; may be nil
+	ownSince    int64                 // when it came into force, or was removed
 	protocol    uint32                // the protocol in force
 	policy      *risk.Policy          // how reports are weighed
 	protections *risk.ProtectionIndex // the subjects under protection

@@ -1,0 +1,133 @@
+package check
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/risknet/risknet/rules"
+)
+
+// OwnRules is an institution's own rule set, with the state of its brake. It runs only for the
+// institution's own callers.
+type OwnRules struct {
+	Program *rules.Program // from [rules.CompileOwn]; nil for none
+	Since   int64          // when it came into force, in Unix milliseconds
+
+	Former *rules.Program // the set with which the brake compares; nil for none
+	Braked []string       // ids of the rules that run as in Former
+	// OnFirstDayPayment is like the field of [Config], but gets only Query, Payer, Payee and Stops. It
+	// may be nil.
+	OnFirstDayPayment func(*FirstDayPayment)
+}
+
+// ownRules is prepared for checks.
+type ownRules struct {
+	OwnRules
+	id            string
+	running       *rules.Program // Program without the braked rules
+	brakeFallback *rules.Program // may be nil
+	lastExtended  atomic.Pointer[extendedPeriod]
+}
+
+// extendedPeriod is a copy of the network's period that also collects what own rules read.
+type extendedPeriod struct {
+	period
+	original *period
+}
+
+// SetOwnRules replaces the institution's own rule set, starting with the next check.
+func (c *Checker) SetOwnRules(set OwnRules) {
+	var own *ownRules
+	if set.Program != nil {
+		own = &ownRules{OwnRules: set, id: rules.OwnSetID(set.Program.Hash()), running: removeRules(set.Program, set.Braked)}
+		if set.Former != nil && len(set.Braked) > 0 {
+			own.brakeFallback = set.Former.WithOnly(replacementIDs(set.Program, set.Former, set.Braked)...)
+		}
+	}
+	c.updateView(func(v *View) bool {
+		v.own, v.ownSince = own, set.Since
+		return true
+	})
+}
+
+// OwnRules returns the institution's own rule set. The caller must not change its list.
+func (v *View) OwnRules() OwnRules {
+	if v.own == nil {
+		return OwnRules{Since: v.ownSince}
+	}
+	return v.own.OwnRules
+}
+
+// ID returns the name of the set, or "" for none.
+func (o OwnRules) ID() string {
+	if o.Program == nil {
+		return ""
+	}
+	return rules.OwnSetID(o.Program.Hash())
+}
+
+// selectRules chooses the programs for a query at a time.
+func (w *workspace) selectRules(view *View, q *Query, now int64) {
+	w.programs, w.own = view.rules.periodAt(now), nil
+	if view.own != nil && w.checker.exceptionsApplyTo(q) {
+		w.programs, w.own = view.own.extend(w.programs), view.own
+	}
+}
+
+// extend returns p with the facts that the own rules need. o may be nil. The counters know only one
+// midnight, which is that of the hub's set if this reads them too.
+func (o *ownRules) extend(p *period) *period {
+	if o == nil {
+		return p
+	}
+	if last := o.lastExtended.Load(); last != nil && last.original == p {
+		return &last.period
+	}
+	extended := &extendedPeriod{period: *p, original: p}
+	if !p.neededFacts.Today && o.Program.NeededFacts().Today {
+		extended.utcOffsetMinutes = int16(o.Program.UTCOffset() / time.Minute)
+	}
+	extended.neededFacts.Merge(o.Program.NeededFacts())
+	if o.Former != nil {
+		extended.neededFacts.Merge(o.Former.NeededFacts())
+	}
+	o.lastExtended.Store(extended)
+	return &extended.period
+}
+
+// OwnPrograms is like [Query.Programs], for the institution's own set.
+func (q *Query) OwnPrograms() [2]*rules.Program {
+	if own := q.work.own; own != nil {
+		return [2]*rules.Program{own.running, own.brakeFallback}
+	}
+	return [2]*rules.Program{}
+}
+
+// FactsFor is like [Query.Facts], with the own facts as program declares them. The result is valid
+// until the next call.
+func (q *Query) FactsFor(program *rules.Program) *rules.Facts {
+	w := q.work
+	w.facts.Own = &w.ownWork.otherFacts
+	program.ReadFacts(q.OwnFacts, w.facts.Own)
+	return &w.facts
+}
+
+// ReadOwnFacts returns the facts that the own set has read in the last check of q, or nil if none has run.
+func (q *Query) ReadOwnFacts() *rules.OwnFacts {
+	if q.work.own == nil || !q.work.ownWork.hasVerdict {
+		return nil
+	}
+	return &q.work.ownWork.facts
+}
+
+// joinBraked returns the braked rules of both sets. An answer keeps the list, so it cannot be reused.
+func joinBraked(network, own []string) []string {
+	switch {
+	case len(own) == 0:
+		return network
+	case len(network) == 0:
+		return own
+	}
+	return slices.Concat(network, own)
+}
