@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -122,6 +123,10 @@ func correctCounters(checker *check.Checker, d *apiv1.Decision, correction check
 	q.Payment.Phase, _ = risk.ParsePhase(p.GetPhase())
 	q.Payment.Purpose, _ = risk.ParsePurpose(p.GetPurpose())
 	advice, _ := risk.ParseAdvice(d.Answer.GetAdvice())
+	isExceeded := func(r *apiv1.Reason) bool { return r.LimitAmount != nil && p.GetAmount() > *r.LimitAmount }
+	if advice == risk.Limit && slices.ContainsFunc(d.Answer.Reasons, isExceeded) {
+		advice = risk.Deny // it was counted as not paid
+	}
 	q.Subjects, _ = trials.AppendSubjects(nil, d)
 	checker.Correct(q, advice, correction)
 }

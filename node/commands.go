@@ -182,7 +182,7 @@ func (r *replication) validateRuleSet(source []byte) error {
 		return err
 	}
 	if needed, fact := program.NeededProtocol(); network.Protocol < needed {
-		return rpcerror.Errorf(problem.WrongState, "rules: %s needs protocol %d, but the network uses protocol %d; raise the protocol first (risknet cluster protocol), or remove the rules that read this fact",
+		return rpcerror.Errorf(problem.WrongState, "rules: %s needs protocol %d, but the network uses protocol %d; raise the protocol first (risknet cluster protocol), or remove it from the rules",
 			fact, needed, network.Protocol)
 	}
 	return nil

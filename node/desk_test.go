@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/ownrules"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -94,6 +95,11 @@ func (node *testNode) openState() {
 	node.rules.off = &rulesOff{base: &node.base, checker: node.checker}
 	node.rules.memory = &paymentMemory{base: &node.base, checker: node.checker}
 	node.rules.brake, err = brake.New(node.features.env, node.features.shared, node.checker, node.store, node.features.inbox)
+	must(err)
+	node.rules.own, err = ownrules.Open(node.features.env, ownrules.Dependencies{
+		Records: node.features.shared, Checker: node.checker, State: node.store, Inbox: node.features.inbox,
+		ReporterID: node.institution.reporterID, CopyPayers: node.rules.brake.CopyPayers,
+	})
 	must(err)
 	must(node.reloadState())
 	must(node.startOwnData())

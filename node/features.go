@@ -88,7 +88,7 @@ func (n *Node) openFeatures() (err error) {
 	f.closedDays = closeddays.New(f.env, n.store)
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		resp := n.Status()
-		resp.Recording = n.recordingFor(ctx)
+		resp.Recording = n.features.recordingFor(ctx, n.disk)
 		if req.Process != "" {
 			n.replication.answerCloneQuery(ctx, req, resp)
 		}

@@ -30,7 +30,7 @@ func TestOnlyTheOwnInstitutionSeesHowMuchANodeRecords(t *testing.T) {
 	node := newTestNode(t)
 	for institution, isShown := range map[string]bool{node.features.env.Institution(): true, "rival": false} {
 		ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: callerInfo{identity: Identity{Institution: institution}}})
-		if recording := node.recordingFor(ctx); (recording != nil) != isShown {
+		if recording := node.features.recordingFor(ctx, node.disk); (recording != nil) != isShown {
 			t.Errorf("%s sees %v", institution, recording)
 		}
 	}

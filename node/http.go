@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
@@ -63,7 +62,7 @@ func (n *Node) routes() *routes {
 	r := &routes{mux: http.NewServeMux()}
 	r.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	r.HandleFunc("GET /readyz", n.readyz)
-	r.HandleFunc("GET /metrics", promhttp.HandlerFor(n.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}).ServeHTTP)
+	r.HandleFunc("GET /metrics", n.metrics.handler(n.access))
 	n.ledger.Register(r)
 	r.HandleFunc("GET /openapi.json", describeAPI)
 	r.HandleFunc(jsonMethods, n.jsonAPI().ServeHTTP)
@@ -153,6 +152,7 @@ func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks 
 	n.features.register(server)
 	// The brake reverts new rules that stop too many payments.
 	apiv1.RegisterBrakesServer(server, conflicts.BrakesServer{BrakesServer: n.rules.brake, Log: n.features.steps})
+	apiv1.RegisterOwnRulesServer(server, n.rules.own)
 }
 
 // jsonAPI serves POST /SERVICE/METHOD, with the same permissions as gRPC. It rejects cross-origin

@@ -89,6 +89,8 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 		func() float64 { return float64(len(view.RulesOff())) })
 	m.gauge("risknet_rules_braked", "Rules that this node has reverted to their previous version, because they stopped too many good payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
+	m.gauge("risknet_own_rules_braked", "Own rules that the brake has reverted. Only the node's institution sees it.",
+		func() float64 { return float64(len(view.Load().OwnRules().Braked)) })
 	m.gauge("risknet_unenforced", "1 while this node's answers must not be enforced, because its institution is not fully admitted, is suspended or has left.",
 		func() float64 { return boolValue(own.answerUsage.IsAdvisoryOnly()) })
 	m.gauge("risknet_filter_listings", "Tokens in the in-memory filter, which answers most checks.",

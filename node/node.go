@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/ownrules"
 	"github.com/risknet/risknet/node/ledgerhttp"
 	"github.com/risknet/risknet/node/renewal"
 	"github.com/risknet/risknet/node/serving"
@@ -44,7 +45,8 @@ type Node struct {
 		off      *rulesOff     // rules that are switched off
 		velocity *velocity.Log // payment counters; nil if they are not saved
 		memory   *paymentMemory
-		brake    *brake.Keeper // reverts rules that are too strict; nil until openState
+		brake    *brake.Keeper    // reverts rules that are too strict; nil until openState
+		own      *ownrules.Keeper // nil until openState
 	}
 
 	store   *store.Store
@@ -200,7 +202,14 @@ func (n *Node) openState() error {
 	if n.rules.brake, err = brake.New(n.features.env, n.features.shared, n.checker, n.store, n.features.inbox); err != nil {
 		return err
 	}
-	n.features.trials.Brake = n.rules.brake
+	n.rules.own, err = ownrules.Open(n.features.env, ownrules.Dependencies{
+		Records: n.features.shared, Checker: n.checker, State: n.store, Inbox: n.features.inbox,
+		ReporterID: n.institution.reporterID, CopyPayers: n.rules.brake.CopyPayers,
+	})
+	if err != nil {
+		return err
+	}
+	n.features.trials.Brake, n.features.trials.OwnRules = n.rules.brake, n.rules.own
 	n.access = newAccess(&n.base, n.store)
 	if err := n.reloadState(); err != nil {
 		return err
@@ -270,6 +279,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return n.rules.velocity.Run(ctx) })
 	group.Go(func() error { return n.rules.memory.run(ctx) })
 	group.Go(func() error { return n.rules.brake.Run(ctx) })
+	group.Go(func() error { return n.rules.own.Run(ctx) })
 	n.log.Info("serving", "name", n.cfg.Name, "raft", n.cfg.Listen.Raft, "api", n.cfg.Listen.API, "http", n.cfg.Listen.HTTP)
 	return group.Wait()
 }

@@ -258,6 +258,10 @@ var permissions = []Permission{
 	{"/risknet.v1.Brakes/SwitchBrake", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Brakes/NoteBraked", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
+	// A change must also be signed with a key of the institution, which a payment system lacks.
+	{"/risknet.v1.OwnRules/GetOwnRules", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.OwnRules/ChangeOwnRules", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+
 	// This request must also be signed with a key of the hub; see package drafts.
 	{"/risknet.v1.Drafts/KeepDrafts", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},
 

@@ -36,12 +36,12 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 }
 
 // recordingFor returns nil for a caller of another institution, because the result reveals the number of payments.
-func (n *Node) recordingFor(ctx context.Context) *apiv1.Recording {
-	if callerOf(ctx).Institution != n.features.env.Institution() {
+func (f *features) recordingFor(ctx context.Context, d *disk) *apiv1.Recording {
+	if callerOf(ctx).Institution != f.env.Institution() {
 		return nil
 	}
-	freeBytes := int64(n.disk.freeBytes.Load()) - int64(n.disk.reserve)
-	return n.features.answers.Recorder.Recording(n.now(), freeBytes)
+	freeBytes := int64(d.freeBytes.Load()) - int64(d.reserve)
+	return f.answers.Recorder.Recording(f.env.Now(), freeBytes)
 }
 
 func roleOf(stats *consensus.Stats) string {

@@ -13,7 +13,7 @@ import (
 )
 
 // services lists the public services. The description covers only these.
-var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster"}
+var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "OwnRules", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster"}
 
 type object = map[string]any
 
@@ -78,7 +78,7 @@ func (d *openAPIDocument) requestSchema(m *protogen.Message) object {
 	if _, exists := schema["additionalProperties"]; !exists {
 		schema["additionalProperties"] = false
 		for _, field := range m.Fields {
-			if field.Message != nil {
+			if field.Message != nil && !field.Desc.IsMap() {
 				d.requestSchema(field.Message)
 			}
 		}
@@ -115,6 +115,12 @@ func (d *openAPIDocument) fieldSchema(f *protogen.Field) object {
 }
 
 func (d *openAPIDocument) valueSchema(f *protogen.Field) object {
+	switch {
+	case f.Desc.IsMap():
+		return object{"type": "object", "additionalProperties": d.valueSchema(f.Message.Fields[1])}
+	case f.Message != nil && f.Message.Desc.FullName() == "google.protobuf.Value":
+		return object{"type": []string{"integer", "string", "boolean", "null"}}
+	}
 	switch f.Desc.Kind() {
 	case protoreflect.MessageKind:
 		return d.messageSchema(f.Message)

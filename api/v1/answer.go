@@ -35,6 +35,7 @@ type Answer struct {
 	// reverted these rules to their previous version. See the command "risknet rules brake".
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	AnswerSettlement
+	AnswerAdditions
 }
 
 // AnswerReason is one reason for the advice: a rule that fired, or a listing. A listing is an
@@ -61,6 +62,10 @@ type AnswerReason struct {
 	// Matched lists the identifiers of the case that also occur in the check.
 	CaseID  string          `json:"case_id,omitempty"`
 	Matched []AnswerMatched `json:"matched,omitempty"`
+	// PublicText is what a customer may be told about a rule.
+	PublicText   string `json:"public_text,omitempty"`
+	PublicTextZH string `json:"public_text_zh,omitempty"`
+	IsOwn        bool   `json:"own,omitempty"` // it comes from the institution's own rule set
 }
 
 // AnswerMatched is an identifier that occurs both in a case and in the check.
@@ -111,7 +116,7 @@ func AnswerOf(r *CheckResponse) Answer {
 	a := Answer{Advice: r.Advice, Listed: r.Listed, Reasons: ReasonsOf(r.Reasons), RulesVersion: r.RulesVersion, Size: r.Size,
 		Root: hex.EncodeToString(r.Root), AgeMS: r.AgeMs, Reporters: r.Reporters, Stale: r.Stale, Enforced: r.Enforced(), Shadow: r.Shadow,
 		OtherInstitution: r.OtherInstitution.GetName(), DecisionID: r.DecisionId, ResponseCode: r.ResponseCode, BrakedRules: r.BrakedRules,
-		AnswerSettlement: SettlementOf(r)}
+		AnswerSettlement: SettlementOf(r), AnswerAdditions: AdditionsOf(r)}
 	for _, w := range r.Weights {
 		a.Weights = append(a.Weights, AnswerWeight{Subject: w.Subject, Confidence: w.Confidence, Origins: w.Origins, Authority: w.Authority,
 			AtMost: w.AtMost, ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.Text, TextZH: w.TextZh, NameOnly: w.NameOnly})
@@ -143,7 +148,8 @@ func ReasonsOf(list []*Reason) []AnswerReason {
 		if r.Subject >= 0 {
 			reason.Subject = &r.Subject
 		}
-		reason.CaseID = r.CaseId
+		reason.CaseID, reason.IsOwn = r.CaseId, r.Own
+		reason.PublicText, reason.PublicTextZH = r.PublicText, r.PublicTextZh
 		for _, m := range r.Matched {
 			reason.Matched = append(reason.Matched, AnswerMatched{Kind: m.Kind, Role: m.Role, Subject: m.Subject, Listing: m.Listing})
 		}

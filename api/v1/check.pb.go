@@ -11,6 +11,7 @@ package apiv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	structpb "google.golang.org/protobuf/types/known/structpb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -526,7 +527,11 @@ type CheckRequest struct {
 	NoSubjects bool `protobuf:"varint,7,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
 	// The payment is a row of a file of earlier payments. It counts at payment.time, but never later
 	// than now. Any other check counts at the node's time. From protocol 9 on.
-	Past          bool `protobuf:"varint,8,opt,name=past,proto3" json:"past,omitempty"`
+	Past bool `protobuf:"varint,8,opt,name=past,proto3" json:"past,omitempty"`
+	// At most 64 facts for the institution's own rules, by name: a whole number, a word or a bool. Each may
+	// also be a text. If one is missing, unreadable or not declared, a reason "input" says so. Send them only
+	// to a node of your own institution.
+	Facts         map[string]*structpb.Value `protobuf:"bytes,9,rep,name=facts,proto3" json:"facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -617,6 +622,13 @@ func (x *CheckRequest) GetPast() bool {
 	return false
 }
 
+func (x *CheckRequest) GetFacts() map[string]*structpb.Value {
+	if x != nil {
+		return x.Facts
+	}
+	return nil
+}
+
 // CheckResponse is a verdict.
 type CheckResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -677,8 +689,16 @@ type CheckResponse struct {
 	// advance. It names neither the reporter nor the report.
 	PayerWarning   string `protobuf:"bytes,24,opt,name=payer_warning,json=payerWarning,proto3" json:"payer_warning,omitempty"`
 	PayerWarningZh string `protobuf:"bytes,25,opt,name=payer_warning_zh,json=payerWarningZh,proto3" json:"payer_warning_zh,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// With the advice limit: the largest amount that may go on, in minor units. It may be 0. Left out if
+	// something else than rules with an amount stops the payment.
+	LimitAmount *int64 `protobuf:"varint,26,opt,name=limit_amount,json=limitAmount,proto3,oneof" json:"limit_amount,omitempty"`
+	// The id of the institution's own rule set, if it has run, and the advice without it.
+	OwnRules      string `protobuf:"bytes,27,opt,name=own_rules,json=ownRules,proto3" json:"own_rules,omitempty"`
+	NetworkAdvice string `protobuf:"bytes,28,opt,name=network_advice,json=networkAdvice,proto3" json:"network_advice,omitempty"`
+	// Set by the client, if a node of another institution has answered: it got no facts, and ran no own rules.
+	WithoutOwnRules bool `protobuf:"varint,29,opt,name=without_own_rules,json=withoutOwnRules,proto3" json:"without_own_rules,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CheckResponse) Reset() {
@@ -884,6 +904,34 @@ func (x *CheckResponse) GetPayerWarningZh() string {
 		return x.PayerWarningZh
 	}
 	return ""
+}
+
+func (x *CheckResponse) GetLimitAmount() int64 {
+	if x != nil && x.LimitAmount != nil {
+		return *x.LimitAmount
+	}
+	return 0
+}
+
+func (x *CheckResponse) GetOwnRules() string {
+	if x != nil {
+		return x.OwnRules
+	}
+	return ""
+}
+
+func (x *CheckResponse) GetNetworkAdvice() string {
+	if x != nil {
+		return x.NetworkAdvice
+	}
+	return ""
+}
+
+func (x *CheckResponse) GetWithoutOwnRules() bool {
+	if x != nil {
+		return x.WithoutOwnRules
+	}
+	return false
 }
 
 // OtherInstitution says whose node has answered, and what the asking institution needs to
@@ -1213,6 +1261,13 @@ type Reason struct {
 	// Only in answers to another institution, which needs it to apply its own exceptions: the reason is
 	// not about the payee or its money. From protocol 8 on.
 	OfPayer bool `protobuf:"varint,17,opt,name=of_payer,json=ofPayer,proto3" json:"of_payer,omitempty"`
+	// It comes from the institution's own rule set, or is about its facts.
+	Own bool `protobuf:"varint,18,opt,name=own,proto3" json:"own,omitempty"`
+	// The amount of a rule with the advice limit.
+	LimitAmount *int64 `protobuf:"varint,19,opt,name=limit_amount,json=limitAmount,proto3,oneof" json:"limit_amount,omitempty"`
+	// What a customer may be told about a rule. The other texts may reveal its thresholds.
+	PublicText   string `protobuf:"bytes,20,opt,name=public_text,json=publicText,proto3" json:"public_text,omitempty"`
+	PublicTextZh string `protobuf:"bytes,21,opt,name=public_text_zh,json=publicTextZh,proto3" json:"public_text_zh,omitempty"`
 	// Set if the reporter named several identifiers in one report: the id of that case. All
 	// listings of it that speak are one reason here, with the strictest advice of them.
 	CaseId string `protobuf:"bytes,60,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -1369,6 +1424,34 @@ func (x *Reason) GetOfPayer() bool {
 		return x.OfPayer
 	}
 	return false
+}
+
+func (x *Reason) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
+}
+
+func (x *Reason) GetLimitAmount() int64 {
+	if x != nil && x.LimitAmount != nil {
+		return *x.LimitAmount
+	}
+	return 0
+}
+
+func (x *Reason) GetPublicText() string {
+	if x != nil {
+		return x.PublicText
+	}
+	return ""
+}
+
+func (x *Reason) GetPublicTextZh() string {
+	if x != nil {
+		return x.PublicTextZh
+	}
+	return ""
 }
 
 func (x *Reason) GetCaseId() string {
@@ -1912,7 +1995,7 @@ var File_risknet_v1_check_proto protoreflect.FileDescriptor
 const file_risknet_v1_check_proto_rawDesc = "" +
 	"\n" +
 	"\x16risknet/v1/check.proto\x12\n" +
-	"risknet.v1\x1a\x17risknet/v1/common.proto\"\xe2\x01\n" +
+	"risknet.v1\x1a\x1cgoogle/protobuf/struct.proto\x1a\x17risknet/v1/common.proto\"\xe2\x01\n" +
 	"\rIdentityCheck\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
@@ -1950,7 +2033,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x14\n" +
-	"\x05token\x18\x04 \x01(\fR\x05token\"\x9d\x02\n" +
+	"\x05token\x18\x04 \x01(\fR\x05token\"\xaa\x03\n" +
 	"\fCheckRequest\x12-\n" +
 	"\apayment\x18\x01 \x01(\v2\x13.risknet.v1.PaymentR\apayment\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
@@ -1961,7 +2044,12 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\aexplain\x18\x06 \x01(\bR\aexplain\x12\x1f\n" +
 	"\vno_subjects\x18\a \x01(\bR\n" +
 	"noSubjects\x12\x12\n" +
-	"\x04past\x18\b \x01(\bR\x04past\"\xe5\x06\n" +
+	"\x04past\x18\b \x01(\bR\x04past\x129\n" +
+	"\x05facts\x18\t \x03(\v2#.risknet.v1.CheckRequest.FactsEntryR\x05facts\x1aP\n" +
+	"\n" +
+	"FactsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\"\x8e\b\n" +
 	"\rCheckResponse\x12\x16\n" +
 	"\x06advice\x18\x01 \x01(\tR\x06advice\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12,\n" +
@@ -1995,7 +2083,12 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"settlement\x12.\n" +
 	"\x13settlement_until_ms\x18\x17 \x01(\x03R\x11settlementUntilMs\x12#\n" +
 	"\rpayer_warning\x18\x18 \x01(\tR\fpayerWarning\x12(\n" +
-	"\x10payer_warning_zh\x18\x19 \x01(\tR\x0epayerWarningZh\"\xaa\x01\n" +
+	"\x10payer_warning_zh\x18\x19 \x01(\tR\x0epayerWarningZh\x12&\n" +
+	"\flimit_amount\x18\x1a \x01(\x03H\x00R\vlimitAmount\x88\x01\x01\x12\x1b\n" +
+	"\town_rules\x18\x1b \x01(\tR\bownRules\x12%\n" +
+	"\x0enetwork_advice\x18\x1c \x01(\tR\rnetworkAdvice\x12*\n" +
+	"\x11without_own_rules\x18\x1d \x01(\bR\x0fwithoutOwnRulesB\x0f\n" +
+	"\r_limit_amount\"\xaa\x01\n" +
 	"\x10OtherInstitution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bon_error\x18\x02 \x01(\tR\aonError\x12.\n" +
@@ -2024,7 +2117,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\vwarns_payer\x18\v \x01(\bR\n" +
 	"warnsPayer\x12+\n" +
 	"\x11delays_settlement\x18\f \x01(\bR\x10delaysSettlement\x12.\n" +
-	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\"\x95\x04\n" +
+	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\"\xa7\x05\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x18\n" +
 	"\alisting\x18\x02 \x01(\tR\alisting\x12\x12\n" +
@@ -2043,9 +2136,15 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\rexpires_at_ms\x18\x0e \x01(\x03R\vexpiresAtMs\x12\x14\n" +
 	"\x05state\x18\x0f \x01(\tR\x05state\x12'\n" +
 	"\x05taken\x18\x10 \x03(\v2\x11.risknet.v1.TakenR\x05taken\x12\x19\n" +
-	"\bof_payer\x18\x11 \x01(\bR\aofPayer\x12\x17\n" +
+	"\bof_payer\x18\x11 \x01(\bR\aofPayer\x12\x10\n" +
+	"\x03own\x18\x12 \x01(\bR\x03own\x12&\n" +
+	"\flimit_amount\x18\x13 \x01(\x03H\x00R\vlimitAmount\x88\x01\x01\x12\x1f\n" +
+	"\vpublic_text\x18\x14 \x01(\tR\n" +
+	"publicText\x12$\n" +
+	"\x0epublic_text_zh\x18\x15 \x01(\tR\fpublicTextZh\x12\x17\n" +
 	"\acase_id\x18< \x01(\tR\x06caseId\x12-\n" +
-	"\amatched\x18= \x03(\v2\x13.risknet.v1.MatchedR\amatched\"e\n" +
+	"\amatched\x18= \x03(\v2\x13.risknet.v1.MatchedR\amatchedB\x0f\n" +
+	"\r_limit_amount\"e\n" +
 	"\aMatched\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
@@ -2112,7 +2211,7 @@ func file_risknet_v1_check_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_check_proto_rawDescData
 }
 
-var file_risknet_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_risknet_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_risknet_v1_check_proto_goTypes = []any{
 	(*IdentityCheck)(nil),         // 0: risknet.v1.IdentityCheck
 	(*IdentityCheckResponse)(nil), // 1: risknet.v1.IdentityCheckResponse
@@ -2131,43 +2230,47 @@ var file_risknet_v1_check_proto_goTypes = []any{
 	(*CheckBatchResponse)(nil),    // 14: risknet.v1.CheckBatchResponse
 	(*WatchAlertsRequest)(nil),    // 15: risknet.v1.WatchAlertsRequest
 	(*Alert)(nil),                 // 16: risknet.v1.Alert
-	(*Scope)(nil),                 // 17: risknet.v1.Scope
-	(*Exit)(nil),                  // 18: risknet.v1.Exit
-	(*Taken)(nil),                 // 19: risknet.v1.Taken
+	nil,                           // 17: risknet.v1.CheckRequest.FactsEntry
+	(*Scope)(nil),                 // 18: risknet.v1.Scope
+	(*Exit)(nil),                  // 19: risknet.v1.Exit
+	(*Taken)(nil),                 // 20: risknet.v1.Taken
+	(*structpb.Value)(nil),        // 21: google.protobuf.Value
 }
 var file_risknet_v1_check_proto_depIdxs = []int32{
 	3,  // 0: risknet.v1.IdentityCheck.subjects:type_name -> risknet.v1.Subject
 	4,  // 1: risknet.v1.Subject.tokens:type_name -> risknet.v1.AskedToken
-	17, // 2: risknet.v1.AskedToken.scope:type_name -> risknet.v1.Scope
+	18, // 2: risknet.v1.AskedToken.scope:type_name -> risknet.v1.Scope
 	2,  // 3: risknet.v1.CheckRequest.payment:type_name -> risknet.v1.Payment
 	3,  // 4: risknet.v1.CheckRequest.subjects:type_name -> risknet.v1.Subject
-	10, // 5: risknet.v1.CheckResponse.reasons:type_name -> risknet.v1.Reason
-	12, // 6: risknet.v1.CheckResponse.trace:type_name -> risknet.v1.RuleTrace
-	9,  // 7: risknet.v1.CheckResponse.weights:type_name -> risknet.v1.Weight
-	7,  // 8: risknet.v1.CheckResponse.other_institution:type_name -> risknet.v1.OtherInstitution
-	10, // 9: risknet.v1.OtherInstitution.unlisted:type_name -> risknet.v1.Reason
-	8,  // 10: risknet.v1.OtherInstitution.standing:type_name -> risknet.v1.StandingListing
-	18, // 11: risknet.v1.Reason.exit:type_name -> risknet.v1.Exit
-	19, // 12: risknet.v1.Reason.taken:type_name -> risknet.v1.Taken
-	11, // 13: risknet.v1.Reason.matched:type_name -> risknet.v1.Matched
-	5,  // 14: risknet.v1.CheckBatchRequest.checks:type_name -> risknet.v1.CheckRequest
-	6,  // 15: risknet.v1.CheckBatchResponse.checks:type_name -> risknet.v1.CheckResponse
-	4,  // 16: risknet.v1.Alert.token:type_name -> risknet.v1.AskedToken
-	5,  // 17: risknet.v1.Checks.Check:input_type -> risknet.v1.CheckRequest
-	13, // 18: risknet.v1.Checks.CheckBatch:input_type -> risknet.v1.CheckBatchRequest
-	13, // 19: risknet.v1.Checks.CheckStream:input_type -> risknet.v1.CheckBatchRequest
-	15, // 20: risknet.v1.Alerts.WatchAlerts:input_type -> risknet.v1.WatchAlertsRequest
-	0,  // 21: risknet.v1.Attestations.AddIdentityCheck:input_type -> risknet.v1.IdentityCheck
-	6,  // 22: risknet.v1.Checks.Check:output_type -> risknet.v1.CheckResponse
-	14, // 23: risknet.v1.Checks.CheckBatch:output_type -> risknet.v1.CheckBatchResponse
-	14, // 24: risknet.v1.Checks.CheckStream:output_type -> risknet.v1.CheckBatchResponse
-	16, // 25: risknet.v1.Alerts.WatchAlerts:output_type -> risknet.v1.Alert
-	1,  // 26: risknet.v1.Attestations.AddIdentityCheck:output_type -> risknet.v1.IdentityCheckResponse
-	22, // [22:27] is the sub-list for method output_type
-	17, // [17:22] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	17, // 5: risknet.v1.CheckRequest.facts:type_name -> risknet.v1.CheckRequest.FactsEntry
+	10, // 6: risknet.v1.CheckResponse.reasons:type_name -> risknet.v1.Reason
+	12, // 7: risknet.v1.CheckResponse.trace:type_name -> risknet.v1.RuleTrace
+	9,  // 8: risknet.v1.CheckResponse.weights:type_name -> risknet.v1.Weight
+	7,  // 9: risknet.v1.CheckResponse.other_institution:type_name -> risknet.v1.OtherInstitution
+	10, // 10: risknet.v1.OtherInstitution.unlisted:type_name -> risknet.v1.Reason
+	8,  // 11: risknet.v1.OtherInstitution.standing:type_name -> risknet.v1.StandingListing
+	19, // 12: risknet.v1.Reason.exit:type_name -> risknet.v1.Exit
+	20, // 13: risknet.v1.Reason.taken:type_name -> risknet.v1.Taken
+	11, // 14: risknet.v1.Reason.matched:type_name -> risknet.v1.Matched
+	5,  // 15: risknet.v1.CheckBatchRequest.checks:type_name -> risknet.v1.CheckRequest
+	6,  // 16: risknet.v1.CheckBatchResponse.checks:type_name -> risknet.v1.CheckResponse
+	4,  // 17: risknet.v1.Alert.token:type_name -> risknet.v1.AskedToken
+	21, // 18: risknet.v1.CheckRequest.FactsEntry.value:type_name -> google.protobuf.Value
+	5,  // 19: risknet.v1.Checks.Check:input_type -> risknet.v1.CheckRequest
+	13, // 20: risknet.v1.Checks.CheckBatch:input_type -> risknet.v1.CheckBatchRequest
+	13, // 21: risknet.v1.Checks.CheckStream:input_type -> risknet.v1.CheckBatchRequest
+	15, // 22: risknet.v1.Alerts.WatchAlerts:input_type -> risknet.v1.WatchAlertsRequest
+	0,  // 23: risknet.v1.Attestations.AddIdentityCheck:input_type -> risknet.v1.IdentityCheck
+	6,  // 24: risknet.v1.Checks.Check:output_type -> risknet.v1.CheckResponse
+	14, // 25: risknet.v1.Checks.CheckBatch:output_type -> risknet.v1.CheckBatchResponse
+	14, // 26: risknet.v1.Checks.CheckStream:output_type -> risknet.v1.CheckBatchResponse
+	16, // 27: risknet.v1.Alerts.WatchAlerts:output_type -> risknet.v1.Alert
+	1,  // 28: risknet.v1.Attestations.AddIdentityCheck:output_type -> risknet.v1.IdentityCheckResponse
+	24, // [24:29] is the sub-list for method output_type
+	19, // [19:24] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_check_proto_init() }
@@ -2176,13 +2279,15 @@ func file_risknet_v1_check_proto_init() {
 		return
 	}
 	file_risknet_v1_common_proto_init()
+	file_risknet_v1_check_proto_msgTypes[6].OneofWrappers = []any{}
+	file_risknet_v1_check_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_check_proto_rawDesc), len(file_risknet_v1_check_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

@@ -49,6 +49,8 @@ type Decision struct {
 	// it. Left out where no rule in force asked.
 	Products      string `protobuf:"bytes,11,opt,name=products,proto3" json:"products,omitempty"`
 	ProductsInUse bool   `protobuf:"varint,12,opt,name=products_in_use,json=productsInUse,proto3" json:"products_in_use,omitempty"`
+	// Each fact that the own rule set declared, by name. The value is empty if it was missing or unreadable.
+	OwnFacts      map[string]string `protobuf:"bytes,13,rep,name=own_facts,json=ownFacts,proto3" json:"own_facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -165,6 +167,13 @@ func (x *Decision) GetProductsInUse() bool {
 		return x.ProductsInUse
 	}
 	return false
+}
+
+func (x *Decision) GetOwnFacts() map[string]string {
+	if x != nil {
+		return x.OwnFacts
+	}
+	return nil
 }
 
 // Facts are what rules could read of some subjects, such as payee.listed.
@@ -1162,7 +1171,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xb7\x03\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xb5\x04\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1176,7 +1185,11 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\boutcomes\x18\n" +
 	" \x03(\v2\x1a.risknet.v1.PaymentOutcomeR\boutcomes\x12\x1a\n" +
 	"\bproducts\x18\v \x01(\tR\bproducts\x12&\n" +
-	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\"\xc1\x05\n" +
+	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\x12?\n" +
+	"\town_facts\x18\r \x03(\v2\".risknet.v1.Decision.OwnFactsEntryR\bownFacts\x1a;\n" +
+	"\rOwnFactsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc1\x05\n" +
 	"\x05Facts\x12\x14\n" +
 	"\x05about\x18\x01 \x01(\tR\x05about\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12\x18\n" +
@@ -1283,7 +1296,7 @@ func file_risknet_v1_decisions_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_decisions_proto_rawDescData
 }
 
-var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_risknet_v1_decisions_proto_goTypes = []any{
 	(*Decision)(nil),               // 0: risknet.v1.Decision
 	(*Facts)(nil),                  // 1: risknet.v1.Facts
@@ -1297,36 +1310,38 @@ var file_risknet_v1_decisions_proto_goTypes = []any{
 	(*FindPaymentsRequest)(nil),    // 9: risknet.v1.FindPaymentsRequest
 	(*FindPaymentsResponse)(nil),   // 10: risknet.v1.FindPaymentsResponse
 	(*FoundPayments)(nil),          // 11: risknet.v1.FoundPayments
-	(*Payment)(nil),                // 12: risknet.v1.Payment
-	(*Subject)(nil),                // 13: risknet.v1.Subject
-	(*CheckResponse)(nil),          // 14: risknet.v1.CheckResponse
+	nil,                            // 12: risknet.v1.Decision.OwnFactsEntry
+	(*Payment)(nil),                // 13: risknet.v1.Payment
+	(*Subject)(nil),                // 14: risknet.v1.Subject
+	(*CheckResponse)(nil),          // 15: risknet.v1.CheckResponse
 }
 var file_risknet_v1_decisions_proto_depIdxs = []int32{
-	12, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
-	13, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
-	14, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
+	13, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
+	14, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
+	15, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
 	1,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
 	2,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
-	13, // 5: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
-	13, // 6: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
-	0,  // 7: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
-	2,  // 8: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
-	8,  // 9: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
-	11, // 10: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
-	0,  // 11: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
-	3,  // 12: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
-	4,  // 13: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
-	6,  // 14: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
-	9,  // 15: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
-	0,  // 16: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
-	5,  // 17: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
-	7,  // 18: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
-	10, // 19: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
-	16, // [16:20] is the sub-list for method output_type
-	12, // [12:16] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	12, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
+	14, // 6: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
+	14, // 7: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
+	0,  // 8: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
+	2,  // 9: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
+	8,  // 10: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
+	11, // 11: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
+	0,  // 12: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
+	3,  // 13: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
+	4,  // 14: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
+	6,  // 15: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
+	9,  // 16: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
+	0,  // 17: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
+	5,  // 18: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
+	7,  // 19: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
+	10, // 20: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
+	17, // [17:21] is the sub-list for method output_type
+	13, // [13:17] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_decisions_proto_init() }
@@ -1341,7 +1356,7 @@ func file_risknet_v1_decisions_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_decisions_proto_rawDesc), len(file_risknet_v1_decisions_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -167,6 +167,7 @@ type InboxEntry struct {
 	// escrow_expiring, escrow_needs_merchant and escrow_ended, with the end_reason of the Escrow as reason.
 	// rules_braked: rules of a new set run as before, because they stopped too many good payments at nodes of the
 	// institution. members_braked: at the hub, other institutions say the same.
+	// own_rules_braked: the same for the own rule set. own_rules_lost: two nodes have published while they were cut off.
 	// rule_refuses_good_customers: at the hub, most payments that a rule refuses are of good customers.
 	// purposes_changed: the hub has changed the purposes for which the institution may use the shared data.
 	// auditor_key_new: an auditor has a new sealing key, for which complaints and closed days are encrypted.
@@ -282,7 +283,9 @@ type InboxEntry struct {
 	// Of steps_conflict: both steps, the earlier one first.
 	Steps []*ConflictingStep `protobuf:"bytes,90,rep,name=steps,proto3" json:"steps,omitempty"`
 	// Of data_lost and data_restored.
-	Loss          *DataLoss `protobuf:"bytes,95,opt,name=loss,proto3" json:"loss,omitempty"`
+	Loss *DataLoss `protobuf:"bytes,95,opt,name=loss,proto3" json:"loss,omitempty"`
+	// Of own_rules_braked: the id of the set. Of own_rules_lost: the one that lost; steps has it and the winner.
+	OwnRules      string `protobuf:"bytes,96,opt,name=own_rules,json=ownRules,proto3" json:"own_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -714,6 +717,13 @@ func (x *InboxEntry) GetLoss() *DataLoss {
 		return x.Loss
 	}
 	return nil
+}
+
+func (x *InboxEntry) GetOwnRules() string {
+	if x != nil {
+		return x.OwnRules
+	}
+	return ""
 }
 
 // DataLoss says which of an institution's own data a node lacks.
@@ -1157,7 +1167,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe2\f\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xff\f\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1222,7 +1232,8 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\rmerchant_link\x18P \x01(\v2\x18.risknet.v1.MerchantLinkR\fmerchantLink\x12\x17\n" +
 	"\ais_link\x18Q \x01(\bR\x06isLink\x121\n" +
 	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\x12(\n" +
-	"\x04loss\x18_ \x01(\v2\x14.risknet.v1.DataLossR\x04loss\"\x83\x01\n" +
+	"\x04loss\x18_ \x01(\v2\x14.risknet.v1.DataLossR\x04loss\x12\x1b\n" +
+	"\town_rules\x18` \x01(\tR\bownRules\"\x83\x01\n" +
 	"\bDataLoss\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\tR\x05kinds\x12&\n" +

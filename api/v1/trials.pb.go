@@ -40,7 +40,9 @@ type TryRulesRequest struct {
 	// For nodes, which ask each other on behalf of a caller. Others leave it out.
 	Institution string `protobuf:"bytes,7,opt,name=institution,proto3" json:"institution,omitempty"`
 	// In place of the source: a policy to try, in the encoding of the command that sets one. The rules in force stay.
-	Policy        []byte `protobuf:"bytes,8,opt,name=policy,proto3" json:"policy,omitempty"`
+	Policy []byte `protobuf:"bytes,8,opt,name=policy,proto3" json:"policy,omitempty"`
+	// The source is an own rule set of the institution, and is compared with the own set in force.
+	Own           bool `protobuf:"varint,9,opt,name=own,proto3" json:"own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -131,13 +133,22 @@ func (x *TryRulesRequest) GetPolicy() []byte {
 	return nil
 }
 
+func (x *TryRulesRequest) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
+}
+
 type CountHitsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
-	ToMs          int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
-	Seconds       uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	ThisNode      bool                   `protobuf:"varint,4,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
-	Institution   string                 `protobuf:"bytes,5,opt,name=institution,proto3" json:"institution,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	FromMs      int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs        int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	Seconds     uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	ThisNode    bool                   `protobuf:"varint,4,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
+	Institution string                 `protobuf:"bytes,5,opt,name=institution,proto3" json:"institution,omitempty"`
+	// Count for the institution's own rule set.
+	Own           bool `protobuf:"varint,6,opt,name=own,proto3" json:"own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -205,6 +216,13 @@ func (x *CountHitsRequest) GetInstitution() string {
 		return x.Institution
 	}
 	return ""
+}
+
+func (x *CountHitsRequest) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
 }
 
 // Count is a number of payments. A payment that was asked about several times counts once at
@@ -666,7 +684,9 @@ type TrialResult struct {
 	Hash []byte `protobuf:"bytes,8,opt,name=hash,proto3" json:"hash,omitempty"`
 	// Only of a policy: payments for which nobody can know what it would have done, because their listings, or the precision of
 	// the reporters, have changed since. They are neither in stopped nor in released.
-	Unknown       *Count `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	Unknown *Count `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	// Only of an own set: payments that are in no count, because a fact that a rule reads was not declared then.
+	BeforeFacts   uint64 `protobuf:"varint,10,opt,name=before_facts,json=beforeFacts,proto3" json:"before_facts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -762,6 +782,13 @@ func (x *TrialResult) GetUnknown() *Count {
 		return x.Unknown
 	}
 	return nil
+}
+
+func (x *TrialResult) GetBeforeFacts() uint64 {
+	if x != nil {
+		return x.BeforeFacts
+	}
+	return 0
 }
 
 type TrialExample struct {
@@ -1664,7 +1691,7 @@ var File_risknet_v1_trials_proto protoreflect.FileDescriptor
 const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\n" +
 	"\x17risknet/v1/trials.proto\x12\n" +
-	"risknet.v1\"\xe4\x01\n" +
+	"risknet.v1\"\xf6\x01\n" +
 	"\x0fTryRulesRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\fR\x06source\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x13\n" +
@@ -1673,13 +1700,15 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\bexamples\x18\x05 \x01(\rR\bexamples\x12\x1b\n" +
 	"\tthis_node\x18\x06 \x01(\bR\bthisNode\x12 \n" +
 	"\vinstitution\x18\a \x01(\tR\vinstitution\x12\x16\n" +
-	"\x06policy\x18\b \x01(\fR\x06policy\"\x99\x01\n" +
+	"\x06policy\x18\b \x01(\fR\x06policy\x12\x10\n" +
+	"\x03own\x18\t \x01(\bR\x03own\"\xab\x01\n" +
 	"\x10CountHitsRequest\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x18\n" +
 	"\aseconds\x18\x03 \x01(\rR\aseconds\x12\x1b\n" +
 	"\tthis_node\x18\x04 \x01(\bR\bthisNode\x12 \n" +
-	"\vinstitution\x18\x05 \x01(\tR\vinstitution\"_\n" +
+	"\vinstitution\x18\x05 \x01(\tR\vinstitution\x12\x10\n" +
+	"\x03own\x18\x06 \x01(\bR\x03own\"_\n" +
 	"\x05Count\x12\x1a\n" +
 	"\bpayments\x18\x01 \x01(\x04R\bpayments\x12\x10\n" +
 	"\x03few\x18\x02 \x01(\rR\x03few\x12\x16\n" +
@@ -1715,7 +1744,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +
-	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\xfb\x02\n" +
+	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\x9e\x03\n" +
 	"\vTrialResult\x12'\n" +
 	"\x05reach\x18\x01 \x01(\v2\x11.risknet.v1.ReachR\x05reach\x12+\n" +
 	"\apassing\x18\x02 \x01(\v2\x11.risknet.v1.CountR\apassing\x12,\n" +
@@ -1725,7 +1754,9 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\bexamples\x18\x06 \x03(\v2\x18.risknet.v1.TrialExampleR\bexamples\x12\x18\n" +
 	"\aversion\x18\a \x01(\rR\aversion\x12\x12\n" +
 	"\x04hash\x18\b \x01(\fR\x04hash\x12+\n" +
-	"\aunknown\x18\t \x01(\v2\x11.risknet.v1.CountR\aunknown\"\xe7\x01\n" +
+	"\aunknown\x18\t \x01(\v2\x11.risknet.v1.CountR\aunknown\x12!\n" +
+	"\fbefore_facts\x18\n" +
+	" \x01(\x04R\vbeforeFacts\"\xe7\x01\n" +
 	"\fTrialExample\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +

@@ -152,6 +152,17 @@ func (k *Keeper) CanBrake() bool {
 	return brake.CanTrip(k.payers.known.Load(), k.payers.firstDay.Load())
 }
 
+// CopyPayers returns all payers who have had an allowed payment until now.
+func (k *Keeper) CopyPayers() *brake.Payers {
+	firstDay, known := k.payers.firstDay.Load(), k.payers.known.Load()
+	all := brake.NewPayers(known.Slots())
+	all.Merge(known)
+	if firstDay != nil {
+		all.Merge(firstDay)
+	}
+	return all
+}
+
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -118,6 +118,7 @@ func TestTypeErrorIdentifiesField(t *testing.T) {
 		"an amount with one decimal":    {"Check", `{"payment":{"amount":12.5}}`, "payment.amount", `12.5 is not a whole number; use minor units, or set amount_decimal to a string, such as "12.50"`},
 		"an amount in yuan":             {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; use minor units, or set amount_decimal to a string, such as "12.50"`},
 		"an amount in yuan as text":     {"CheckBatch", `{"checks":[{"payment":{"amount":5}},{"payment":{"amount" : "60000.00" }}]}`, "checks[1].payment.amount", `"60000.00" is not a whole number; use minor units`},
+		"yuan after facts":              {"Check", `{"facts":{"mean_amount":1.25},"payment":{"amount":600.00}}`, "payment.amount", `600.00 is not a whole number`},
 		"an amount in dinar":            {"Check", `{"payment":{"amount":1.000,"currency":"KWD"}}`, "payment.amount", `1.000 is not a whole number; use minor units`},
 		"an amount with leading zeros":  {"Check", `{"payment":{"amount":"000000009900"}}`, "payment.amount", `"000000009900" has leading zeros; remove them`},
 		"a number that is too large":    {"Check", `{"payment":{"timeMs":99999999999999999999}}`, "payment.time_ms", "99999999999999999999 is too large"},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -29,9 +30,9 @@ func explainJSONError(body []byte, message protoreflect.MessageDescriptor, err e
 	if match := badValuePattern.FindStringSubmatch(reason); match != nil {
 		line, _ := strconv.Atoi(match[1])
 		column, _ := strconv.Atoi(match[2])
-		if path, field := findField(body, byteOffset(body, line, column), message); field != nil {
-			if problem := explainValue(field, match[3]); problem != "" {
-				return newFieldError(path, problem)
+		if found := findField(body, message, byteOffset(body, line, column)); found.field != nil {
+			if problem := explainValue(found.field, match[3]); problem != "" {
+				return newFieldError(found.path, problem)
 			}
 		}
 	}
@@ -87,20 +88,20 @@ func byteOffset(body []byte, line, column int) int64 {
 }
 
 // fieldFinder finds the field whose value is at a byte offset in a JSON message. The JSON must be
-// valid up to that offset.
+// valid up to that offset. Of several offsets, it takes the first that is not in a map.
 type fieldFinder struct {
 	*json.Decoder
-	offset int64
-	isDone bool
-	path   string // such as checks[2].payment.amount
-	field  protoreflect.FieldDescriptor
+	offsets []int64
+	isDone  bool
+	path    string // such as checks[2].payment.amount
+	field   protoreflect.FieldDescriptor
 }
 
-func findField(body []byte, offset int64, message protoreflect.MessageDescriptor) (string, protoreflect.FieldDescriptor) {
-	f := fieldFinder{Decoder: json.NewDecoder(bytes.NewReader(body)), offset: offset}
+func findField(body []byte, message protoreflect.MessageDescriptor, offsets ...int64) *fieldFinder {
+	f := fieldFinder{Decoder: json.NewDecoder(bytes.NewReader(body)), offsets: offsets}
 	f.UseNumber()
 	f.readValue("", nil, message)
-	return f.path, f.field
+	return &f
 }
 
 // readValue consumes one value recursively. field is nil for the top-level message.
@@ -110,7 +111,7 @@ func (f *fieldFinder) readValue(path string, field protoreflect.FieldDescriptor,
 	case err != nil:
 		f.isDone = true
 		return
-	case f.InputOffset() > f.offset:
+	case f.InputOffset() > f.offsets[0]:
 		f.isDone, f.path, f.field = true, path, field
 		return
 	case token == json.Delim('['):
@@ -146,5 +147,17 @@ func (f *fieldFinder) readMember(path string, message protoreflect.MessageDescri
 		f.isDone = true
 		return
 	}
+	if field.IsMap() {
+		f.skipMap()
+		return
+	}
 	f.readValue(strings.TrimPrefix(path+"."+string(field.Name()), "."), field, field.Message())
+}
+
+// skipMap consumes a map such as facts, whose keys are not fields.
+func (f *fieldFinder) skipMap() {
+	err := f.Decode(new(json.RawMessage))
+	passed, _ := slices.BinarySearch(f.offsets, f.InputOffset())
+	f.offsets = f.offsets[passed:]
+	f.isDone = err != nil || len(f.offsets) == 0
 }

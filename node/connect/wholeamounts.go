@@ -31,14 +31,19 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; use minor units, such as 5000 for 50 yuan")
 		}
 	}
-	match := twoDecimalsPattern.FindSubmatchIndex(body)
-	if match == nil {
+	var offsets []int64
+	values := map[int64][]byte{}
+	for _, match := range twoDecimalsPattern.FindAllSubmatchIndex(body, -1) {
+		offsets = append(offsets, int64(match[2]))
+		values[int64(match[2])] = body[match[2]:match[3]]
+	}
+	if len(offsets) == 0 {
 		return nil
 	}
-	if fieldPath, field := findField(body, int64(match[2]), message); field != nil {
-		return newFieldError(fieldPath, explainValue(field, string(body[match[2]:match[3]])))
+	if found := findField(body, message, offsets...); found.field != nil {
+		return newFieldError(found.path, explainValue(found.field, string(values[found.offsets[0]])))
 	}
-	return nil // unknown field; protojson reports it
+	return nil // an own fact, or an unknown field, which protojson reports
 }
 
 // mayHaveDecimalAmount spares nearly all requests the patterns, which take longer than a check.

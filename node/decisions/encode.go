@@ -92,6 +92,7 @@ func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answe
 	e.writeAnswer(answer)
 	e.writeText(11, facts.Payment.Products)
 	e.writeFlag(12, facts.Payment.ProductsInUse)
+	e.writeOwnFacts(q.ReadOwnFacts())
 	e.writeFacts("any", &facts.Any)
 	for i := range facts.ByRole {
 		if subjectFacts := &facts.ByRole[i]; subjectFacts.Listed || subjectFacts.Present {
@@ -102,6 +103,21 @@ func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answe
 		if subjectFacts := &facts.ByKind[i]; subjectFacts.Listed || subjectFacts.Present {
 			e.writeFacts(risk.Kind(i).String(), subjectFacts)
 		}
+	}
+}
+
+// writeOwnFacts writes the declared facts as they were read, and never as they were sent.
+func (e *encoder) writeOwnFacts(facts *rules.OwnFacts) {
+	if facts == nil {
+		return
+	}
+	for i, declaration := range facts.Declared() {
+		entry := e.beginMessage(13)
+		e.writeText(1, declaration.Name)
+		value := e.beginMessage(2)
+		e.data = facts.AppendValue(e.data, i)
+		e.endMessage(value)
+		e.endMessage(entry)
 	}
 }
 

@@ -56,6 +56,22 @@ func Read(keys Keys, now time.Time, domain, subjectAndVerb string, request Reque
 	if err := verifyAndDecode(keys, now, domain, subjectAndVerb, request, call); err != nil {
 		return err
 	}
+	return validateTime(call, now)
+}
+
+// ReadFromInstitution is like [Read], for a call that must be signed with a current key of the node's
+// own institution. A node that does not know its reporting id passes zero, and accepts the key of any
+// institution. The caller's certificate then shows alone to whom it belongs.
+func ReadFromInstitution(keys Keys, reporter risk.ID, now time.Time, domain string, request Request, call Call) error {
+	maySign := func(_ *risk.Network, key *risk.AuthorKey) bool { return reporter.IsZero() || key.Reporter == reporter }
+	refusal := problem.Errorf("key: this needs a current signing key of the node's institution; set signing_key in your profile to such a key")
+	if err := verifySigner(keys, now, domain, maySign, refusal, request, call); err != nil {
+		return err
+	}
+	return validateTime(call, now)
+}
+
+func validateTime(call Call, now time.Time) error {
 	if skewMillis := call.GetTimeMs() - now.UnixMilli(); skewMillis > maxSkewMillis || skewMillis < -maxSkewMillis {
 		return clockError(skewMillis)
 	}
@@ -67,6 +83,15 @@ func clockError(skewMillis int64) error {
 }
 
 func verifyAndDecode(keys Keys, now time.Time, domain, subjectAndVerb string, request Request, call Call) error {
+	isOfHub := func(network *risk.Network, key *risk.AuthorKey) bool { return key.Reporter == network.Hub }
+	refusal := problem.Errorf("key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb)
+	return verifySigner(keys, now, domain, isOfHub, refusal, request, call)
+}
+
+func verifySigner(
+	keys Keys, now time.Time, domain string, maySign func(*risk.Network, *risk.AuthorKey) bool, refusal error,
+	request Request, call Call,
+) error {
 	network, err := keys.Network()
 	if err != nil {
 		return env.InternalError(err)
@@ -79,10 +104,10 @@ func verifyAndDecode(keys Keys, now time.Time, domain, subjectAndVerb string, re
 		return env.InternalError(err)
 	}
 	i := slices.IndexFunc(authorKeys, func(k *risk.AuthorKey) bool {
-		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
+		return maySign(network, k) && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
 	})
 	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
-		return rpcerror.WithCode(codes.Unauthenticated, problem.Errorf("key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb))
+		return rpcerror.WithCode(codes.Unauthenticated, refusal)
 	}
 	if err := call.UnmarshalVT(request.GetCall()); err != nil {
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)

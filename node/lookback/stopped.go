@@ -32,6 +32,7 @@ type StoppedPayments struct {
 	lastRules     string // rulesFingerprint at the previous poll
 	rulesChangeID string // ID of the latest rule change
 	rulesVersion  uint32
+	ownRules      string   // id of the institution's own set
 	rulesOff      []string // rules that are switched off
 	rulesReverted []string // rules that the emergency brake reverted to their previous version
 }
@@ -142,6 +143,11 @@ func (s *StoppedPayments) rulesFingerprint() (string, error) {
 		hash = view.Program.Hash()
 	}
 	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.rulesVersion, hash[:8], activation.Since, s.rulesOff, offUntil, s.rulesReverted)
+	own := view.OwnRules()
+	s.ownRules, s.rulesReverted = own.ID(), slices.Concat(s.rulesReverted, own.Braked)
+	if own.Since != 0 {
+		rules += fmt.Sprintf(" own %s since %d braked %v", s.ownRules, own.Since, own.Braked)
+	}
 	sum := sha256.Sum256([]byte(rules))
 	s.rulesChangeID = fmt.Sprintf("rules-%d-%x", s.rulesVersion, sum[:4])
 	return rules, nil
@@ -235,7 +241,7 @@ func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause stor
 			cause = store.RuleBraked
 		}
 	}
-	if cause == "" && len(ids) > 0 && d.Answer.RulesVersion != s.rulesVersion {
+	if cause == "" && len(ids) > 0 && (d.Answer.RulesVersion != s.rulesVersion || d.Answer.OwnRules != s.ownRules) {
 		cause = store.RulesReplaced
 	}
 	return strings.Join(ids, " "), cause

@@ -83,14 +83,19 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 			break
 		}
 	}
+	// What may reach the hub is counted from scratch.verdict, which has no own rules.
+	final := scratch.query.FinalVerdict(&scratch.verdict)
 	scratch.tally.add(decoded.payment.Phase, &scratch.verdict)
+	if final.OwnRules != "" {
+		s.metrics.ownAnswers[final.Advice].Inc()
+	}
 	s.countPayment(scratch)
-	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
+	response.fill(final, scratch.query.Foreign != nil)
 	response.message.Unenforced = scratch.usage.IsAdvisoryOnly() // for example, the institution is not live yet
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
-	s.recordDecision(scratch, response)
+	s.recordDecision(scratch, final, response)
 	if s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
 		scratch.unrecorded++
 	}
@@ -114,6 +119,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution, q.IsPast = scratch.caller.Institution, decoded.isPast
+	q.OwnFacts = decoded.facts.list
 	if q.Foreign = nil; !scratch.isServedCaller {
 		q.Foreign = &scratch.foreign // the caller is a client of another institution
 	}

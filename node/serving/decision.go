@@ -28,16 +28,16 @@ func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 
 // recordDecision completes an answer and stores it. Answers to other institutions are not stored,
 // because those institutions store them at their own nodes.
-func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
-	message, advice := &response.message, scratch.verdict.Advice
+func (s *Service) recordDecision(scratch *checkScratch, verdict *risk.Verdict, response *reply) {
+	message, advice := &response.message, verdict.Advice
 	// A rule is "braked" if the node has reverted it for stopping too many payments.
-	message.BrakedRules = scratch.verdict.BrakedRules
+	message.BrakedRules = verdict.BrakedRules
 	message.ResponseCode = s.config.ResponseCodes.codeFor(advice, message.Unenforced)
 	if s.config.Decisions == nil || !scratch.isServedCaller {
 		return
 	}
 	s.config.Decisions.AssignID(&scratch.recorderState, message, &response.id)
-	s.config.Decisions.Record(&scratch.recorderState, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isStepUpWaived(&scratch.verdict))
+	s.config.Decisions.Record(&scratch.recorderState, &scratch.caller, &scratch.query, message, advice == risk.Allow && !isStepUpWaived(verdict))
 	if !s.config.Decisions.IsEnabled() {
 		message.DecisionId = "" // nobody could look it up
 	}
@@ -47,5 +47,10 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 // verified. Such an answer is always stored, whereas other "allow" answers may be skipped to save
 // capacity.
 func isStepUpWaived(v *risk.Verdict) bool {
-	return len(v.Reasons) > 0 && v.Reasons[len(v.Reasons)-1].Rule == risk.ReasonIdentity
+	for i := range v.Reasons {
+		if v.Reasons[i].Rule == risk.ReasonIdentity {
+			return true
+		}
+	}
+	return false
 }

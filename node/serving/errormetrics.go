@@ -43,7 +43,7 @@ var requestFields = func() map[string]bool {
 			field := message.Fields().Get(i)
 			name := prefix + string(field.Name())
 			fields[name] = true
-			if field.Message() != nil {
+			if field.Message() != nil && !field.IsMap() {
 				add(name+".", field.Message())
 			}
 		}

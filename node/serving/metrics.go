@@ -22,6 +22,9 @@ type Metrics struct {
 	refused             *prometheus.CounterVec // calls refused by loadShedder, by reason
 	latency             prometheus.Histogram
 
+	ownAnswers [risk.Deny + 1]prometheus.Counter
+	factNotes  map[string]prometheus.Counter // by the argument of CountBadField
+
 	redis        [redisAnswerKinds]prometheus.Counter
 	redisLatency prometheus.Histogram
 }
@@ -43,6 +46,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		return c
 	}
 	m.registerAnswers(newCounter)
+	m.registerOwnRules(newCounter)
 	m.failedChecks = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
 	m.failedChecksByCause = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by invalid field. The field label is empty if the error is not about a field.", "code", "field")
 	m.badFields = newCounter("risknet_check_notes_total", "Unreadable or ignored fields in checks, by field name. These fields are also reported in the answers.", "field")
@@ -67,8 +71,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 var latencyBuckets = []float64{1e-6, 2e-6, 5e-6, 1e-5, 2e-5, 5e-5, 1e-4, 2e-4, 5e-4, 1e-3, 5e-3, 2e-2, 1e-1, 1}
 
 func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...string) *prometheus.CounterVec) {
-	byAdvice := newCounter("risknet_checks_total", "Checks answered, by final advice.", "advice")
-	byPhase := newCounter("risknet_answers_total", "Checks answered, by phase of the payment and final advice.", "phase", "advice")
+	byAdvice := newCounter("risknet_checks_total", "Checks answered, by the network's advice.", "advice")
+	byPhase := newCounter("risknet_answers_total", "Checks answered, by phase of the payment and the network's advice.", "phase", "advice")
 	for advice := risk.Allow; advice <= risk.Deny; advice++ {
 		m.answersByAdvice[advice] = byAdvice.WithLabelValues(advice.String())
 		for phase := risk.PhasePre; phase < risk.Phases; phase++ {
@@ -82,8 +86,26 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from data older than stale.max_age. Their advice is at least as strict as stale.advice.").WithLabelValues()
 }
 
+func (m *Metrics) registerOwnRules(newCounter func(name, help string, labels ...string) *prometheus.CounterVec) {
+	byAdvice := newCounter("risknet_own_answers_total", "Checks answered with an own rule set, by final advice. Only the node's institution sees it.", "advice")
+	for advice := risk.Allow; advice <= risk.Deny; advice++ {
+		m.ownAnswers[advice] = byAdvice.WithLabelValues(advice.String())
+	}
+	byProblem := newCounter("risknet_own_fact_notes_total", "Checks with an own fact that was missing, unreadable or undeclared. Only the node's institution sees it.", "problem")
+	m.factNotes = map[string]prometheus.Counter{}
+	for _, problem := range []string{"missing", "unreadable", "undeclared"} {
+		m.factNotes[risk.FactPrefix+problem] = byProblem.WithLabelValues(problem)
+	}
+}
+
 // CountBadField counts a request field that was unreadable or ignored.
-func (m *Metrics) CountBadField(field string) { m.badFields.WithLabelValues(field).Inc() }
+func (m *Metrics) CountBadField(field string) {
+	counter, isAboutFacts := m.factNotes[field]
+	if !isAboutFacts {
+		counter = m.badFields.WithLabelValues(field)
+	}
+	counter.Inc()
+}
 
 // countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.
 func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration time.Duration) {

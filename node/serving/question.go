@@ -17,6 +17,7 @@ import (
 // any string that must live longer.
 type decodedRequest struct {
 	requestContent
+	facts                 requestFacts
 	lastValidCodes        risk.ValidPaymentCache // currency and country codes of the last valid payment
 	matchesLastValidCodes bool
 	layouts               [maxLayouts]subjectLayout // cache of decoded subjects from earlier requests, by position
@@ -63,6 +64,7 @@ func (q *decodedRequest) decode(data []byte) error {
 	subjects, tokens := q.subjects[:0], q.tokens[:0]
 	q.requestContent = requestContent{}
 	q.subjects, q.tokens = subjects, tokens
+	q.facts.reset()
 	var fields fieldReader
 	fields.start("CheckRequest", data)
 	for fields.next() {
@@ -92,6 +94,8 @@ func (q *decodedRequest) decode(data []byte) error {
 			q.noSubjects = fields.varint() != 0
 		case 8:
 			q.isPast = fields.varint() != 0
+		case 9:
+			fields.setError(q.facts.add(fields.bytes()))
 		default:
 			fields.failUnknownField()
 		}

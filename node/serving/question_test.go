@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/structpb"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
@@ -25,6 +26,7 @@ func newRequestWithAllFields() *apiv1.CheckRequest {
 			{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: make([]byte, 16)}}, Acquirer: "0102"},
 		},
 		MinSize: 3, MaxAgeMs: -4, ScopesVersion: 1 << 40, Explain: true, Past: true,
+		Facts: map[string]*structpb.Value{"score": structpb.NewNumberValue(870)},
 	}
 }
 
@@ -54,6 +56,9 @@ func compareRequest(t *testing.T, q *decodedRequest, m *apiv1.CheckRequest) {
 	}
 	if q.minSize != m.MinSize || q.maxAgeMillis != m.MaxAgeMs || q.scopesVersion != m.ScopesVersion || q.explain != m.Explain || q.isPast != m.Past {
 		t.Errorf("the request is %+v, not %v", q, m)
+	}
+	if len(q.facts.list) < len(m.Facts) {
+		t.Errorf("the facts are %v, not %v", q.facts.list, m.Facts)
 	}
 	if len(q.subjects) != len(m.Subjects) {
 		t.Fatalf("%d subjects, not %d", len(q.subjects), len(m.Subjects))

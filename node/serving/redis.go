@@ -379,6 +379,12 @@ func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 			req.NoSubjects = confirmed
 			continue
 		}
+		if fact, isFact := strings.CutPrefix(name, risk.FactPrefix); isFact {
+			if err := addRedisFact(req, fact, value); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		role, kind, hasRole := strings.Cut(name, ".")
 		if !hasRole {
 			role, kind = "", name

@@ -30,6 +30,10 @@ func (r *reply) fill(v *risk.Verdict, isForeignCaller bool) {
 	if v.Settlement != 0 {
 		m.Settlement, m.SettlementUntilMs = v.Settlement.String(), v.SettlementUntil
 	}
+	if v.OwnRules != "" {
+		m.OwnRules, m.NetworkAdvice = v.OwnRules, v.NetworkAdvice.String()
+	}
+	m.LimitAmount = amountMessage(v.Limit)
 	if v.WarnsPayer {
 		m.PayerWarning, m.PayerWarningZh = risk.PayerWarning, risk.PayerWarningZH
 	}
@@ -67,6 +71,7 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 		// Exit holds the instructions for appealing against a listing.
 		Text: r.Text, TextZh: r.TextZH, Exit: wire.AppealInstructions(r.Exit), Subject: int32(r.Subject),
 		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.AppliesToPayer,
+		Own: r.IsOwn, LimitAmount: amountMessage(r.Limit), PublicText: r.PublicText, PublicTextZh: r.PublicTextZH,
 	}
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
@@ -74,4 +79,11 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 		m.Taken = wire.CountsByMeasure(&r.Taken) // how often institutions acted on the listing, by type of action
 	}
 	return m
+}
+
+func amountMessage(limit risk.AmountLimit) *int64 {
+	if !limit.IsSet {
+		return nil
+	}
+	return new(limit.Amount)
 }

@@ -42,6 +42,9 @@ func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall
 	if (call.Try == nil) == (call.Hits == nil) {
 		return nil, status.Error(codes.InvalidArgument, "call: exactly one question of a supported type is required")
 	}
+	if call.Try.GetOwn() || call.Hits.GetOwn() {
+		return nil, errOwnRulesOfOthers
+	}
 	return call, nil
 }
 

@@ -9,6 +9,7 @@
 //   - payments.go: merges multiple answers to one payment
 //   - trial.go: counts the payments that another rule set would have stopped
 //   - policy.go: counts the payments that would be stopped if listings were weighted differently
+//   - own.go: tries and counts an institution's own rule set
 //   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched
 //   - refusals.go: counts refused payments per reason and outcome

@@ -13,12 +13,12 @@ import (
 // concurrent use.
 type RuleHitCounter struct {
 	paymentSet
-	program            *rules.Program
-	unchangedRules     func(version uint32) map[string]bool // see NewHits
-	unchangedByVersion map[uint32]map[string]bool           // cached results of unchangedRules
-	ruleIndex          map[string]uint16                    // maps a rule ID to its index in the rules field
-	rules              []ruleRow
-	hitCodes           []uint16 // scratch space for Add; see hitCodesPerRule
+	program         *rules.Program
+	unchangedRules  func(answeringSets) map[string]bool // see NewHits
+	unchangedBySets map[answeringSets]map[string]bool   // cached results of unchangedRules
+	ruleIndex       map[string]uint16                   // maps a rule ID to its index in the rules field
+	rules           []ruleRow
+	hitCodes        []uint16 // scratch space for Add; see hitCodesPerRule
 
 	stagedVersion   uint32            // the set being rolled out to some institutions
 	stagedRuleIndex map[string]uint16 // like ruleIndex, but keyed by both ID and ID@VERSION
@@ -34,7 +34,8 @@ type ruleRow struct {
 // version is counted only for rules whose condition has not changed since. unchanged returns the IDs
 // of those rules for a given version.
 func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *RuleHitCounter {
-	h := &RuleHitCounter{paymentSet: newPaymentSet(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
+	h := &RuleHitCounter{paymentSet: newPaymentSet(), program: program, unchangedBySets: map[answeringSets]map[string]bool{}, ruleIndex: map[string]uint16{}}
+	h.unchangedRules = func(sets answeringSets) map[string]bool { return unchanged(sets.version) }
 	for i, r := range program.Rules() {
 		h.ruleIndex[r.ID] = uint16(i)
 		h.rules = append(h.rules, ruleRow{r.ID, r.Mode})
@@ -48,11 +49,11 @@ const hitCodesPerRule = uint16(risk.Deny) + 1
 
 // Add counts one recorded answer.
 func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
-	version := decision.Answer.GetRulesVersion()
-	unchanged, cached := h.unchangedByVersion[version]
+	sets := setsOf(decision.Answer)
+	unchanged, cached := h.unchangedBySets[sets]
 	if !cached {
-		unchanged = h.unchangedRules(version)
-		h.unchangedByVersion[version] = unchanged
+		unchanged = h.unchangedRules(sets)
+		h.unchangedBySets[sets] = unchanged
 	}
 	h.hitCodes = h.hitCodes[:0]
 	for _, r := range decision.Answer.GetReasons() {
@@ -62,7 +63,7 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 		if index, ok := h.ruleIndex[r.Rule]; ok && unchanged[r.Rule] {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
 		}
-		if index, ok := h.stagedRuleIndex[r.Rule]; ok && version == h.stagedVersion {
+		if index, ok := h.stagedRuleIndex[r.Rule]; ok && sets.version == h.stagedVersion {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
 		}
 	}
@@ -73,7 +74,7 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 		if index, ok := h.ruleIndex[id]; ok && unchanged[id] {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule)
 		}
-		if index, ok := h.stagedRuleIndex[id]; ok && (version == h.stagedVersion || strings.Contains(id, "@")) {
+		if index, ok := h.stagedRuleIndex[id]; ok && (sets.version == h.stagedVersion || strings.Contains(id, "@")) {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule)
 		}
 	}

@@ -22,12 +22,14 @@ type Rechecker struct {
 	// recorded while a rule set was active. These are the counters that its rules read. It returns
 	// nil if the set is no longer stored.
 	lookupRecordedCounters func(version uint32) *rules.NeededFacts
+	ownPrograms            ownPrograms
 
 	facts            rules.Facts
 	query            check.Query
 	verdict          risk.Verdict
-	programs         [2]*rules.Program                         // used by the last check: the active set, and the set that replaces reverted rules
-	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
+	programs         []*rules.Program                                 // those that the last check has run
+	ownFacts         []string                                         // the own facts that they read
+	missingFactRules map[answeringSets][]*rules.RulesWithMissingFacts // one element for each of programs
 
 	// An exception is the institution's own advice for an identifier. It can allow or stop
 	// payments.
@@ -37,7 +39,9 @@ type Rechecker struct {
 
 // NewRechecker returns a [Rechecker] for the answers of this node.
 func (s *Service) NewRechecker(coversAllListings func([]check.Subject, uint64) bool) *Rechecker {
-	return NewRechecker(s.checker, coversAllListings, s.lookupRecordedCounters)
+	r := NewRechecker(s.checker, coversAllListings, s.lookupRecordedCounters)
+	r.ownPrograms = s.ownProgram
+	return r
 }
 
 // NewRechecker returns a [Rechecker] that uses the checker's current state.
@@ -66,33 +70,38 @@ func (r *Rechecker) Answer(decision *apiv1.Decision) (*risk.Verdict, *check.Quer
 	if !restoreQuery(decision, &r.facts, &r.query) || !wasQueryReadable(decision.Answer) || !r.coversAllListings(r.query.Subjects, decision.Answer.Size) || r.mayHaveNewException(decision.AtMs) {
 		return nil, nil, false
 	}
+	r.query.OwnFacts = appendOwnFacts(r.query.OwnFacts[:0], decision)
 	v := &r.verdict
 	if err := r.checker.CheckAgain(&r.query, &r.facts, v); err != nil || v.Stale || v.Head.Size < decision.Answer.Size {
 		return nil, nil, false
 	}
-	return v, &r.query, !r.dependsOnMissingFacts(decision.Answer.RulesVersion)
+	return r.query.FinalVerdict(v), &r.query, !r.dependsOnMissingFacts(decision)
 }
 
 // dependsOnMissingFacts reports whether a current rule might stop the payment based on counters
-// that were not recorded at the time.
-func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
-	if programs := r.query.Programs(); programs != r.programs {
-		r.programs, r.missingFactRules = programs, map[uint32][]*rules.RulesWithMissingFacts{}
+// or own facts that were not recorded at the time.
+func (r *Rechecker) dependsOnMissingFacts(decision *apiv1.Decision) bool {
+	network, own := r.query.Programs(), r.query.OwnPrograms()
+	programs := slices.DeleteFunc(append(network[:], own[:]...), func(p *rules.Program) bool { return p == nil })
+	if r.missingFactRules == nil || !slices.Equal(programs, r.programs) {
+		r.programs, r.ownFacts = programs, decidingFacts(programs...)
+		r.missingFactRules = map[answeringSets][]*rules.RulesWithMissingFacts{}
 	}
-	affectedRules, ok := r.missingFactRules[version]
+	sets := setsOf(decision.Answer)
+	affectedRules, ok := r.missingFactRules[sets]
 	if !ok {
-		countedFacts := r.lookupRecordedCounters(version)
-		if countedFacts == nil {
-			countedFacts = &rules.NeededFacts{}
+		countedFacts := sets.collectedFacts(r.lookupRecordedCounters, r.ownPrograms)
+		for _, program := range programs {
+			affectedRules = append(affectedRules, program.FindRulesWithMissingFacts(countedFacts))
 		}
-		for _, program := range r.programs {
-			if program != nil {
-				affectedRules = append(affectedRules, program.FindRulesWithMissingFacts(countedFacts))
-			}
-		}
-		r.missingFactRules[version] = affectedRules
+		r.missingFactRules[sets] = affectedRules
 	}
-	return slices.ContainsFunc(affectedRules, func(missing *rules.RulesWithMissingFacts) bool { return missing.MayHaveStopped(r.query.Facts()) })
+	for i, program := range programs {
+		if affectedRules[i].MayHaveStopped(r.query.FactsFor(program)) {
+			return true
+		}
+	}
+	return isBeforeFacts(decision, r.ownFacts)
 }
 
 // mayHaveNewException reports whether an exception added after the answer might cover the payment.

@@ -33,6 +33,7 @@ func hashCondition(when string) string {
 // classifyRefusal returns the group of an answer. ok is false if the answer is not a refusal or
 // belongs to no group.
 func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (group refusalGroup, ok bool) {
+	answer = answer.NetworkPart()
 	if !isStopping(parseAdvice(answer.GetAdvice())) {
 		return group, false
 	}
@@ -91,7 +92,8 @@ func (r *refusalTally) Add(d *apiv1.Decision) error {
 // was refused earlier and passes now, it counts as legitimate.
 func (r *refusalTally) addVerifiedAnswer(d *apiv1.Decision) error {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId())
-	if key == 0 || isStopping(parseAdvice(d.Answer.GetAdvice())) || !isPayerVerified(d.Answer) {
+	answer := d.Answer.NetworkPart()
+	if key == 0 || isStopping(parseAdvice(answer.GetAdvice())) || !isPayerVerified(answer) {
 		return nil
 	}
 	payee := payeeGroup(d)

@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/hubcall"
+	"github.com/risknet/risknet/node/internal/ownrules"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -45,6 +46,10 @@ type Service struct {
 
 	// Brake reports whether this node knows enough payers for the brake to work. It may be nil.
 	Brake interface{ CanBrake() bool }
+	// OwnRules returns an earlier own rule set, or nil. It may be nil.
+	OwnRules interface {
+		Program(set string) *rules.Program
+	}
 
 	refusalJobs    *refusalJobQueue
 	memberRefusals *memberRefusalCollector // nil until OpenMemberRefusals
@@ -183,11 +188,14 @@ func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*ap
 
 // tryRules runs a trial on all of the institution's nodes and returns the exact totals.
 func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+	if req.Own && asker.Institution != s.Institution() {
+		return nil, errOwnRulesOfOthers
+	}
 	candidate, err := s.parseRulesOrPolicy(req)
 	if err != nil {
 		return nil, err
 	}
-	siblingReq := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy}
+	siblingReq := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy, Own: req.Own}
 	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
 		return s.tryLocally(ctx, asker.Institution, candidate, req)
 	},
@@ -210,10 +218,11 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *ap
 
 func exampleLimit(req *apiv1.TryRulesRequest) int { return int(min(req.Examples, maxExamples)) }
 
-// candidate is the rule set or the policy being tried. Exactly one field is set.
+// candidate is the rule set or the policy being tried. Either program or policy is set.
 type candidate struct {
 	program *rules.Program
 	policy  *risk.Policy
+	isOwn   bool
 }
 
 func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, err error) {
@@ -229,6 +238,11 @@ func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, e
 	}
 	switch {
 	case err != nil:
+	case req.Own:
+		c.isOwn = true
+		if c.program, err = rules.CompileOwn(req.Source); err != nil {
+			err = fmt.Errorf("source: %w", err)
+		}
 	case len(req.Policy) == 0:
 		if c.program, err = rules.CompileReceived(s.state, req.Source); err != nil {
 			err = fmt.Errorf("source: %w", err)
@@ -274,18 +288,11 @@ func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial,
 		policies, err := s.knownPolicies(view)
 		return NewPolicyTrial(view.Program, c.policy, examples, s.checker.NewPastListings(), policies...), err
 	}
+	if c.isOwn {
+		return s.newOwnTrial(view.OwnRules().Program, c.program, examples), nil
+	}
 	active, _, err := s.activeAndStagedRules() // during a staged rollout, compare with the set being replaced
-	return New(active, c.program, examples, func(version uint32) *rules.NeededFacts {
-		source, _, err := s.state.RuleSource(version)
-		if err != nil || source == nil {
-			return nil
-		}
-		program, err := rules.Compile(source)
-		if err != nil {
-			return nil
-		}
-		return program.NeededFacts()
-	}), err
+	return New(active, c.program, examples, s.lookupRecordedCounters), err
 }
 
 // knownPolicies returns the active policy, followed by any earlier policies still in the state.
@@ -328,7 +335,10 @@ func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *a
 	if err := validateTimeRange(req, s.Now()); err != nil {
 		return nil, err
 	}
-	siblingReq := &apiv1.CountHitsRequest{FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, ThisNode: true, Institution: asker.Institution}
+	if req.Own && asker.Institution != s.Institution() {
+		return nil, errOwnRulesOfOthers
+	}
+	siblingReq := &apiv1.CountHitsRequest{FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, ThisNode: true, Institution: asker.Institution, Own: req.Own}
 	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.HitsResult, error) {
 		return s.countHitsLocally(ctx, asker.Institution, req)
 	},
@@ -348,7 +358,14 @@ func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *a
 
 var errNoRules = rpcerror.Errorf(problem.WrongState, "rules: no rule set is active, so there are no hits to count; see risknet rules history")
 
-func (s *Service) countHitsLocally(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+func (s *Service) newHitCounter(isOwn bool) (*RuleHitCounter, error) {
+	if isOwn {
+		program := s.checker.Load().OwnRules().Program
+		if program == nil {
+			return nil, ownrules.ErrNoSet
+		}
+		return s.newOwnHits(program), nil
+	}
 	program, staged, err := s.activeAndStagedRules()
 	if err != nil {
 		return nil, err
@@ -357,26 +374,26 @@ func (s *Service) countHitsLocally(ctx context.Context, institution string, req 
 		return nil, errNoRules
 	}
 	hits := NewHits(program, func(version uint32) map[string]bool {
-		unchanged := map[string]bool{}
 		source, _, err := s.state.RuleSource(version)
 		if err != nil || source == nil {
-			return unchanged
+			return nil
 		}
 		oldSet, err := rules.Parse(source)
 		if err != nil {
-			return unchanged
+			return nil
 		}
-		oldConditions := map[string]string{}
-		for _, r := range oldSet.Rules {
-			oldConditions[r.ID] = r.When
-		}
-		for _, r := range program.Rules() {
-			unchanged[r.ID] = oldConditions[r.ID] == r.When
-		}
-		return unchanged
+		return rulesWithSameCondition(program, oldSet)
 	})
 	if staged != nil {
 		hits.AddStaged(staged)
+	}
+	return hits, nil
+}
+
+func (s *Service) countHitsLocally(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+	hits, err := s.newHitCounter(req.Own)
+	if err != nil {
+		return nil, err
 	}
 	reach := &apiv1.Reach{}
 	if err := s.processAnswers(ctx, institution, req, hits, reach); err != nil {

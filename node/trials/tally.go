@@ -150,6 +150,7 @@ func MergeTrials(dst, src *apiv1.TrialResult) {
 	mergeChange(&dst.Released, src.Released)
 	mergeTallies(&dst.Blind, src.Blind) // the rules that could not be tested
 	mergeCount(&dst.Unknown, src.Unknown)
+	dst.BeforeFacts += src.BeforeFacts
 	dst.Examples = append(dst.Examples, src.Examples...)
 	dst.Version = max(dst.Version, src.Version)
 	if len(dst.Hash) == 0 {

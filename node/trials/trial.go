@@ -19,10 +19,11 @@ type Trial struct {
 	active, candidate      evaluator
 	lookupRecordedCounters func(version uint32) *rules.NeededFacts
 	facts                  rules.Facts
-	untestable             map[uint32]*untestableRules // by the rule set version of the original answer
+	untestable             map[answeringSets]*untestableRules
 	examples               []example
 	maxExamples            int
 	policies               *policyComparison // nil unless a policy is being tried
+	own                    *ownComparison    // nil unless an own set is being tried
 }
 
 // evaluator applies a rule set to payments.
@@ -49,7 +50,7 @@ type example struct {
 // New returns a trial of a candidate rule set. active may be nil. lookupRecordedCounters returns
 // the counters used by a rule set version, or nil if that version is no longer stored.
 func New(active, candidate *rules.Program, examples int, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Trial {
-	return &Trial{paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupRecordedCounters: lookupRecordedCounters, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
+	return &Trial{paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupRecordedCounters: lookupRecordedCounters, untestable: map[answeringSets]*untestableRules{}, maxExamples: examples}
 }
 
 func newEvaluator(p *rules.Program) evaluator {
@@ -106,12 +107,21 @@ func isPayerVerified(answer *apiv1.CheckResponse) bool {
 
 // Add processes one recorded decision.
 func (t *Trial) Add(decision *apiv1.Decision) error {
+	if t.own == nil {
+		decision.Answer = decision.Answer.NetworkPart()
+	} else if isBeforeFacts(decision, t.own.neededFacts) {
+		t.own.leftOut.countPayment(decision, false)
+		return nil
+	}
 	readFacts(decision, &t.facts)
 	var activeAdvice, candidateAdvice risk.Advice
 	listingsKnown := true
-	if t.policies != nil {
+	switch {
+	case t.policies != nil:
 		activeAdvice, candidateAdvice, listingsKnown = t.adviceUnderPolicies(decision)
-	} else {
+	case t.own != nil:
+		activeAdvice, candidateAdvice = t.ownAdvice(decision)
+	default:
 		baseAdvice := nonRuleAdvice(decision.Answer)
 		activeAdvice, candidateAdvice = t.active.decide(&t.facts, baseAdvice), t.candidate.decide(&t.facts, baseAdvice)
 	}
@@ -141,20 +151,21 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 const maxExampleCandidates = 1_000
 
 // Full reports whether the memory limit has been reached. The caller should then stop calling Add.
-func (t *Trial) Full() bool { return t.isFull() }
+func (t *Trial) Full() bool { return t.isFull() || t.own != nil && t.own.leftOut.isFull() }
 
 // recordUntestable counts a payment as untestable if a candidate rule needs a counter that was not
 // recorded for that payment.
 func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
-	version := d.Answer.GetRulesVersion()
-	untestable := t.untestable[version]
+	sets := setsOf(d.Answer)
+	untestable := t.untestable[sets]
 	if untestable == nil {
-		countedFacts := t.lookupRecordedCounters(version)
-		if countedFacts == nil {
-			countedFacts = &rules.NeededFacts{}
+		var own ownPrograms
+		if t.own != nil {
+			own = t.own.programs
 		}
+		countedFacts := sets.collectedFacts(t.lookupRecordedCounters, own)
 		untestable = &untestableRules{t.candidate.program.RulesWithUncollectedFacts(countedFacts), &apiv1.Count{}}
-		t.untestable[version] = untestable
+		t.untestable[sets] = untestable
 	}
 	if len(untestable.rules) > 0 {
 		addPayment(untestable.payments, key, payee)
@@ -174,6 +185,9 @@ func (t *Trial) Result() *apiv1.TrialResult {
 	}
 	if t.active.program != nil {
 		result.Version = t.active.program.Version
+	}
+	if t.own != nil {
+		result.BeforeFacts = t.own.leftOut.total.Payments
 	}
 	var stopped apiv1.Count
 	for i := range t.entries {

@@ -15,10 +15,10 @@ const maxPlainText = 120
 
 // isPlain reports whether appendPlain can encode an answer.
 func isPlain(m *apiv1.CheckResponse) bool {
-	return !m.Listed && !m.Stale && !m.Unenforced && m.OtherInstitution == nil &&
+	return !m.Listed && !m.Stale && !m.Unenforced && !m.WithoutOwnRules && m.OtherInstitution == nil && m.LimitAmount == nil &&
 		m.Reporters|m.ErrorCode == 0 && m.RetryAfterMs|m.SettlementUntilMs == 0 &&
 		len(m.Reasons)|len(m.Shadow)|len(m.Trace)|len(m.Weights)|len(m.BrakedRules) == 0 &&
-		len(m.Error)|len(m.Settlement)|len(m.PayerWarning)|len(m.PayerWarningZh) == 0 &&
+		len(m.Error)|len(m.Settlement)|len(m.PayerWarning)|len(m.PayerWarningZh)|len(m.OwnRules)|len(m.NetworkAdvice) == 0 &&
 		len(m.Advice)+len(m.RulesHash)+len(m.Root)+len(m.DecisionId)+len(m.ResponseCode) <= maxPlainText &&
 		len(m.ProtoReflect().GetUnknown()) == 0
 }

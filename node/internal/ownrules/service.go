@@ -1,0 +1,177 @@
+package ownrules
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/hubcall"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/rules"
+)
+
+func (k *Keeper) GetOwnRules(ctx context.Context, req *apiv1.GetOwnRulesRequest) (*apiv1.OwnRulesStatus, error) {
+	if k.Caller(ctx).Role == identity.RoleNode {
+		return &apiv1.OwnRulesStatus{}, nil // a sibling only asks whether this node knows the call
+	}
+	k.records.Refresh(ctx)
+	return k.status(req.Set)
+}
+
+func (k *Keeper) status(set string) (*apiv1.OwnRulesStatus, error) {
+	s := k.current.Load()
+	wanted := s.history.find(cmp.Or(set, s.history.newest().Set))
+	if wanted == nil {
+		return nil, unknownSetError(set)
+	}
+	response := &apiv1.OwnRulesStatus{Source: wanted.Source, Brake: s.brakeStatus(k.Now().UnixMilli())}
+	for _, p := range s.history {
+		p = proto.CloneOf(p)
+		p.Source = nil
+		response.History = append(response.History, p)
+	}
+	return response, nil
+}
+
+func unknownSetError(set string) error {
+	return rpcerror.Errorf(problem.NotFound, "set: %.64q is none of your last own rule sets; see risknet rules history --here", set)
+}
+
+func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRequest) (*apiv1.OwnRulesStatus, error) {
+	call := &apiv1.OwnRulesCall{}
+	if err := hubcall.ReadFromInstitution(k.State, k.ReporterID(), k.Now(), apiv1.OwnRulesDomain, req, call); err != nil {
+		return nil, err
+	}
+	if err := wire.KnownFieldsOnly(req, call); err != nil {
+		return nil, rpcerror.From(err, problem.Invalid)
+	}
+	program, err := k.validateNewSet(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	k.records.Refresh(ctx)
+	by := k.Caller(ctx).Name
+	if err := k.records.Change(func() ([]shared.Record, error) { return k.recordsFor(call, program, by) }); err != nil {
+		return nil, err
+	}
+	s := k.current.Load()
+	k.Log.Info("the own rule set was changed", "set", s.running.Set, "brake_off", s.isBrakeOff, "by", by, "key", req.Key)
+	return k.status("")
+}
+
+// validateNewSet returns the program that a call publishes, or nil for another change.
+func (k *Keeper) validateNewSet(ctx context.Context, call *apiv1.OwnRulesCall) (*rules.Program, error) {
+	switch call.Change.(type) {
+	case nil:
+		return nil, rpcerror.Errorf(problem.Invalid, "call: has no change; set source, roll_back_to or brake_off")
+	case *apiv1.OwnRulesCall_Source:
+		program, err := rules.CompileOwn(call.GetSource())
+		if err != nil {
+			return nil, rpcerror.Errorf(problem.Invalid, "rules: %w", err)
+		}
+		return program, k.requireCapableSiblings(ctx)
+	}
+	return nil, nil
+}
+
+// recordsFor returns the records that carry out a call. It returns none if the set is in force
+// already, so a call can be repeated.
+func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by string) ([]shared.Record, error) {
+	s := k.current.Load()
+	newest, set := s.history.newest(), call.GetRollBackTo()
+	if program != nil {
+		set = rules.OwnSetID(program.Hash())
+	}
+	_, isAboutBrake := call.Change.(*apiv1.OwnRulesCall_BrakeOff)
+	switch {
+	case set == newest.Set:
+		return nil, nil
+	case call.After != newest.Id:
+		return nil, rpcerror.Errorf(problem.WrongState, "rules: own rule set %s came into force meanwhile, so nothing was changed; see risknet rules history --here, and try again", newest.Set)
+	case isAboutBrake && s.rules.Program == nil:
+		return nil, ErrNoSet
+	case isAboutBrake:
+		return s.switchBrake(call.GetBrakeOff()), nil
+	case program != nil:
+		return k.appendPublication(s.inheritedBrakes(program), s.newPublication(program, call.GetSource()), by)
+	}
+	earlier := proto.CloneOf(s.history.find(set))
+	if earlier == nil {
+		return nil, unknownSetError(set)
+	}
+	earlier.Rollback = true
+	return k.appendPublication(nil, earlier, by)
+}
+
+// ErrNoSet is returned by calls that need an own set in force.
+var ErrNoSet = rpcerror.Errorf(problem.WrongState, "rules: your institution has no own rule set in force; publish one with risknet rules publish --here")
+
+func (s *state) newPublication(program *rules.Program, source []byte) *apiv1.OwnPublication {
+	p := &apiv1.OwnPublication{
+		Set: rules.OwnSetID(program.Hash()), Source: source, Name: program.Name(), Rules: uint32(len(program.Rules())),
+		Before: s.history.newest().Set, Baseline: s.running.Set,
+	}
+	if len(s.braked) > 0 { // a comparison with the faulty set would hide the same fault
+		p.Baseline = s.running.Baseline
+	}
+	return p
+}
+
+func (k *Keeper) appendPublication(records []shared.Record, p *apiv1.OwnPublication, by string) ([]shared.Record, error) {
+	h := k.current.Load().history
+	p.AtMs, p.By, p.Node = k.Now().UnixMilli(), by, k.Config.Name
+	p.Id, p.After = h.nextID(p.AtMs, k.ID), h.newest().Id
+	value, err := p.MarshalVT()
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	records = append(records, shared.Record{ID: recordID(publicationKind, p.Id), Value: string(value)})
+	return append(records, h.outdatedRecords(k.records, p)...), nil
+}
+
+const (
+	siblingTimeout = 2 * time.Second
+	// Programs without own rules stop at this protocol.
+	firstProtocolWithOwnRules = 9
+)
+
+// requireCapableSiblings returns an error if another node of the institution may answer without the
+// own set. A node that is down does not block a change, unless nothing shows that it was upgraded.
+func (k *Keeper) requireCapableSiblings(ctx context.Context) error {
+	siblings, err := k.Siblings()
+	if err != nil {
+		return err
+	}
+	network, err := k.State.Network()
+	if err != nil {
+		return env.InternalError(err)
+	}
+	if network.Protocol >= firstProtocolWithOwnRules {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
+	defer cancel()
+	_, errs := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
+		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{})
+	})
+	for i, err := range errs {
+		switch {
+		case status.Code(err) == codes.Unimplemented:
+			return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs an earlier version, and would answer without own rules; upgrade it first", siblings[i].Name)
+		case err != nil && len(k.current.Load().history) == 0:
+			return rpcerror.Errorf(problem.WrongState, "rules: your node %s does not answer, and may run a version without own rules; start it, and try again", siblings[i].Name)
+		}
+	}
+	return nil
+}
