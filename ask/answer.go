@@ -14,7 +14,7 @@ const (
 	Allow           Advice = "allow"            // authorize
 	Observe         Advice = "observe"          // authorize, and mark the payment for review
 	StepUp          Advice = "step_up"          // verify the payer again, and authorize if that succeeds
-	Limit           Advice = "limit"            // authorize up to your limit for such payments
+	Limit           Advice = "limit"            // authorize up to LimitAmount, or else your limit for such payments
 	DelaySettlement Advice = "delay_settlement" // authorize, and settle with the merchant later
 	HoldFunds       Advice = "hold_funds"       // authorize, and freeze the funds pending an inquiry
 	Deny            Advice = "deny"             // refuse, and tell the customer the reason and how to appeal
@@ -24,6 +24,9 @@ const (
 // nothing.
 type Answer struct {
 	Advice Advice `json:"advice"`
+	// LimitAmount is the largest amount that may go on with the advice Limit, in minor units. It may be
+	// 0. It is nil if no rule names an amount, or something else stops the payment too.
+	LimitAmount *int64 `json:"limitAmount,string,omitempty"`
 	// Settlement is DelaySettlement, HoldFunds, or empty if the payee can be paid as usual. Pass
 	// Settlement to your settlement system whatever the Advice is, even Allow.
 	Settlement Advice `json:"settlement"`
@@ -51,6 +54,10 @@ type Answer struct {
 	// the advice. A listing is an entry on the black, watch or hint list.
 	Listed  bool     `json:"listed"`
 	Reasons []Reason `json:"reasons"`
+	// OwnRules is the id of your institution's own rule set, and NetworkAdvice the advice without it. Both
+	// are empty if there is no such set.
+	OwnRules      string `json:"ownRules,omitempty"`
+	NetworkAdvice Advice `json:"networkAdvice,omitempty"`
 }
 
 // Reason is a rule or listing that contributed to the advice.
@@ -62,6 +69,9 @@ type Reason struct {
 	Advice  Advice `json:"advice"`
 	Text    string `json:"text"`
 	TextZH  string `json:"textZh"`
+	// PublicText is what a customer may be told about a rule. It may be empty. Text may reveal thresholds.
+	PublicText   string `json:"publicText,omitempty"`
+	PublicTextZH string `json:"publicTextZh,omitempty"`
 	// Subject is an index into Payment.Subjects, or -1 if the reason concerns no particular
 	// subject.
 	Subject int `json:"subject"`

@@ -44,6 +44,8 @@ type Payment struct {
 	// Subjects as an input error, and answers at least as strictly as the rule set specifies for
 	// errors.
 	NoSubjects bool `json:"-"`
+	// Facts are for your institution's own rules. A value is a whole number, a string or a bool.
+	Facts map[string]any `json:"-"`
 }
 
 // Subject is one identifier in a payment.
@@ -67,9 +69,10 @@ func Payee(kind, value string) Subject { return Subject{Kind: kind, Role: "payee
 
 // checkRequest is the JSON form of a CheckRequest.
 type checkRequest struct {
-	Payment    wirePayment   `json:"payment"`
-	Subjects   []wireSubject `json:"subjects,omitempty"`
-	NoSubjects bool          `json:"noSubjects,omitempty"`
+	Payment    wirePayment    `json:"payment"`
+	Subjects   []wireSubject  `json:"subjects,omitempty"`
+	NoSubjects bool           `json:"noSubjects,omitempty"`
+	Facts      map[string]any `json:"facts,omitempty"`
 }
 
 // wirePayment adds the time in Unix milliseconds, as the API expects.
@@ -96,7 +99,7 @@ func (p *Payment) encode() ([]byte, error) {
 			return nil, problem.Errorf("%s: %q is not UTF-8; convert the value to UTF-8", field.name, field.text)
 		}
 	}
-	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: make([]wireSubject, len(p.Subjects)), NoSubjects: p.NoSubjects}
+	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: make([]wireSubject, len(p.Subjects)), NoSubjects: p.NoSubjects, Facts: p.Facts}
 	if !p.Time.IsZero() {
 		request.Payment.TimeMillis = p.Time.UnixMilli()
 	}

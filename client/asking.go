@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -63,6 +62,7 @@ type outcome struct {
 	err    error
 	// retryAlone is set if another check in the same message may have caused the error.
 	retryAlone bool
+	isOwnNode  bool // a node of our institution has answered
 }
 
 // pendingCheck is a check that is awaiting an answer. It is owned by the goroutine that called [Asker.Check].
@@ -201,7 +201,7 @@ func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, maxWait
 // enqueue puts the check into the queue of the first node that accepts it. The result full reports whether any
 // queue was full.
 func (s *pendingCheck) enqueue() (full, ok bool) {
-	entry := attempt{call: s.call, request: s.call.request}
+	entry := attempt{call: s.call, request: s.call.request, facts: s.question.encodeFacts()}
 	hedgeDelay := s.asker.hedgeAfter()
 	now := s.asker.timeSinceStart()
 	for _, skipSlowLanes := range []bool{hedgeDelay > 0, false} {
@@ -291,6 +291,7 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 			return nil, fmt.Errorf("answer from %s: %w", o.lane.node.address, err)
 		}
 	}
+	s.question.markAnswer(answer, o.isOwnNode)
 	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < unknownAgeThreshold.Milliseconds() {
 		if s.asker.cfg.Hedge.On {
 			s.asker.recentLatencies.record(s.asker.timeSinceStart() - s.began)
@@ -497,6 +498,7 @@ const (
 type attempt struct {
 	call    *call
 	request []byte
+	facts   []byte // only for a node of our own
 }
 
 var (
@@ -655,8 +657,10 @@ func (l *lane) callAlone(check attempt) {
 	ctx, cancel := context.WithTimeout(l.asker.ctx, l.asker.cfg.AnswerWithin)
 	defer cancel()
 	answer := &rawAnswers{single: true}
-	request := &rawBatch{bytes.Clone(singleCheck(check.request))} // gRPC may use the request after this call has ended
-	o := outcome{lane: l, err: l.conn.Invoke(ctx, apiv1.Checks_Check_FullMethodName, request, answer, batchOption)}
+	// The request is a copy, because gRPC may use it after this call has ended.
+	request := func(isOwnNode bool) any { return &rawBatch{singleCheck(check.appendTo(nil, isOwnNode))} }
+	o := outcome{lane: l}
+	o.isOwnNode, o.err = l.asker.client.invokeCheck(ctx, l.conn, request, answer, batchOption)
 	switch {
 	case o.err == nil:
 		o.answer = answer.checks[0]

@@ -101,6 +101,7 @@ type checkRun struct {
 	sameFieldPairs     [][2]int           // see columnsSharingField
 	exceptions         *checkerExceptions // nil if the caller specified a node
 	hasPayeeColumn     bool
+	isOwnNode          bool // the current stream leads to a node of our institution
 	keys               atomic.Pointer[Keyring]
 	batchesInFileOrder chan *batch
 	unanswered         []*batch // left over from a broken stream; to be sent again
@@ -320,6 +321,7 @@ func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterfac
 	if err != nil {
 		return err
 	}
+	run.isOwnNode = run.Client.isOwnNode(stream)
 	inFlight := make(chan *batch, batchWindow-1) // -1 for the batch that is being received
 	var sender sync.WaitGroup
 	resend := run.unanswered
@@ -376,6 +378,9 @@ func (run *checkRun) sendOne(ctx context.Context, stream apiv1.Checks_CheckStrea
 		b.tokenise(keys)
 	}
 	if len(b.questions) > 0 && ctx.Err() == nil {
+		for i, request := range b.request.Checks {
+			request.Facts = b.questions[i].factsFor(run.isOwnNode)
+		}
 		_ = stream.Send(b.request)
 	}
 }
@@ -408,6 +413,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 			if err := run.exceptions.apply(stream.Context(), b, i, response); err != nil {
 				return err
 			}
+			b.questions[i].markAnswer(response, run.isOwnNode)
 			b.questions[i].addReasonsForDummyValues(response)
 			b.questions[i].addReasonsForUnknownCodes(b.keys, response)
 			if b.lacksPayee[i] && isPaymentAllowed(response) {
@@ -443,6 +449,7 @@ func streamEndError(err error) error {
 // columns, the caller must set o.Identity to the kind of the file's identifiers.
 func PaymentRowOptions(o RowOptions) RowOptions {
 	o.Fields, o.Repeat = QuestionFields(), true
+	o.HasFacts = true
 	return o
 }
 

@@ -600,12 +600,14 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, addedCount int) error {
 // from the advice already collected in measures, and adds what the answer's reasons and weights call
 // for. The warning for the payer is cleared if it no longer applies.
 func recomputeAdviceAndSettlement(answer *apiv1.CheckResponse, measures risk.Measures) error {
+	var limits risk.Limits
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)
 		if err != nil {
 			return err
 		}
 		measures.AddReason(advice, r.OfPayer)
+		limits.Add(advice, risk.AmountLimit{Amount: r.GetLimitAmount(), IsSet: r.LimitAmount != nil})
 	}
 	// A Weight sums up the reports about a subject. It may call for a warning or a delay.
 	for _, w := range answer.Weights {
@@ -616,6 +618,10 @@ func recomputeAdviceAndSettlement(answer *apiv1.CheckResponse, measures risk.Mea
 		})
 	}
 	answer.Advice = measures.Advice().String()
+	answer.LimitAmount = nil
+	if limit := limits.Smallest(); limit.IsSet && measures.Advice() == risk.Limit {
+		answer.LimitAmount = &limit.Amount
+	}
 	answer.Settlement = ""
 	answer.SettlementUntilMs = 0
 	if settlement, until := measures.Settlement(); settlement != 0 {

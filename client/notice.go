@@ -57,7 +57,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	var reasons []apiv1.AnswerReason
 	hasSecret := false
 	for _, r := range apiv1.ReasonsOf(answer.Reasons) {
-		if r.Advice == risk.Allow.String() {
+		if !isInNotice(answer, &r) {
 			continue
 		}
 		if risk.IsSecretRisk(r.Code) {
@@ -73,9 +73,15 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	n := &Notice{Title: w.text(i18n.Textf("{notice}Notice about a payment that was not processed as requested"))}
 	n.add(w.text(i18n.Textf("{notice}What was done")), w.describeMeasure(d))
 	n.add(w.text(i18n.Textf("{notice}Why")), w.describeReasons(reasons)...)
-	n.add(w.text(i18n.Textf("{notice}Who is responsible")), w.text(i18n.Textf("{notice}%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.",
-		cmp.Or(institution, w.text(i18n.Textf("{notice}The institution that gave you this notice"))))))
-	n.add(w.text(objectionHeading), w.describeObjection(reasons)...)
+	institution = cmp.Or(institution, w.text(i18n.Textf("{notice}The institution that gave you this notice")))
+	responsible := i18n.Textf("{notice}%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.", institution)
+	objection := w.describeObjection(reasons)
+	if len(reasons) > 0 && !slices.ContainsFunc(reasons, func(r apiv1.AnswerReason) bool { return !r.IsOwn }) {
+		responsible = i18n.Textf("{notice}%s made this decision under its own risk rules.", institution)
+		objection = []string{w.text(explainInPerson)}
+	}
+	n.add(w.text(i18n.Textf("{notice}Who is responsible")), w.text(responsible))
+	n.add(w.text(objectionHeading), objection...)
 	n.add(w.text(i18n.Textf("{notice}Human review")), w.text(i18n.Textf("{notice}You can ask for a person to review this decision, and you can state your point of view. This is free of charge.")))
 	if len(receipts) > 0 {
 		n.add(w.text(i18n.Textf("{notice}Your receipt")), append(slices.Clone(receipts), w.text(i18n.Textf("{notice}With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.")))...)
@@ -83,7 +89,21 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	return n, nil
 }
 
-var objectionHeading = i18n.Textf("{notice}If you object")
+// isInNotice reports whether a reason has contributed to the measures of an answer.
+func isInNotice(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
+	networkAdvice, err := risk.ParseAdvice(answer.NetworkAdvice)
+	isOwnDecision := err == nil && networkAdvice <= risk.Observe &&
+		!slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement)
+	if r.Advice == risk.Allow.String() || r.Rule != "" && r.Advice == risk.Observe.String() {
+		return false
+	}
+	return r.IsOwn || !isOwnDecision
+}
+
+var (
+	objectionHeading = i18n.Textf("{notice}If you object")
+	explainInPerson  = i18n.Textf("{notice}Explain your objection to the institution that gave you this notice, and bring an identity document.")
+)
 
 // AddContact adds the address at which the person can object.
 func (n *Notice) AddContact(contact string, chinese bool) {
@@ -174,24 +194,35 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	return w.text(i18n.Textf("{notice}The payment on %s: %s.", timestamp, measures))
 }
 
-// describeReasons returns one line per distinct reason. A rule is described by its own text, and a
-// listing by its risk type.
+// describeReasons returns one line per distinct reason.
 func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []string) {
-	for _, r := range reasons {
-		line := w.choose(r.Text, cmp.Or(r.TextZH, r.Text))
-		if r.Listing != "" {
-			riskType, ok := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
-			line = w.text(i18n.Textf("{notice}Risk information is on record (record %s).", r.Listing))
-			if ok {
-				line = w.text(i18n.Textf("{notice}Risk information is on record: %s (record %s).",
-					w.choose(riskType.English, riskType.Chinese), r.Listing))
-			}
-		}
-		if !slices.Contains(lines, line) {
+	for i := range reasons {
+		if line := w.describeReason(&reasons[i]); !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
 	return lines
+}
+
+// describeReason never uses the text of a rule, which may reveal its thresholds.
+func (w noticeWriter) describeReason(r *apiv1.AnswerReason) string {
+	riskType, hasType := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
+	typeName := w.choose(riskType.English, riskType.Chinese)
+	isAboutSubject := r.Subject != nil
+	switch {
+	case r.Listing != "" && hasType:
+		return w.text(i18n.Textf("{notice}Risk information is on record: %s (record %s).", typeName, r.Listing))
+	case r.Listing != "":
+		return w.text(i18n.Textf("{notice}Risk information is on record (record %s).", r.Listing))
+	case r.Rule == risk.ReasonOverride, r.Rule == risk.ReasonStale, r.Rule == risk.ReasonDamage,
+		r.Rule == risk.ReasonInput && isAboutSubject:
+		return w.choose(r.Text, cmp.Or(r.TextZH, r.Text))
+	case r.PublicText != "":
+		return w.choose(r.PublicText, r.PublicTextZH)
+	case hasType && r.Rule != risk.ReasonError:
+		return w.text(i18n.Textf("{notice}A risk rule applied: %s.", typeName))
+	}
+	return w.text(i18n.Textf("{notice}A risk rule applied."))
 }
 
 // describeObjection describes how to object, which documents to bring, and when to expect an answer.
@@ -211,7 +242,7 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		}
 	}
 	if len(lines) == 0 {
-		lines = []string{w.text(i18n.Textf("{notice}Explain your objection to the institution that gave you this notice, and bring an identity document."))}
+		lines = []string{w.text(explainInPerson)}
 	}
 	instruction := w.text(i18n.Textf("{notice}Submit your objection to the institution that gave you this notice, which will forward it."))
 	if !slices.Contains(lines, instruction) {

@@ -50,3 +50,22 @@ func TestNoNoticeAboutMoneyLaundering(t *testing.T) {
 		t.Errorf("notice with another reason: %v, %v", n, err)
 	}
 }
+
+func TestNoticeNeverHasTheTextOfARule(t *testing.T) {
+	for want, reason := range map[string]*apiv1.Reason{
+		"It looked unusual.":                      {Rule: "large", Code: 12, PublicText: "It looked unusual."},
+		"A risk rule applied: High-risk merchant": {Rule: "large", Code: 12},
+		"A risk rule applied.":                    {Rule: "large"},
+		"under its own risk rules":                {Rule: "own/large", Own: true},
+	} {
+		reason.Advice, reason.Subject, reason.Text = "deny", -1, "More than 54321 yuan."
+		notice, err := NoticeOf(newDenyDecision(reason), "Bank", nil, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := notice.String()
+		if !strings.Contains(text, want) || strings.Contains(text, "54321") || strings.Contains(text, "clearing") == reason.Own {
+			t.Errorf("want %q in:\n%s", want, text)
+		}
+	}
+}

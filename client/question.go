@@ -40,6 +40,7 @@ type Question struct {
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
 	subjects []questionSubject
+	facts    []risk.Fact
 }
 
 // questionSubject is one subject of a question. If the identifier is invalid, invalidReason explains
@@ -183,6 +184,9 @@ func (q *Question) Set(field, text string) error {
 		q.subjects = append(q.subjects, parsed)
 		return nil
 	}
+	if name, isFact := strings.CutPrefix(field, risk.FactPrefix); isFact {
+		return q.SetFact(name, text)
+	}
 	set := paymentFields[field]
 	if set == nil {
 		return problem.Errorf("%s: unknown check field; use a kind such as ip, or ROLE.KIND such as payee.account", field)
@@ -270,7 +274,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 		var answer *apiv1.CheckResponse
 		in, _ := q.request(keys, nil)
 		err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-			answer, err = apiv1.NewChecksClient(conn).Check(ctx, in)
+			answer, err = c.checkOnce(ctx, conn, q, in)
 			return err
 		})
 		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !loop.Pause(ctx, wait) {

@@ -24,6 +24,7 @@ import (
 type session struct {
 	lane        *lane
 	stream      grpc.ClientStream
+	isOwnNode   bool
 	answerTimer *time.Timer   // ends the stream if an answer takes too long
 	slots       chan *message // messages that can be filled
 
@@ -91,6 +92,7 @@ func (s *session) open(ctx context.Context) error {
 	_ = stream.SendMsg(&rawBatch{}) // RecvMsg returns the reason if it fails
 	err = stream.RecvMsg(&rawAnswers{})
 	s.answerTimer.Stop()
+	s.isOwnNode = s.lane.asker.client.isOwnNode(stream)
 	return err
 }
 
@@ -138,11 +140,11 @@ func (s *session) fillMessage(f *message, one attempt) {
 	if s.lane.state.Load() == laneRecovering {
 		limit = 1
 	}
-	f.calls, f.data = append(f.calls[:0], one.call), append(f.data[:0], one.request...)
+	f.calls, f.data = append(f.calls[:0], one.call), one.appendTo(f.data[:0], s.isOwnNode)
 	for len(f.calls) < limit && len(f.data) < maxBatchBytes {
 		select {
 		case one := <-s.lane.queue:
-			f.calls, f.data = append(f.calls, one.call), append(f.data, one.request...)
+			f.calls, f.data = append(f.calls, one.call), one.appendTo(f.data, s.isOwnNode)
 		default:
 			return
 		}
@@ -203,7 +205,7 @@ func (s *session) receive() error {
 			return err
 		}
 		for i, c := range f.calls {
-			c.outcomes <- outcome{lane: s.lane, answer: answers.checks[i]}
+			c.outcomes <- outcome{lane: s.lane, isOwnNode: s.isOwnNode, answer: answers.checks[i]}
 		}
 		s.lane.recordAnswer()
 		s.slots <- f

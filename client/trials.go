@@ -142,7 +142,7 @@ func (c *Client) AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv
 	switch {
 	case err != nil:
 		return nil, err
-	case key != nil:
+	case key != nil && !in.Own:
 		return c.TryRulesAtMembers(ctx, key, in)
 	}
 	return c.TryRules(ctx, in)
@@ -154,7 +154,7 @@ func (c *Client) AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv
 	switch {
 	case err != nil:
 		return nil, err
-	case key != nil:
+	case key != nil && !in.Own:
 		return c.CountHitsAtMembers(ctx, key, in)
 	}
 	return c.CountHits(ctx, in)

@@ -83,7 +83,7 @@ func (d *Demo) writePlan(dir string) (err error) {
 	if d.Stay {
 		d.setClockDelay(pastDays * 24 * time.Hour)
 	}
-	d.net, err = planLocal(Options{Dir: dir, Nodes: d.Nodes, Rules: industry.Source, Now: d.now(), Tune: d.tune, Environment: d.environment}, d.Log)
+	d.net, err = planLocal(Options{Dir: dir, Nodes: d.Nodes, Rules: industry.Complete, Now: d.now(), Tune: d.tune, Environment: d.environment}, d.Log)
 	return err
 }
 
@@ -324,7 +324,7 @@ func (d *Demo) publishRule(ctx context.Context) error {
 	if err := d.checkNightPayment(ctx, risk.Allow); err != nil {
 		return err
 	}
-	version, err := d.publishRuleSet(ctx, append(slices.Clone(industry.Source), demoRule...))
+	version, err := d.publishRuleSet(ctx, append(slices.Clone(industry.Complete), demoRule...))
 	if err != nil {
 		return err
 	}
@@ -438,7 +438,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err := d.checkAll(ctx, d.listedDomains[42], "shop.example.org"); err != nil {
 		return err
 	}
-	version, err := d.publishRuleSet(ctx, industry.Source)
+	version, err := d.publishRuleSet(ctx, industry.Complete)
 	if err != nil {
 		return err
 	}

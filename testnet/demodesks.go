@@ -132,7 +132,7 @@ func (sim *simulation) proposeRules(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	version, err := c.PublishRules(ctx, author, []byte(limitReplacer.Replace(string(industry.Source))))
+	version, err := c.PublishRules(ctx, author, []byte(limitReplacer.Replace(string(industry.Complete))))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
 
@@ -25,6 +26,7 @@ const (
 	levelCell
 	timeCell
 	expiryCell // a time, or a period from now
+	factCell   // an own fact, for which "none" and "unknown" may be declared words
 )
 
 var cellTypes = map[string]cellType{
@@ -62,6 +64,8 @@ func cellTypeForField(field string) cellType {
 	switch t, ok := cellTypes[field]; {
 	case ok:
 		return t
+	case strings.HasPrefix(field, risk.FactPrefix):
+		return factCell
 	case isSubject(field):
 		return identifierCell
 	case timeFields[field]:
@@ -145,7 +149,7 @@ func (t cellType) normaliseOnce(cell string) string {
 	}
 	cell = normaliseCell(cell)
 	switch {
-	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
+	case t == factCell, t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
 		t == amountCell && token.IsMissing(cell), t != transactionIDCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
 	case token.IsMissing(cell),

@@ -24,7 +24,7 @@ func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
 		fields[field] = true
 	}
 	return func(title string) bool {
-		return fields[o.field(title)] ||
+		return fields[o.field(title)] || o.factField(title) != "" ||
 			o.isDateColumn(title) ||
 			o.helperField(title) != "" && !isStatusWord(title) ||
 			slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
@@ -39,6 +39,9 @@ func sameTitle(a, b string) bool { return a == b || FieldOf(a) == FieldOf(b) }
 func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 	r.Columns = nil
 	titles = o.withoutLeftOut(titles)
+	if err := o.addFactFields(titles...); err != nil {
+		return err
+	}
 	var helperColumns []auxiliaryColumn
 	for _, c := range o.Columns {
 		col := slices.Index(titles, c.Name)
@@ -167,6 +170,9 @@ func (r *RowReader) refuseDuplicateColumn(title, field string, o *RowOptions) er
 // field returns the field for a column title. Identifier fields have a role prefix in payment
 // files, as in payee.phone, but not in blacklists.
 func (o *RowOptions) field(title string) string {
+	if field := o.factField(title); field != "" {
+		return field
+	}
 	field := FieldOf(title)
 	for _, name := range []string{NormaliseTitle(title), field} {
 		if field := o.Titles[name]; field != "" {
@@ -213,7 +219,7 @@ func titleSaysYuan(title string) bool {
 // payments, only these fields may appear in several columns.
 func isSubject(field string) bool {
 	_, kind, hasRole := strings.Cut(field, ".")
-	return hasRole && isIdentifier(kind) || isIdentifier(field)
+	return hasRole && isIdentifier(kind) && !strings.HasPrefix(field, risk.FactPrefix) || isIdentifier(field)
 }
 
 func isIdentifier(field string) bool {

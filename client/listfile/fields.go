@@ -82,6 +82,9 @@ func (r *RowReader) requireFields(required []Field) error {
 func (o *RowOptions) validateColumns() error {
 	mapped := map[string]bool{}
 	for _, c := range o.Columns {
+		if err := o.addFactFields(c.Field); err != nil {
+			return err
+		}
 		if !slices.Contains(o.Fields, c.Field) && o.helperField(c.Field) != c.Field {
 			return problem.Errorf("column: %s=%s: %q is not a field; use one of %s", c.Name, c.Field, c.Field, strings.Join(o.Fields, ", "))
 		}

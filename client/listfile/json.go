@@ -22,6 +22,9 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 	}
 	r.isUnmappedJSON = len(o.Columns) == 0
 	titles := r.firstKeys(lines)
+	if err := o.addFactFields(titles...); err != nil {
+		return err
+	}
 	keysInFile := slices.Clone(titles)
 	mapsTo := func(field string) func(string) bool {
 		return func(key string) bool { return o.field(key) == field }
@@ -216,6 +219,9 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 	}
 	if _, err := decoder.Token(); !isEOF(err) {
 		return nil, problem.Errorf("the line has more than one JSON object; write one object per line")
+	}
+	if r.isPayments {
+		flattenFacts(object)
 	}
 	return object, nil
 }

@@ -180,6 +180,8 @@ type RowOptions struct {
 	// Sheet is the name of the sheet to read from a workbook, or [AllSheets]. If it is empty, the
 	// first sheet with a table is read.
 	Sheet string
+	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
+	HasFacts bool
 
 	leftOut    []string  // titles of the columns that are not read; see noField
 	nameTitles []string  // titles of the columns that the user declared to have names
