@@ -28,7 +28,10 @@ func fillMessage(m protoreflect.Message, depth int) {
 	for i := range fields.Len() {
 		f := fields.Get(i)
 		switch isText := f.Kind() == protoreflect.StringKind; {
-		case f.Message() != nil && depth == 0:
+		case f.IsMap() && f.MapValue().Kind() == protoreflect.StringKind:
+			text := protoreflect.ValueOfString(hostileText)
+			m.Mutable(f).Map().Set(text.MapKey(), text)
+		case f.IsMap(), f.Message() != nil && depth == 0:
 		case f.IsList() && f.Message() != nil:
 			element := m.Mutable(f).List().AppendMutable()
 			fillMessage(element.Message(), depth-1)

@@ -70,7 +70,8 @@ type ruleField struct{ name, value string }
 func ruleFields(r *rules.Rule) []ruleField {
 	return []ruleField{{"when", r.When}, {"advice", r.Advice.String()}, {"mode", r.Mode.String()},
 		{"phases", fmt.Sprintf("%03b", r.Phases>>1)}, {"code", fmt.Sprint(r.Code)},
-		{"reason", r.ReasonEN}, {"reason_zh", r.ReasonZH}}
+		{"reason", r.ReasonEN}, {"reason_zh", r.ReasonZH},
+		{"limit", r.Limit}, {"public_reason", r.PublicReasonEN}, {"public_reason_zh", r.PublicReasonZH}}
 }
 
 // Summary explains the changes when one rule set replaces another.
@@ -108,7 +109,7 @@ func Summary(before, after *rules.Set) (texts []Text) {
 	if before.Name != after.Name {
 		add("the set is named %s instead of %s", after.Name, before.Name)
 	}
-	return texts
+	return append(texts, factChanges(before.Facts, after.Facts)...)
 }
 
 func formatOffset(offset time.Duration) string {
@@ -129,6 +130,8 @@ func ruleChanges(before, after *rules.Rule) (changes i18n.List) {
 	addChange(before.When != after.When, "has a different condition")
 	addChange(before.Code != after.Code, "has risk code %d instead of %d", after.Code, before.Code)
 	addChange(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives a different reason")
+	addChange(before.Limit != after.Limit, "has a different limit")
+	addChange(before.PublicReasonEN != after.PublicReasonEN || before.PublicReasonZH != after.PublicReasonZH, "gives a different public reason")
 	return changes
 }
 

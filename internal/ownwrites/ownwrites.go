@@ -48,6 +48,7 @@ var writeMethods = []string{
 	apiv1.Overrides_PutOverrides_FullMethodName,
 	apiv1.Overrides_RemoveOverride_FullMethodName,
 	apiv1.Overrides_RemoveOverrides_FullMethodName,
+	apiv1.OwnRules_ChangeOwnRules_FullMethodName,
 	apiv1.Partners_SetAcceptance_FullMethodName,
 	apiv1.Warnings_AnswerWarning_FullMethodName,
 	apiv1.Warnings_SendWarning_FullMethodName,

@@ -440,6 +440,18 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
+		name: "own_rules_braked", topic: ruleTopic,
+		singular: web.Phrase("Your own rules stopped too many payments and were reverted"),
+		plural:   web.Phrase("Your own rules stopped too many payments and were reverted"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "own_rules_lost", topic: ruleTopic,
+		singular: web.Phrase("Two nodes have published own rule sets, and one set has lost"),
+		plural:   web.Phrase("Two nodes have published own rule sets, and one set has lost"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
 		name: "purposes_changed", topic: otherTopic,
 		singular: web.Phrase("The hub has changed the purposes for which you may use the data"),
 		plural:   web.Phrase("The hub has changed the purposes for which you may use the data"),

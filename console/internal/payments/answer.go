@@ -2,6 +2,7 @@ package payments
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,6 +27,7 @@ type AnswerView struct {
 	IsOnSite       bool   // a payment at a terminal or store, without a device id
 	RollbackNotice string // notice about rules that the node rolled back locally
 	SettlementText string // what to do with the payee's money, if anything
+	LimitText      string // the amount that may go on, if the answer has one
 	WarningText    string // the warning to show to the payer, if any
 }
 
@@ -82,7 +84,13 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	if view.Settlement != "" {
 		view.SettlementText = settlementText(pc.Locale, response)
 	}
-	rulesByID := h.cachedRuleSet(pc, view.RulesVersion)
+	rulesByID := ruleSet{}
+	maps.Copy(rulesByID, h.cachedRuleSet(pc, view.RulesVersion))
+	if reader, ok := h.Node.(explain.OwnRulesReader); ok { // web.Node is released, so it cannot grow
+		for _, rule := range explain.OwnRulesOf(pc.Context(), reader, response) {
+			rulesByID[rule.ID] = rule
+		}
+	}
 	for _, r := range view.Answer.Reasons {
 		reason := reasonView{
 			AnswerReason: r,
@@ -118,6 +126,13 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	}
 	slices.SortStableFunc(view.Rules, func(a, b ruleView) int { return ruleRank(b) - ruleRank(a) })
 	return view
+}
+
+// describeLimit sets LimitText. The answer does not have the currency of its payment.
+func (a *AnswerView) describeLimit(pc *web.Page, currency string) {
+	if a.LimitAmount != nil {
+		a.LimitText = pc.Translate("At most %s may go on.", pc.FormatMoney(*a.LimitAmount, currency))
+	}
 }
 
 // settlementText describes whether and when the payee should be paid, according to the response.

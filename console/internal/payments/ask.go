@@ -168,6 +168,11 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 		permalink = "decisions/" + check.Answer.DecisionId
 	}
 	answer := h.NewAnswerView(pc, check.Answer, subjects)
+	for _, field := range check.Form.Payment {
+		if field.Name == "currency" {
+			answer.describeLimit(pc, strings.ToUpper(field.Value))
+		}
+	}
 	answer.HasDevice = slices.ContainsFunc(check.Form.FilledRows(), func(s web.SubjectRow) bool {
 		return s.Kind == risk.KindDevice.String()
 	})

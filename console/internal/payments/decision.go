@@ -65,6 +65,7 @@ type customerGuidance struct {
 // reasonRow is one reason for the answer: a listing or a rule. Rules that are no stricter than the
 // listings are combined into a single row.
 type reasonRow struct {
+	IsOwn       bool // it comes from the own rule set
 	Advice      string
 	SharedRules int // number of rules combined in this row; zero for an ordinary row
 	Text        string
@@ -120,7 +121,11 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	for _, f := range decision.Facts {
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
+	if len(decision.OwnFacts) > 0 {
+		page.Facts = append(page.Facts, factsView{"facts", pc.Format(explain.OwnFacts(decision))})
+	}
 	page.Answer = h.NewAnswerView(pc, answer, names)
+	page.Answer.describeLimit(pc, p.GetCurrency())
 	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == risk.KindDevice.String()
 	})
@@ -218,6 +223,10 @@ func reasonRows(l web.Locale, a *AnswerView, reporterNames web.NamesByReporter) 
 	var texts, ids []string
 	for _, r := range a.Reasons {
 		if r.Listing != "" {
+			continue
+		}
+		if r.IsOwn { // the page of rules has only the hub's
+			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, SourceID: r.Rule, IsOwn: true})
 			continue
 		}
 		if advice, _ := risk.ParseAdvice(r.Advice); len(rows) == 0 || advice > strictest {

@@ -171,6 +171,8 @@ var inboxWordsInChinese = map[string]string{
 	"exceptions_unneeded":         "本机构的部分例外已无必要",
 	"rules_changed":               "规则已变更",
 	"rules_braked":                "新规则已退回上一版",
+	"own_rules_braked":            "自有规则已退回上一版",
+	"own_rules_lost":              "自有规则集已被覆盖",
 	"members_braked":              "新规则集误拦正常交易",
 	"rule_refuses_good_customers": "规则拦截的多为正常客户",
 	"payments_passed":             "已通过交易的收款方现被列入名单",

@@ -39,6 +39,7 @@ without a payee.`,
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.Subjects, "subject", nil, "an identifier in the payment, as `kind=value`, such as ip=203.0.113.9; you can put a role (payer, payee or other) in front, as in payee.account=0102/6222; may be repeated")
+	flags.StringArrayVar(&o.Facts, "fact", nil, "a fact for your own rules, as `name=value`, such as model_score=870; in a file, use the column facts.NAME; may be repeated")
 	flags.StringVar(&o.File, "file", "", "check every payment in this CSV or NDJSON `file`; use - for standard input")
 	o.Table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
 	kind := cli.KindFlag(cmd, "read each line of the file as one identifier of this kind")
@@ -72,7 +73,7 @@ without a payee.`,
 			}
 			defer shared.PrintOnboardingQuestions(cmd, c, &o)
 			out := apiv1.AnswerOf(answer)
-			if err := cli.Emit(cmd, out, func(w io.Writer) { printCheckAnswer(w, out) }); err != nil || !o.ExitCode {
+			if err := cli.Emit(cmd, out, func(w io.Writer) { printCheckAnswer(w, out, o.Question.Payment.GetCurrency()) }); err != nil || !o.ExitCode {
 				return err
 			}
 			return shared.ExitStatusForAdvice(out.Advice, out.Enforced)

@@ -18,10 +18,13 @@ import (
 )
 
 // printCheckAnswer prints the answer to a check as text.
-func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
+func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", cli.AdviceText(answer.Advice), reportersText(answer),
 		cli.Tr("rules"), answer.RulesVersion, cli.Tr("size"), answer.Size, cli.Tr("root"), answer.Root,
 		cli.Tr("age"), cli.AgeText(answer.AgeMS))
+	if answer.LimitAmount != nil {
+		cli.Printf(w, "at most %s may go on\n", strings.TrimSpace(client.AmountText(*answer.LimitAmount, currency)))
+	}
 	printSettlement(w, answer.AnswerSettlement)
 	if answer.Enforced != nil { // the field is either absent or false
 		fmt.Fprintln(w, cli.Tr("for information only: your institution is not live"))
@@ -33,6 +36,7 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
 		cli.Printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n",
 			answer.OtherInstitution)
 	}
+	printOwnRules(w, answer)
 	if len(answer.BrakedRules) > 0 { // rules reverted for stopping too many payments
 		cli.Printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
 	}
@@ -43,6 +47,19 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
 	printAppealInstructions(w, answer.Reasons)
 	for _, t := range answer.Trace {
 		cli.Printf(w, "rule %s: %t (cost %d) %s\n", t.Rule, t.Value, t.Cost, t.Error)
+	}
+}
+
+func printOwnRules(w io.Writer, answer apiv1.Answer) {
+	if answer.WithoutOwnRules {
+		cli.Printf(w, "made without your own rules: a node of another institution does not have them, and gets no facts\n")
+	}
+	if answer.OwnRules == "" {
+		return
+	}
+	cli.Printf(w, "own rule set %s; the network alone advises %s\n", answer.OwnRules, cli.AdviceText(answer.NetworkAdvice))
+	if len(answer.Shadow) > 0 {
+		cli.Printf(w, "matched in shadow: %s\n", strings.Join(answer.Shadow, ", "))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 )
@@ -40,6 +41,7 @@ type decisionJSON struct {
 	Subjects        []subjectRoleJSON    `json:"subjects"`
 	Answer          apiv1.Answer         `json:"answer"`
 	Facts           []factsJSON          `json:"facts"`
+	OwnFacts        map[string]string    `json:"own_facts,omitempty"` // empty if missing or unreadable
 	Outcomes        []outcomeJSON        `json:"outcomes"`
 	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
@@ -100,6 +102,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		Subjects: []subjectRoleJSON{},
 		Answer:   apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})),
 		Facts:    []factsJSON{},
+		OwnFacts: d.OwnFacts,
 		Outcomes: []outcomeJSON{},
 	}
 	for _, s := range d.Subjects {
@@ -151,8 +154,11 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 		cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
 	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
 	fmt.Fprintf(w, "%s: %s\n", cli.Tr("asked"), strings.Join(queryText(d), ", "))
-	printCheckAnswer(w, out.Answer)
+	printCheckAnswer(w, out.Answer, out.Payment.Currency)
 	printRules(w, out.Answer, conditions)
+	if len(d.OwnFacts) > 0 {
+		cli.Printf(w, "own facts: %s\n", explain.OwnFacts(d))
+	}
 	if len(out.Facts) > 0 {
 		fmt.Fprintln(w, cli.Tr("facts used by the rules, in addition to the payment's fields:"))
 	}
@@ -205,7 +211,11 @@ func queryText(d *apiv1.Decision) (parts []string) {
 // versions from an earlier rule set, if any. The text in conditions does not apply to them.
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) {
+		switch text := conditions[r.Rule]; {
+		case text == "" || slices.Contains(answer.BrakedRules, r.Rule):
+		case r.IsOwn:
+			cli.Printf(w, "rule %s of own rule set %s: %s\n", r.Rule, answer.OwnRules, cli.OneLine(text))
+		default:
 			cli.Printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, cli.OneLine(text))
 		}
 	}
@@ -283,7 +293,11 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 			out.SimilarRefusals = shared.CountSimilarRefusals(cmd, c, d)
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				shared.AddReporterNames(cmd, c, d.Answer.GetReasons())
-				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
+				conditions := loadRuleConditions(cmd, c, d.Answer.GetRulesVersion())
+				for _, rule := range explain.OwnRulesOf(cmd.Context(), c, d.Answer) {
+					conditions[rule.ID] = rule.When
+				}
+				printDecision(w, d, conditions)
 				out.SimilarRefusals.Print(w)
 				if len(olderDecisions) > 0 {
 					fmt.Fprintln(w, cli.Tr("other checks of the same payment:"))

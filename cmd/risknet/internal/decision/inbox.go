@@ -47,6 +47,7 @@ type inboxJSON struct {
 	SettlementUntil string   `json:"settlement_until,omitempty"`
 	HoursLeft       uint32   `json:"hours_left,omitempty"`
 	RulesVersion    uint32   `json:"rules_version,omitempty"`
+	OwnRules        string   `json:"own_rules,omitempty"`
 	Payments        uint32   `json:"payments,omitempty"`
 	TransactionID   string   `json:"transaction_id,omitempty"`
 	Result          string   `json:"result,omitempty"`
@@ -122,6 +123,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Due:             apiv1.FormatMillis(e.DueMs),
 		HoursLeft:       e.HoursLeft,
 		RulesVersion:    e.RulesVersion,
+		OwnRules:        e.OwnRules,
 		Payments:        e.Payments,
 		TransactionID:   e.TransactionId,
 		Result:          e.Result,

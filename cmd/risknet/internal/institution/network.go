@@ -43,7 +43,7 @@ keys offline.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.Now = time.Now()
 			if !noRules {
-				o.Rules = industry.Source
+				o.Rules = industry.Complete
 			}
 			created, err := enrol.CreateNetwork(o)
 			if err != nil {

@@ -142,8 +142,8 @@ func commandMap() []commandGroup {
 				map[string]string{
 					allRoles:       "lint test show diff facts history",
 					ownNodeRoles:   "try hits brake",
-					reportingRoles: "asked",
-					hub:            "add publish activate stage rollback off",
+					reportingRoles: "asked publish rollback off",
+					hub:            "add activate stage",
 				},
 			},
 			{keys.NewSignCommand, nil},

@@ -11,7 +11,7 @@ import (
 // commonFlags lists, for each command with more than ten flags, the five to ten that most people need.
 // The help shows them first, in this order.
 var commonFlags = map[string]string{
-	"check":            "subject amount-decimal currency transaction-id phase file column explain",
+	"check":            "subject amount-decimal currency transaction-id phase fact file column explain",
 	"decision list":    "transaction subject advice since rule limit",
 	"decision outcome": "transaction decision file column time note",
 	"decision report":  "file subject since code column dry-run yes",

@@ -71,8 +71,10 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 1 && args[0] != "off" && args[0] != "on" {
-			return cli.Usagef("brake: unknown argument %q; use off or on, or omit the argument to see the state", args[0])
+		for _, arg := range args {
+			if err := validateBrakeArgument(arg); err != nil {
+				return err
+			}
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			status, err := c.Brake(cmd.Context())
@@ -89,6 +91,13 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 		})
 	}
 	return cmd
+}
+
+func validateBrakeArgument(arg string) error {
+	if arg != "off" && arg != "on" {
+		return cli.Usagef("brake: unknown argument %q; use off or on, or omit the argument to see the state", arg)
+	}
+	return nil
 }
 
 func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus, off, yes bool) (*apiv1.BrakeStatus, error) {
@@ -147,19 +156,23 @@ func (brake *brakeJSON) print(w io.Writer) {
 	}
 	cli.Printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n",
 		i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, cli.FormatCount(brake.Stopped))
+	brake.printRules(w, func(since string) string { return cli.Tr("as in rule set %d since %s", brake.FormerVersion, since) })
+	for _, n := range brake.OtherNodes {
+		cli.Printf(w, "%s reverted these rules to rule set %d at %s: %s\n",
+			n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
+	}
+}
+
+func (brake *brakeJSON) printRules(w io.Writer, describeBraked func(since string) string) {
 	var rows []table.Row
 	for _, r := range brake.Rules {
 		status := cli.Tr("as published")
 		if r.BrakedSince != "" {
-			status = cli.Tr("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
+			status = describeBraked(r.BrakedSince)
 		}
 		rows = append(rows, table.Row{r.Rule, cli.FormatCount(r.Stopped), status})
 	}
 	if len(rows) > 0 {
 		cli.PrintTable(w, cli.Columns("rule", "payers stopped", "runs"), rows)
-	}
-	for _, n := range brake.OtherNodes {
-		cli.Printf(w, "%s reverted these rules to rule set %d at %s: %s\n",
-			n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
 	}
 }

@@ -63,7 +63,7 @@ version number of a published set. If you pass only A, the command compares the 
 func readRulesFromFileOrVersion(cmd *cobra.Command, name string) ([]byte, error) {
 	version, err := strconv.ParseUint(name, 10, 32)
 	if name != "" && err != nil {
-		return ruleSource(name)
+		return networkRuleSource(cmd, name)
 	}
 	c, err := cli.Dial(cmd)
 	if err != nil {

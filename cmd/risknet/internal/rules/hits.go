@@ -77,7 +77,7 @@ For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules
 	within := cmd.Flags().Duration("within", 10*time.Minute,
 		"time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
-		req := &apiv1.CountHitsRequest{}
+		req := &apiv1.CountHitsRequest{Own: isHere(cmd)}
 		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
@@ -90,7 +90,9 @@ For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules
 				return err
 			}
 			out := newRuleMatchesJSON(result)
-			out.countRefusals(cmd, c)
+			if !req.Own {
+				out.countRefusals(cmd, c)
+			}
 			return cli.Emit(cmd, out, out.print)
 		})
 	}

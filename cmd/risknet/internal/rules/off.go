@@ -40,6 +40,8 @@ protocol 5 or later.
 Every member can see that the rule is off: in "risknet cluster status", "risknet rules history" and
 "risknet audit tail", in each node's log, and in the metric risknet_rules_off.
 
+With --here, your own rule set is published again with the rule in shadow, until you pass --end.
+
 JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes",
 		Args:    cobra.ExactArgs(1),

@@ -38,8 +38,11 @@ keep the current rules and add more, use "risknet rules add".
 Before it asks for confirmation, the command shows how the set differs from the set in force, and
 how many payments of the last 24 hours it would have stopped.
 
-Pass "starter" as FILE to publish the rule set that comes with risknet.`,
-		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes",
+Pass "starter" as FILE to publish the rule set that comes with risknet.
+
+With --here, FILE becomes your institution's own rule set, and is in force on all your nodes at
+once. It can only add to the network's answer, and nothing of it reaches the ledger or the hub.`,
+		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes\n  risknet rules publish --here own.yaml",
 		Args:    cobra.ExactArgs(1),
 	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -221,7 +224,7 @@ of the last 24 hours.`,
 
 func readRulesToAdd(cmd *cobra.Command, path string) ([]byte, error) {
 	if path != "-" {
-		return ruleSource(path)
+		return networkRuleSource(cmd, path)
 	}
 	return io.ReadAll(io.LimitReader(cmd.InOrStdin(), risk.MaxRuleSetBytes+1))
 }

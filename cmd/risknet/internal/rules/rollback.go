@@ -34,7 +34,9 @@ only one of the hub's keys.
 
 For 10 minutes after a rollback, the command refuses another rollback unless you pass VERSION or
 --from. Otherwise, two operators reacting to the same problem could go back two sets. Networks
-with protocol 4 or older do not have this safeguard.`,
+with protocol 4 or older do not have this safeguard.
+
+With --here, VERSION is a hash from "risknet rules history --here", or "none" to end all own rules.`,
 		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes",
 		Args:    cobra.MaximumNArgs(1),
 	}

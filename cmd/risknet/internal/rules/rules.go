@@ -22,21 +22,21 @@ import (
 
 func NewRulesCommand() *cobra.Command {
 	return cli.NewCommandGroup("rules", "Write, test, publish and activate the rules that nodes apply to payments",
-		newRulesLintCommand(),
-		newRulesTestCommand(),
-		cli.WithDraftFlag(newRulesPublishCommand()),
+		withHereFlag(newRulesLintCommand()),
+		withHereFlag(newRulesTestCommand()),
+		withOwnVariant(cli.WithDraftFlag(newRulesPublishCommand()), (*ownCommand).publish),
 		cli.WithDraftFlag(newRulesAddCommand()),
 		cli.WithDraftFlag(newRulesActivateCommand()),
 		cli.WithDraftFlag(newRulesStageCommand()),
-		newRulesRollbackCommand(),
-		newRulesOffCommand(),
-		newRulesBrakeCommand(),
-		newRulesHistoryCommand(),
-		newRulesShowCommand(),
+		withOwnVariant(newRulesRollbackCommand(), (*ownCommand).rollBack),
+		withOwnVariant(newRulesOffCommand(), (*ownCommand).switchRule),
+		withOwnVariant(newRulesBrakeCommand(), (*ownCommand).brake),
+		withOwnVariant(newRulesHistoryCommand(), (*ownCommand).history),
+		withOwnVariant(newRulesShowCommand(), (*ownCommand).show),
 		newRulesDiffCommand(),
 		newRulesFactsCommand(),
-		newRulesTryCommand(),
-		newRulesHitsCommand(),
+		withHereFlag(newRulesTryCommand()),
+		withHereFlag(newRulesHitsCommand()),
 		newRulesAskedCommand(),
 	)
 }
@@ -52,7 +52,7 @@ const maxSourceBytes = 16 << 20
 // starterName.
 func ruleSource(path string) ([]byte, error) {
 	if path == starterName {
-		return industry.Source, nil
+		return industry.Complete, nil
 	}
 	source, err := settings.ReadFile(path, maxSourceBytes)
 	if err != nil {
@@ -61,15 +61,31 @@ func ruleSource(path string) ([]byte, error) {
 	return source, nil
 }
 
-// compileFile reads and compiles a rule set, and returns the program and its text. It prints
-// compile errors with noteProblems.
+// compileFile reads and compiles a rule set for the network, and returns the program and its text. It
+// prints compile errors with noteProblems.
 func compileFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error) {
-	source, err := ruleSource(path)
+	source, err := networkRuleSource(cmd, path)
 	if err != nil {
 		return nil, nil, err
 	}
 	program, err := rules.CompileNew(source)
 	return program, source, noteProblems(cmd, err, path)
+}
+
+// networkRuleSource is like ruleSource, but returns the built-in set in a form that the network accepts.
+func networkRuleSource(cmd *cobra.Command, path string) ([]byte, error) {
+	if path != starterName {
+		return ruleSource(path)
+	}
+	c, err := cli.Dial(cmd)
+	if err != nil {
+		return industry.Complete, nil // a command that needs a node fails later
+	}
+	defer c.Close()
+	if network, err := c.Network(cmd.Context()); err == nil && network.Protocol < industry.CompleteProtocol {
+		return industry.Source, nil
+	}
+	return industry.Complete, nil
 }
 
 // noteProblems prints each compile error in err on its own line, and returns a one-line summary as
@@ -125,7 +141,7 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 		var out []lintJSON
 		failed, warnings := 0, 0
 		for _, path := range args {
-			result, err := lint(path)
+			result, err := lint(cmd, path)
 			if err != nil {
 				return err
 			}
@@ -151,13 +167,13 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 	return cmd
 }
 
-func lint(path string) (lintJSON, error) {
+func lint(cmd *cobra.Command, path string) (lintJSON, error) {
 	out := lintJSON{File: path, Problems: []problemJSON{}, Warnings: []warningJSON{}}
 	source, err := ruleSource(path)
 	if err != nil {
 		return out, err
 	}
-	program, err := rules.CompileNew(source)
+	program, err := compileLocally(cmd, source)
 	if problems, ok := errors.AsType[rules.Problems](err); ok {
 		for _, p := range problems {
 			out.Problems = append(out.Problems, problemJSON{p.Line, p.Column, p.Rule, p.Text, p})
@@ -167,6 +183,7 @@ func lint(path string) (lintJSON, error) {
 	if err == nil {
 		out.OK, out.Rules, out.Hash = true, len(program.Rules()), program.Hash().String()
 		out.Warnings = warningsOf(program)
+		noteMissingPublicReasons(cmd, path, program)
 	}
 	return out, err
 }
@@ -178,7 +195,7 @@ func hintIfPartialRuleSet(cmd *cobra.Command, path string) {
 	if err != nil {
 		return
 	}
-	if _, err := rules.Merge(industry.Source, source); err == nil {
+	if _, err := rules.Merge(industry.Complete, source); err == nil {
 		cli.Note(cmd, "%s contains additional rules, not a complete rule set; to try them on past payments together with the active set, run: risknet rules try %s", path, path)
 	}
 }
@@ -216,9 +233,13 @@ tests.yaml if that file does not exist.
 Pass "starter" as FILE to test the rule set that comes with risknet.`,
 		Example: "  risknet rules test rules.yaml rules_test.yaml\n  risknet rules test starter", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			program, _, err := compileFile(cmd, args[0])
+			source, err := ruleSource(args[0])
 			if err != nil {
 				return err
+			}
+			program, err := compileLocally(cmd, source)
+			if err != nil {
+				return noteProblems(cmd, err, args[0])
 			}
 			out, failed := []testJSON{}, 0
 			paths, err := testFiles(args)
@@ -316,6 +337,16 @@ func warningsOf(program *rules.Program) []warningJSON {
 		out = append(out, newWarningJSON(w))
 	}
 	return out
+}
+
+// noteMissingPublicReasons warns of rules without a public reason. These warnings are not counted, so that
+// --strict passes in a network that is too old for public reasons.
+func noteMissingPublicReasons(cmd *cobra.Command, file string, program *rules.Program) {
+	var warnings []warningJSON
+	for _, w := range program.NoticeWarnings() {
+		warnings = append(warnings, newWarningJSON(w))
+	}
+	noteWarnings(cmd, file, warnings)
 }
 
 // noteWarnings prints warnings with their file positions.

@@ -63,7 +63,7 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 		"time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
 	examples := cmd.Flags().Uint32("examples", 5, "number of stopped payments to show as examples, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		req := &apiv1.TryRulesRequest{Examples: *examples}
+		req := &apiv1.TryRulesRequest{Examples: *examples, Own: isHere(cmd)}
 		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
 			return err
 		}
@@ -90,6 +90,10 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 // the differences from the active set, because a rule omitted by accident would let more payments
 // through.
 func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
+	if isHere(cmd) {
+		_, source, err := compileOwnFile(cmd, arg)
+		return source, err
+	}
 	read := readRulesFromFileOrVersion
 	if arg == "-" {
 		read = readRulesToAdd
@@ -185,6 +189,9 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	}
 	if err == nil && trial.Payments.Payments == 0 && trial.WithoutBrake > 0 { // or else explain.Trial says it
 		text = i18n.Textf("%s; %s", text, explain.MissingBrakes(trial.result.Reach))
+	}
+	if err == nil && trial.BeforeFacts > 0 {
+		text = i18n.Textf("%s; %s", text, trial.describeBeforeFacts())
 	}
 	out.Text = text.String()
 	cli.Note(cmd, "trial: %s", text)

@@ -61,6 +61,7 @@ type trialJSON struct {
 	MissingCounters  []tallyJSON         `json:"blind"`             // per rule: payments for which counters were missing
 	Unknown          *shared.CountJSON   `json:"unknown,omitempty"` // for `policy try`: payments without a result
 	Examples         []trialExampleJSON  `json:"examples"`
+	BeforeFacts      uint64              `json:"before_facts,omitempty"` // for an own set: payments that were left out
 
 	result *apiv1.TrialResult
 }
@@ -107,6 +108,7 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 		NewlyAllowed:     newChangeJSON(r.Released),
 		MissingCounters:  sortedTallies(r.Blind),
 		Examples:         []trialExampleJSON{},
+		BeforeFacts:      r.BeforeFacts,
 		result:           r,
 	}
 	if r.Unknown != nil {
@@ -121,8 +123,16 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 	return out
 }
 
+func (t *trialJSON) describeBeforeFacts() i18n.Text {
+	return i18n.Textf("left out: %s from before a fact was declared; to collect facts, publish the set with its rules in shadow",
+		i18n.Count(int(t.BeforeFacts), "payment"))
+}
+
 func (t *trialJSON) print(w io.Writer) {
 	t.Print(w)
+	if t.BeforeFacts > 0 {
+		cli.Printf(w, "%s\n", t.describeBeforeFacts())
+	}
 	if t.Institutions == 0 {
 		return
 	}

@@ -37,6 +37,7 @@ var CheckFlags = []struct{ Name, Usage string }{
 // CheckOptions holds the flags of "risknet check".
 type CheckOptions struct {
 	Subjects   []string // identifiers to look up, each as KIND=VALUE
+	Facts      []string // own facts, each as NAME=VALUE
 	File, kind string
 	Table      *cli.TableFlags
 	Question   client.Question // the request; with --file, a template for all rows
@@ -69,6 +70,15 @@ func (o *CheckOptions) ReadFlags(cmd *cobra.Command) error {
 	for _, f := range CheckFlags {
 		value, _ := cmd.Flags().GetString(f.Name)
 		if err := o.Question.Set(strings.ReplaceAll(f.Name, "-", "_"), value); err != nil {
+			return err
+		}
+	}
+	for _, text := range o.Facts {
+		name, value, ok := strings.Cut(text, "=")
+		if !ok {
+			return cli.Usagef("fact: expected NAME=VALUE, such as model_score=870")
+		}
+		if err := o.Question.SetFact(strings.TrimPrefix(name, risk.FactPrefix), value); err != nil {
 			return err
 		}
 	}
@@ -125,6 +135,7 @@ type answerJSON struct {
 	// BrakedRules lists the rules that the node reverted to an earlier version.
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	apiv1.AnswerSettlement
+	apiv1.AnswerAdditions
 }
 
 type FailedCheckJSON struct {
@@ -188,6 +199,7 @@ func (w *AnswerWriter) WriteAnswer(a client.Answer) error {
 		a.Response.ResponseCode,
 		a.Response.BrakedRules,
 		apiv1.SettlementOf(a.Response),
+		apiv1.AdditionsOf(a.Response),
 	})
 }
 

@@ -20,6 +20,7 @@ var inboxHeadings = map[string]string{
 	"holds_doubted":     "holds to review",
 	"link_passed":       "link request sent",
 	"rules_braked":      "rules reverted",
+	"own_rules_braked":  "own rules reverted",
 	"members_braked":    "members reverted rules",
 }
 
@@ -91,6 +92,8 @@ var glossedEvents = cli.GlossedNames{
 	"exceptions_unneeded":         "本机构的部分例外已无必要",
 	"rules_changed":               "规则已变更",
 	"rules_braked":                "新规则已退回上一版",
+	"own_rules_braked":            "自有规则已退回上一版",
+	"own_rules_lost":              "自有规则集已被覆盖",
 	"members_braked":              "新规则集误拦正常交易",
 	"rule_refuses_good_customers": "规则拦截的多为正常客户",
 	"partner_suspended":           "合作机构已被暂停",

@@ -84,7 +84,7 @@ func newTestnetUpCommand() *cobra.Command {
 			}
 			o.Now = time.Now()
 			if o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
-				o.Rules = industry.Source
+				o.Rules = industry.Complete
 			}
 			if !cmd.Flags().Changed("nodes") && len(o.Institutions) > 0 {
 				o.Nodes = len(o.Institutions)

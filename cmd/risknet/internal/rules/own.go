@@ -1,0 +1,175 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/rules"
+)
+
+// With --here, a command works on the institution's own rule set. This file has the flag and the
+// commands that read; ownchange.go has those that write.
+
+func withHereFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Bool("here", false, "use your institution's own rule set, which runs after the hub's and stays on your nodes")
+	return cmd
+}
+
+func isHere(cmd *cobra.Command) bool { return isSet(cmd, "here") }
+
+func isSet(cmd *cobra.Command, flag string) bool {
+	value, _ := cmd.Flags().GetBool(flag) // false if the command lacks the flag
+	return value
+}
+
+// ownCommand is one run of a command with --here.
+type ownCommand struct {
+	cmd    *cobra.Command
+	node   *client.Client
+	status *apiv1.OwnRulesStatus
+	arg    string // empty if there is none
+}
+
+// withOwnVariant lets run take the place of a command if --here is given.
+func withOwnVariant(cmd *cobra.Command, run func(*ownCommand) error) *cobra.Command {
+	runForHub := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !isHere(cmd) {
+			return runForHub(cmd, args)
+		}
+		for _, flag := range []string{"draft", "hours", "from"} {
+			if cmd.Flags().Changed(flag) {
+				return cli.Usagef("%s: is only for the hub's rule sets; omit it with --here", flag)
+			}
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			status, err := c.OwnRules(cmd.Context(), "")
+			if err != nil {
+				return err
+			}
+			return run(&ownCommand{cmd: cmd, node: c, status: status, arg: strings.Join(args, "")})
+		})
+	}
+	return withHereFlag(cmd)
+}
+
+// compileLocally compiles a set for a command that publishes nothing, and so needs no --here for a
+// set that declares facts.
+func compileLocally(cmd *cobra.Command, source []byte) (*rules.Program, error) {
+	if isHere(cmd) || rules.DeclaresFacts(source) {
+		return rules.CompileOwn(source)
+	}
+	return rules.CompileNew(source)
+}
+
+// compileOwnFile reads an own set from a file or from standard input.
+func compileOwnFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error) {
+	source, err := readRulesToAdd(cmd, path)
+	if err != nil {
+		return nil, nil, err
+	}
+	program, err := rules.CompileOwn(source)
+	return program, source, noteProblems(cmd, err, path)
+}
+
+var errNoOwnSet = problem.Errorf("rules: your institution has no own rule set in force; publish one with risknet rules publish --here")
+
+func (o *ownCommand) show() error {
+	status, err := o.node.OwnRules(o.cmd.Context(), o.arg)
+	if err != nil {
+		return err
+	}
+	if len(status.Source) == 0 {
+		return errNoOwnSet
+	}
+	out := struct {
+		Set    string `json:"set"`
+		Source string `json:"source"`
+	}{cmp.Or(o.arg, status.InForce().Set), string(status.Source)}
+	return cli.Emit(o.cmd, out, func(w io.Writer) { fmt.Fprint(w, out.Source) })
+}
+
+type ownPublicationJSON struct {
+	Set         string `json:"set"`
+	State       string `json:"state"`
+	Name        string `json:"name"`
+	Rules       uint32 `json:"rules"`
+	Author      string `json:"author"`
+	Node        string `json:"node"`
+	PublishedAt string `json:"published_at"`
+}
+
+func newOwnPublicationJSON(p *apiv1.OwnPublication, state string) ownPublicationJSON {
+	return ownPublicationJSON{p.Set, state, p.Name, p.Rules, p.By, p.Node, cli.TimeText(p.AtMs)}
+}
+
+func (o *ownCommand) history() error {
+	out, rows := []ownPublicationJSON{}, []table.Row{}
+	for i, p := range slices.Backward(o.status.History) {
+		state := "superseded"
+		if i == 0 {
+			state = "active"
+		} else if o.status.History[i-1].Rollback {
+			state = "rolled_back"
+		}
+		out = append(out, newOwnPublicationJSON(p, state))
+		stateText := cli.Tr("%s", cli.Glossed(cli.Colourize(state), ruleSetStatesInChinese[state]))
+		rows = append(rows, table.Row{p.Set, stateText, cli.OneLine(p.Name), p.Rules, p.By, p.Node, cli.TimeText(p.AtMs)})
+	}
+	return cli.Emit(o.cmd, out, func(w io.Writer) {
+		if len(rows) == 0 {
+			cli.Printf(w, "no own rule set is in force\n")
+			return
+		}
+		cli.PrintTable(w, cli.Columns("hash", "state", "name", "rules", "author", "node", "published"), rows)
+	})
+}
+
+type ownBrakeJSON struct {
+	Set      string `json:"set"`
+	Baseline string `json:"former_set"`
+	*brakeJSON
+}
+
+func (o *ownCommand) brake() error {
+	if len(o.status.Source) == 0 {
+		return errNoOwnSet
+	}
+	if o.arg != "" {
+		if err := o.switchBrake(); err != nil {
+			return err
+		}
+	}
+	inForce := o.status.InForce()
+	out := ownBrakeJSON{inForce.Set, inForce.Baseline, newBrakeJSON(o.status.Brake)}
+	return cli.Emit(o.cmd, out, out.print)
+}
+
+func (b ownBrakeJSON) print(w io.Writer) {
+	switch b.State {
+	case "watching":
+		cli.Printf(w, "own rule set %s is watched until %s: it may stop an extra %v%% of all payments, compared with %s\n",
+			b.Set, b.Until, b.MayStop, b.Baseline)
+		cli.Printf(w, "this node has counted %s by known payers; payers that only this set stops: %s\n",
+			i18n.Count(int(b.Payments), "payment"), cli.FormatCount(b.Stopped))
+	case "off":
+		cli.Printf(w, "the brake is off for own rule set %s: all its rules apply as published\n", b.Set)
+	default:
+		cli.Printf(w, "own rule set %s is not watched, because its first day is over or a rollback has restored it\n", b.Set)
+	}
+	if b.NoKnownPayers {
+		cli.Printf(w, "this node knew no payers when the set came into force, so the brake has nothing to count\n")
+	}
+	b.printRules(w, func(since string) string { return cli.Tr("reverted since %s", since) })
+}

@@ -1,0 +1,85 @@
+package explain
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/rules"
+)
+
+// explainOwnRules explains an inbox entry about the institution's own rule set.
+func explainOwnRules(e *apiv1.InboxEntry) []Text {
+	if len(e.Steps) == 2 {
+		lost, winner := e.Steps[0], e.Steps[1]
+		return []Text{
+			i18n.Textf("own rule set %s, published by %s at node %s, has lost against %s, published by %s at node %s, because the nodes did not know of each other's set",
+				lost.What, lost.By, lost.Node, winner.What, winner.By, winner.Node),
+			i18n.Textf("read it with risknet rules show --here %s, and publish again what is missing", lost.What),
+		}
+	}
+	if len(e.Rules) == 0 {
+		return []Text{i18n.Textf("own rule set %s was replaced, or its brake was turned off", e.OwnRules)}
+	}
+	return []Text{
+		i18n.Textf("your nodes reverted these rules of own rule set %s: %s", e.OwnRules, ruleIDsAsCommaList(e.Rules)),
+		i18n.Textf("for the counts, run risknet rules brake --here"),
+	}
+}
+
+// factChanges explains how the declared facts of two own sets differ.
+func factChanges(before, after []*rules.Declaration) (texts []Text) {
+	find := func(list []*rules.Declaration, name string) *rules.Declaration {
+		if i := slices.IndexFunc(list, func(d *rules.Declaration) bool { return d.Name == name }); i >= 0 {
+			return list[i]
+		}
+		return nil
+	}
+	for _, d := range after {
+		if old := find(before, d.Name); old == nil || old.Type() != d.Type() || old.Default() != d.Default() {
+			texts = append(texts, i18n.Textf("facts.%s is now %s, with the default %s", d.Name, d.Type(), d.Default()))
+		}
+	}
+	for _, d := range before {
+		if find(after, d.Name) == nil {
+			texts = append(texts, i18n.Textf("facts.%s is no longer declared", d.Name))
+		}
+	}
+	return texts
+}
+
+// OwnRulesReader is the part of a client that reads own rule sets.
+type OwnRulesReader interface {
+	OwnRules(ctx context.Context, name string) (*apiv1.OwnRulesStatus, error)
+}
+
+// OwnRulesOf returns the rules of the own set that an answer names, or nil if they cannot be read.
+func OwnRulesOf(ctx context.Context, c OwnRulesReader, answer *apiv1.CheckResponse) []*rules.Rule {
+	if answer.GetOwnRules() == "" {
+		return nil
+	}
+	status, err := c.OwnRules(ctx, answer.OwnRules)
+	if err != nil {
+		return nil
+	}
+	program, err := rules.CompileOwn(status.Source)
+	if err != nil {
+		return nil
+	}
+	return program.Rules()
+}
+
+// OwnFacts lists the own facts of a decision.
+func OwnFacts(d *apiv1.Decision) Text {
+	var list i18n.List
+	for _, name := range slices.Sorted(maps.Keys(d.OwnFacts)) {
+		if value := d.OwnFacts[name]; value != "" {
+			list = append(list, name+" "+value)
+		} else {
+			list = append(list, i18n.Textf("{fact}%s (default)", name))
+		}
+	}
+	return i18n.Textf("%s", list)
+}
