@@ -1,10 +1,13 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
+
+	"github.com/risknet/risknet/risk"
 )
 
 // checkNames records a problem for each undeclared name, and returns true if there are none. It
@@ -94,6 +97,10 @@ func (n *nameChecker) check(name string, root ast.Expr) {
 		if name == k || strings.HasPrefix(name, k+".") {
 			return
 		}
+	}
+	if own := risk.FactPrefix + name; slices.Contains(known, own) {
+		n.report(root, "undeclared fact %q; write %s", name, own)
+		return
 	}
 	n.report(root, "undeclared fact %q%s", name, SuggestText(name, known))
 }

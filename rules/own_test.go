@@ -103,6 +103,7 @@ func TestLintOfOwnRules(t *testing.T) {
 	for when, want := range map[string]string{
 		`facts.age < 7 && payment.amount > 500000`:   "also matches checks that lack facts.age",
 		`facts.kyc == "Basic"`:                       "which is not declared",
+		`facts.kyc < "full"`:                         "by the alphabet",
 		`facts.age > 50000`:                          "never true",
 		`payee.listed && facts.first`:                "no stricter than that listing",
 		`!facts.first`:                               "facts.first is false if a check lacks it",

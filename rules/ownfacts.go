@@ -85,6 +85,7 @@ var boolWords = []string{"false", "true", "0", "1", "no", "yes", "n", "y", "否"
 
 // parse accepts the declared values and the default.
 func (d *Declaration) parse(text string) (value int64, ok bool) {
+	text = strings.TrimSuffix(text, ".0") // Python and Java may write 12 as 12.0
 	isText := func(word string) bool { return strings.EqualFold(word, text) }
 	switch {
 	case d.isBool:
@@ -94,7 +95,6 @@ func (d *Declaration) parse(text string) (value int64, ok bool) {
 		index := slices.IndexFunc(d.words, isText)
 		return int64(index), index >= 0
 	}
-	text = strings.TrimSuffix(text, ".0") // Python and Java may write 12 as 12.0
 	value, ok = parseWholeNumber(text)
 	return value, ok && (d.low <= value && value <= d.high || value == d.defaultValue)
 }

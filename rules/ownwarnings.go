@@ -70,6 +70,15 @@ func (c *valueReview) reviewDeclaredWords(f *fact, words []string) {
 	}
 }
 
+// reviewOrderOfWords warns about facts.kyc < "full", which does not follow the declared order.
+func (c *valueReview) reviewOrderOfWords(call ast.CallExpr) {
+	for _, operand := range call.Args() {
+		if f := c.fact(operand); f != nil && f.declared != nil && f.declared.words != nil {
+			c.report("%[1]s is compared by the alphabet, not by the declared order; name the words, as in %[1]s in […]", f.name)
+		}
+	}
+}
+
 // spans returns the values that a declared number can have.
 func (d *Declaration) spans() []span {
 	declared, special := span{d.low, d.high}, span{d.defaultValue, d.defaultValue}

@@ -70,6 +70,8 @@ func (c *valueReview) visit(e ast.Expr) {
 		}
 	case overloads.StartsWith, overloads.EndsWith, overloads.Contains:
 		c.reviewSubstringCall(call)
+	case operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals:
+		c.reviewOrderOfWords(call)
 	}
 }
 

@@ -149,7 +149,11 @@ func (t cellType) normaliseOnce(cell string) string {
 	}
 	cell = normaliseCell(cell)
 	switch {
-	case t == factCell, t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
+	case t == factCell && commaGrouped.MatchString(cell) && cell[0] != '0':
+		return strings.ReplaceAll(cell, ",", "")
+	case t == factCell:
+		return removeZeroDecimals(cell)
+	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
 		t == amountCell && token.IsMissing(cell), t != transactionIDCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
 	case token.IsMissing(cell),

@@ -368,6 +368,11 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 		Text:      pc.Translate("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule."),
 		CanObject: len(a.Appeals) > 0,
 	}
+	hasPublicText := func(r *apiv1.Reason) bool { return r.PublicText != "" && r.Advice == a.Advice }
+	if i := slices.IndexFunc(decision.Answer.Reasons, hasPublicText); i >= 0 {
+		reason := decision.Answer.Reasons[i]
+		info.Text = pc.Translate("Tell the customer only this: %s", pc.Localize(reason.PublicText, reason.PublicTextZh))
+	}
 	if !info.CanObject {
 		return info
 	}

@@ -116,6 +116,9 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	}
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.Locale)
+		if stopped := &page.Figures[1]; summary.hasOwnRules {
+			stopped.Label = pc.Translate("Stopped by the network, without your own rules")
+		}
 		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
 		page.StoppedChart = stoppedChart.SVG()
 		page.TotalChart = allChart.SVG()

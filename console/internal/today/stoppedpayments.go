@@ -33,6 +33,7 @@ type stoppedSummary struct {
 	stoppedCount      int
 	isComplete        bool  // all stopped payments were read
 	oldestMs          int64 // time of the oldest payment read
+	hasOwnRules       bool  // own rules have changed an advice, which the hourly counts do not show
 	refusedCount      int
 	amounts           map[string]int64 // refused amounts, by currency
 	reasons           []stopReason     // the most frequent first
@@ -131,6 +132,9 @@ func (h *Handlers) readStoppedPayments(ctx context.Context, now time.Time, worst
 func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
 	s.stoppedCount++
 	s.oldestMs = decision.AtMs
+	if network := decision.Answer.GetNetworkAdvice(); network != "" && network != decision.Answer.Advice {
+		s.hasOwnRules = true
+	}
 	if r := strictestReason(decision); r != nil {
 		if reasons[reasonKey(r)] == nil {
 			reasons[reasonKey(r)] = &stopReason{Reason: r}

@@ -37,7 +37,12 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 	}
 	out := &shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}
 	o.Question.IsPast = true // a row without a time still counts now
-	checker := &client.Checker{Client: c, Template: o.Question, Progress: m.Update, Answer: out.WriteAnswer}
+	checker := &client.Checker{Client: c, Template: o.Question, Progress: m.Update}
+	var notes factNotes
+	checker.Answer = func(a client.Answer) error {
+		notes.add(a)
+		return out.WriteAnswer(a)
+	}
 	var warnings []i18n.Text
 	checker.WarnText = func(warning i18n.Text) { warnings = append(warnings, warning) }
 	answered, err := checker.Run(cmd.Context(), lines)
@@ -48,6 +53,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 		cli.Note(cmd, "warning: %s without an amount, so rules about amounts did not apply; add the amounts and check again",
 			i18n.Count(n, "row"))
 	}
+	notes.print(cmd)
 	cli.NoteZone(cmd, c, lines.AssumedZone())
 	if err := out.Rows.Finish(err); err != nil {
 		return err

@@ -38,6 +38,8 @@ func newDecisionCountCommand() *cobra.Command {
 		Long: `Shows how many payments your nodes checked in each hour, and how many got each advice. Hours without
 payments are omitted. Nodes keep these counts for a year.
 
+The advice is the network's. For your own rules, see "risknet rules hits --here".
+
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
 "hold_funds","deny"}],"kept_from"}. With -o ndjson, each hour is printed on its own line.`,
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json",

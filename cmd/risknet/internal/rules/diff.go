@@ -43,8 +43,12 @@ version number of a published set. If you pass only A, the command compares the 
 				args = []string{"", args[0]}
 			}
 			var sets [2]*rules.Set
+			read := readRulesFromFileOrVersion
+			if isHere(cmd) {
+				read = readOwnFileOrSet
+			}
 			for i, name := range args {
-				source, err := readRulesFromFileOrVersion(cmd, name)
+				source, err := read(cmd, name)
 				if err != nil {
 					return err
 				}

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"slices"
@@ -81,6 +82,23 @@ func compileOwnFile(cmd *cobra.Command, path string) (*rules.Program, []byte, er
 	}
 	program, err := rules.CompileOwn(source)
 	return program, source, noteProblems(cmd, err, path)
+}
+
+// readOwnFileOrSet returns the source in a file, or of the own set with this hash. An empty name selects
+// the set in force.
+func readOwnFileOrSet(cmd *cobra.Command, name string) (source []byte, err error) {
+	if _, err := hex.DecodeString(name); err != nil {
+		return ruleSource(name)
+	}
+	err = cli.WithNode(cmd, func(c *client.Client) error {
+		status, err := c.OwnRules(cmd.Context(), name)
+		source = status.GetSource()
+		return err
+	})
+	if err == nil && len(source) == 0 {
+		return nil, errNoOwnSet
+	}
+	return source, err
 }
 
 var errNoOwnSet = problem.Errorf("rules: your institution has no own rule set in force; publish one with risknet rules publish --here")

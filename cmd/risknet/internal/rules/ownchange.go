@@ -116,7 +116,7 @@ func (o *ownCommand) rollBack() error {
 	switch {
 	case o.arg != "":
 	case len(o.status.Source) == 0:
-		return errNoOwnSet
+		return problem.Errorf("rules: no own rule set is in force; name one from risknet rules history --here")
 	case inForce.Rollback && elapsed < rollbackCooldown:
 		return problem.Errorf("rules: a rollback has restored own rule set %s %s ago; nothing was done. To go further back, run: risknet rules rollback --here %s",
 			inForce.Set, max(0, elapsed).Round(time.Second), inForce.Before)

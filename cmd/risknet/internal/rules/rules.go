@@ -33,7 +33,7 @@ func NewRulesCommand() *cobra.Command {
 		withOwnVariant(newRulesBrakeCommand(), (*ownCommand).brake),
 		withOwnVariant(newRulesHistoryCommand(), (*ownCommand).history),
 		withOwnVariant(newRulesShowCommand(), (*ownCommand).show),
-		newRulesDiffCommand(),
+		withHereFlag(newRulesDiffCommand()),
 		newRulesFactsCommand(),
 		withHereFlag(newRulesTryCommand()),
 		withHereFlag(newRulesHitsCommand()),
