@@ -30,10 +30,11 @@ type alarmJSON struct {
 }
 
 type monitorOptions struct {
-	once                bool
-	every, duration     cli.DurationValue
-	evidenceDir, outbox string
-	stateDir            string
+	once            bool
+	every, duration cli.DurationValue
+	evidenceDir     string
+	outboxes        []string
+	stateDir        string
 }
 
 func newAuditMonitorCommand() *cobra.Command {
@@ -72,8 +73,8 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 	flags.StringVar(&o.stateDir, "keep", "",
 		"save the copy of the ledger in this `directory`, and continue from it after a restart")
 	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` for evidence files")
-	flags.StringVar(&o.outbox, "outbox", "",
-		"`file` that records the commands you have sent (default: \"outbox\" in the profile)")
+	flags.StringArrayVar(&o.outboxes, "outbox", nil,
+		"`file` that records the commands you have sent; may be repeated (default: \"outbox\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.every < cli.DurationValue(10*time.Millisecond) {
 			return cli.Usagef("every: %s is too short; use 10ms or more", &o.every)
@@ -92,7 +93,7 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 			return err
 		}
 		defer a.log.Close()
-		m, err := a.newMonitor(o.outbox)
+		m, err := a.newMonitor(o.outboxes)
 		if err != nil {
 			return err
 		}
@@ -106,14 +107,13 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 	return cmd
 }
 
-func (a *auditor) newMonitor(outbox string) (*audit.Monitor, error) {
+func (a *auditor) newMonitor(outboxes []string) (*audit.Monitor, error) {
 	m := &audit.Monitor{Log: a.log, Network: a.Network, Nodes: audit.Network{TLS: a.tls}}
-	if outbox == "" {
-		outbox = a.Profile.Outbox
-	} else if _, err := os.Stat(outbox); err != nil {
-		return nil, problem.Errorf("outbox: %w; specify the file in which this institution's programs record the commands they send", err)
+	outboxes, err := a.chooseOutboxes(outboxes)
+	if err != nil {
+		return nil, err
 	}
-	if outbox == "" || a.Profile.Reporter == "" {
+	if len(outboxes) == 0 || a.Profile.Reporter == "" {
 		return m, nil
 	}
 	reporter, err := risk.ParseID(a.Profile.Reporter)
@@ -121,14 +121,7 @@ func (a *auditor) newMonitor(outbox string) (*audit.Monitor, error) {
 		return nil, err
 	}
 	m.Reporter = reporter
-	m.Outbox = func() (map[risk.Hash]*client.Sent, error) {
-		file, err := os.Open(outbox)
-		if err != nil {
-			return nil, err
-		}
-		defer file.Close()
-		return client.ReadOutbox(file)
-	}
+	m.Outbox = func() (map[risk.Hash]*client.Sent, error) { return readOutboxes(outboxes) }
 	return m, nil
 }
 
