@@ -37,6 +37,9 @@ type Exception struct {
 	// Keep is a timestamp. The change must be kept until then, even if the exception has ended. This
 	// lets it supersede older changes from nodes that were offline.
 	Keep int64
+
+	// Certificate is the name in the caller's certificate, and Person is whom the caller has named.
+	Certificate, Person string
 }
 
 // InForce reports whether the exception applies at time now.
@@ -68,10 +71,11 @@ func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool
 }
 
 // isNewer reports whether e supersedes old. Exceptions written by risknet's first release have no
-// timestamp, so among them the stricter advice wins.
+// timestamp, so among them the stricter advice wins. A copy that an old node has passed on has lost its
+// names, and gives way to the original.
 func (e *Exception) isNewer(old *Exception) bool {
 	return cmp.Or(cmp.Compare(e.Changed, old.Changed), cmp.Compare(e.By, old.By), cmp.Compare(e.Advice, old.Advice),
-		cmp.Compare(e.Expires, old.Expires), cmp.Compare(e.Comment, old.Comment)) > 0
+		cmp.Compare(e.Expires, old.Expires), cmp.Compare(e.Comment, old.Comment), cmp.Compare(e.Certificate, old.Certificate)) > 0
 }
 
 // ExceptionChange is an exception with its tokens.

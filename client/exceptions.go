@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
@@ -58,6 +59,24 @@ func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.
 		list = append(list, override)
 	}
 	return list, nil
+}
+
+// WithPerson names the person who changes exceptions in calls with the returned context. The node
+// stores the name beside that of the certificate.
+func WithPerson(ctx context.Context, name string) context.Context {
+	return metadata.AppendToOutgoingContext(ctx, apiv1.PersonHeader, name)
+}
+
+// overrideBatch leaves out the origins of exceptions that were read from a node, because old nodes refuse them.
+func overrideBatch(list []*apiv1.Override) *apiv1.OverrideBatch {
+	batch := &apiv1.OverrideBatch{Overrides: slices.Clone(list)}
+	for i, o := range list {
+		if o.GetOrigin() != nil {
+			batch.Overrides[i] = proto.CloneOf(o)
+			batch.Overrides[i].Origin = nil
+		}
+	}
+	return batch
 }
 
 // PutOverride sets an exception on the node.
@@ -235,7 +254,7 @@ func (c *Client) OverridesWithoutListing(
 // [Client.RemoveOverrides], it sends list unchanged, in a single request.
 func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ended int, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
-		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, &apiv1.OverrideBatch{Overrides: list})
+		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, overrideBatch(list))
 	})
 	return int(out.GetChanged()), err
 }
@@ -251,7 +270,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 		batch := list[:min(len(list), maxExceptionBatch)]
 		list = list[len(batch):]
 		out, putErr := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
-			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, &apiv1.OverrideBatch{Overrides: batch})
+			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, overrideBatch(batch))
 		})
 		if changed += int(out.GetChanged()); putErr != nil || len(list) == 0 {
 			return changed, putErr

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -28,12 +29,13 @@ import (
 // Callers are identified by their TLS certificates. The right to write a command to the ledger is
 // separate: it depends on the command's signing keys; see package risk.
 
-// access decides which calls this node accepts. Its methods are in four files:
+// access decides which calls this node accepts. Its methods are in five files:
 //
 //   - permissions.go has the table, and applies it to each gRPC call and HTTP request.
 //   - noderecords.go compares the certificates of other nodes with the node records, which are the
 //     ledger's list of nodes.
 //   - guests.go follows the stage and purposes of the institutions in the setting "serves".
+//   - editors.go limits who changes exceptions and own rules.
 //   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
@@ -360,7 +362,7 @@ func (a *access) mayUse(caller Identity, door string) error {
 		allowed = true
 	}
 	if allowed {
-		return a.validateGuestStage(caller, door)
+		return cmp.Or(a.requireEditor(caller, door), a.validateGuestStage(caller, door))
 	}
 	reason := problem.Errorf("allowed callers: %s", row.allowedCallers())
 	if scope == scopeOwn && a.isServed(caller) {

@@ -4184,7 +4184,9 @@ type Override struct {
 	Reporter string `protobuf:"bytes,7,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	// A leaf of the ledger at which that listing stood, such as the receipt's. One that was
 	// first reported at a later leaf is another listing.
-	ListedAtLeaf  uint64 `protobuf:"varint,8,opt,name=listed_at_leaf,json=listedAtLeaf,proto3" json:"listed_at_leaf,omitempty"`
+	ListedAtLeaf uint64 `protobuf:"varint,8,opt,name=listed_at_leaf,json=listedAtLeaf,proto3" json:"listed_at_leaf,omitempty"`
+	// The node sets it, and ignores it in a request.
+	Origin        *OverrideOrigin `protobuf:"bytes,9,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4275,6 +4277,78 @@ func (x *Override) GetListedAtLeaf() uint64 {
 	return 0
 }
 
+func (x *Override) GetOrigin() *OverrideOrigin {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+// OverrideOrigin says when and by whom an exception was made or last changed. The names
+// are empty if a node of v0.3.0 or earlier has taken or passed on the exception.
+type OverrideOrigin struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	AtMs  int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	// The name in the caller's certificate.
+	Certificate string `protobuf:"bytes,2,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	// The person whom the caller has named in the header risknet-person-bin, which is
+	// in base64 over HTTP. The node cannot verify this name.
+	Person        string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OverrideOrigin) Reset() {
+	*x = OverrideOrigin{}
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OverrideOrigin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OverrideOrigin) ProtoMessage() {}
+
+func (x *OverrideOrigin) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OverrideOrigin.ProtoReflect.Descriptor instead.
+func (*OverrideOrigin) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *OverrideOrigin) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *OverrideOrigin) GetCertificate() string {
+	if x != nil {
+		return x.Certificate
+	}
+	return ""
+}
+
+func (x *OverrideOrigin) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
 type OverrideBatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Overrides     []*Override            `protobuf:"bytes,1,rep,name=overrides,proto3" json:"overrides,omitempty"`
@@ -4284,7 +4358,7 @@ type OverrideBatch struct {
 
 func (x *OverrideBatch) Reset() {
 	*x = OverrideBatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4296,7 +4370,7 @@ func (x *OverrideBatch) String() string {
 func (*OverrideBatch) ProtoMessage() {}
 
 func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4309,7 +4383,7 @@ func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatch.ProtoReflect.Descriptor instead.
 func (*OverrideBatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OverrideBatch) GetOverrides() []*Override {
@@ -4329,7 +4403,7 @@ type OverrideBatchResponse struct {
 
 func (x *OverrideBatchResponse) Reset() {
 	*x = OverrideBatchResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4341,7 +4415,7 @@ func (x *OverrideBatchResponse) String() string {
 func (*OverrideBatchResponse) ProtoMessage() {}
 
 func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4354,7 +4428,7 @@ func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatchResponse.ProtoReflect.Descriptor instead.
 func (*OverrideBatchResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *OverrideBatchResponse) GetChanged() uint32 {
@@ -4372,7 +4446,7 @@ type OverridesRequest struct {
 
 func (x *OverridesRequest) Reset() {
 	*x = OverridesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4384,7 +4458,7 @@ func (x *OverridesRequest) String() string {
 func (*OverridesRequest) ProtoMessage() {}
 
 func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4397,7 +4471,7 @@ func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesRequest.ProtoReflect.Descriptor instead.
 func (*OverridesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
 }
 
 type OverridesResponse struct {
@@ -4409,7 +4483,7 @@ type OverridesResponse struct {
 
 func (x *OverridesResponse) Reset() {
 	*x = OverridesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4421,7 +4495,7 @@ func (x *OverridesResponse) String() string {
 func (*OverridesResponse) ProtoMessage() {}
 
 func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4434,7 +4508,7 @@ func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesResponse.ProtoReflect.Descriptor instead.
 func (*OverridesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OverridesResponse) GetOverrides() []*Override {
@@ -4459,7 +4533,7 @@ type NodeStatusRequest struct {
 
 func (x *NodeStatusRequest) Reset() {
 	*x = NodeStatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4471,7 +4545,7 @@ func (x *NodeStatusRequest) String() string {
 func (*NodeStatusRequest) ProtoMessage() {}
 
 func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4484,7 +4558,7 @@ func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*NodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NodeStatusRequest) GetNode() string {
@@ -4574,7 +4648,7 @@ type NodeStatusResponse struct {
 
 func (x *NodeStatusResponse) Reset() {
 	*x = NodeStatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4586,7 +4660,7 @@ func (x *NodeStatusResponse) String() string {
 func (*NodeStatusResponse) ProtoMessage() {}
 
 func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4599,7 +4673,7 @@ func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*NodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *NodeStatusResponse) GetName() string {
@@ -4827,7 +4901,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4839,7 +4913,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4852,7 +4926,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
 }
 
 type StatusResponse struct {
@@ -4866,7 +4940,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4878,7 +4952,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4891,7 +4965,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -4948,7 +5022,7 @@ type StatusRow struct {
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4960,7 +5034,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4973,7 +5047,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StatusRow) GetName() string {
@@ -5137,7 +5211,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5149,7 +5223,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5162,7 +5236,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -5193,7 +5267,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5205,7 +5279,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5218,7 +5292,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5250,7 +5324,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5262,7 +5336,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5275,7 +5349,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 type BackupPart struct {
@@ -5287,7 +5361,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5299,7 +5373,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5312,7 +5386,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5333,7 +5407,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5419,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5432,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -5385,7 +5459,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5471,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5484,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5430,7 +5504,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5442,7 +5516,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5455,7 +5529,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5488,7 +5562,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5574,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5513,7 +5587,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -5582,7 +5656,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5594,7 +5668,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5607,7 +5681,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -5627,7 +5701,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5639,7 +5713,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5652,7 +5726,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -5673,7 +5747,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5685,7 +5759,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5698,7 +5772,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -5721,7 +5795,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5733,7 +5807,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5746,7 +5820,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -5777,7 +5851,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5789,7 +5863,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5802,7 +5876,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -5846,14 +5920,17 @@ type ExceptionGroup struct {
 	// 16 bytes each.
 	Tokens []byte `protobuf:"bytes,11,opt,name=tokens,proto3" json:"tokens,omitempty"`
 	// As in Override.
-	ListedAtLeaf  uint64 `protobuf:"varint,12,opt,name=listed_at_leaf,json=listedAtLeaf,proto3" json:"listed_at_leaf,omitempty"`
+	ListedAtLeaf uint64 `protobuf:"varint,12,opt,name=listed_at_leaf,json=listedAtLeaf,proto3" json:"listed_at_leaf,omitempty"`
+	// As in OverrideOrigin.
+	Certificate   string `protobuf:"bytes,13,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	Person        string `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5865,7 +5942,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5878,7 +5955,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -5965,6 +6042,20 @@ func (x *ExceptionGroup) GetListedAtLeaf() uint64 {
 	return 0
 }
 
+func (x *ExceptionGroup) GetCertificate() string {
+	if x != nil {
+		return x.Certificate
+	}
+	return ""
+}
+
+func (x *ExceptionGroup) GetPerson() string {
+	if x != nil {
+		return x.Person
+	}
+	return ""
+}
+
 type CosignRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A signed note (c2sp.org/tlog-checkpoint) of the asking node.
@@ -5975,7 +6066,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5987,7 +6078,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6000,7 +6091,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -6024,7 +6115,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6036,7 +6127,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6049,7 +6140,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6085,7 +6176,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6097,7 +6188,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6110,7 +6201,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Recording) GetHoldsMs() int64 {
@@ -6476,7 +6567,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11institution_codes\x18( \x01(\v2\x1c.risknet.v1.InstitutionCodesR\x10institutionCodes\"8\n" +
 	"\bTokenKey\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x12\x16\n" +
-	"\x06secret\x18\x02 \x01(\fR\x06secret\"\x91\x02\n" +
+	"\x06secret\x18\x02 \x01(\fR\x06secret\"\xc5\x02\n" +
 	"\bOverride\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x120\n" +
 	"\x06tokens\x18\x02 \x03(\v2\x18.risknet.v1.AskedListingR\x06tokens\x12\x16\n" +
@@ -6485,7 +6576,12 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\acomment\x18\x05 \x01(\tR\acomment\x12'\n" +
 	"\x05scope\x18\x06 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x1a\n" +
 	"\breporter\x18\a \x01(\tR\breporter\x12$\n" +
-	"\x0elisted_at_leaf\x18\b \x01(\x04R\flistedAtLeaf\"C\n" +
+	"\x0elisted_at_leaf\x18\b \x01(\x04R\flistedAtLeaf\x122\n" +
+	"\x06origin\x18\t \x01(\v2\x1a.risknet.v1.OverrideOriginR\x06origin\"_\n" +
+	"\x0eOverrideOrigin\x12\x13\n" +
+	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12 \n" +
+	"\vcertificate\x18\x02 \x01(\tR\vcertificate\x12\x16\n" +
+	"\x06person\x18\x03 \x01(\tR\x06person\"C\n" +
 	"\rOverrideBatch\x122\n" +
 	"\toverrides\x18\x01 \x03(\v2\x14.risknet.v1.OverrideR\toverrides\"1\n" +
 	"\x15OverrideBatchResponse\x12\x18\n" +
@@ -6601,7 +6697,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x0eExceptionsPart\x122\n" +
 	"\x06groups\x18\x01 \x03(\v2\x1a.risknet.v1.ExceptionGroupR\x06groups\x12)\n" +
 	"\x06scopes\x18\x02 \x03(\v2\x11.risknet.v1.ScopeR\x06scopes\x12\x12\n" +
-	"\x04sums\x18\x03 \x03(\x06R\x04sums\"\xfa\x02\n" +
+	"\x04sums\x18\x03 \x03(\x06R\x04sums\"\xb4\x03\n" +
 	"\x0eExceptionGroup\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x14\n" +
@@ -6616,7 +6712,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\rkeep_until_ms\x18\n" +
 	" \x01(\x03R\vkeepUntilMs\x12\x16\n" +
 	"\x06tokens\x18\v \x01(\fR\x06tokens\x12$\n" +
-	"\x0elisted_at_leaf\x18\f \x01(\x04R\flistedAtLeaf\"/\n" +
+	"\x0elisted_at_leaf\x18\f \x01(\x04R\flistedAtLeaf\x12 \n" +
+	"\vcertificate\x18\r \x01(\tR\vcertificate\x12\x16\n" +
+	"\x06person\x18\x0e \x01(\tR\x06person\"/\n" +
 	"\rCosignRequest\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x01 \x01(\fR\n" +
@@ -6690,7 +6788,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -6751,56 +6849,57 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*KeyringResponse)(nil),          // 56: risknet.v1.KeyringResponse
 	(*TokenKey)(nil),                 // 57: risknet.v1.TokenKey
 	(*Override)(nil),                 // 58: risknet.v1.Override
-	(*OverrideBatch)(nil),            // 59: risknet.v1.OverrideBatch
-	(*OverrideBatchResponse)(nil),    // 60: risknet.v1.OverrideBatchResponse
-	(*OverridesRequest)(nil),         // 61: risknet.v1.OverridesRequest
-	(*OverridesResponse)(nil),        // 62: risknet.v1.OverridesResponse
-	(*NodeStatusRequest)(nil),        // 63: risknet.v1.NodeStatusRequest
-	(*NodeStatusResponse)(nil),       // 64: risknet.v1.NodeStatusResponse
-	(*StatusRequest)(nil),            // 65: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 66: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 67: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 68: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 69: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 70: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 71: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 72: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 73: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 74: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 75: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 76: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 77: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 78: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 79: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 80: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 81: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 82: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 83: risknet.v1.CosignResponse
-	(*Recording)(nil),                // 84: risknet.v1.Recording
-	(*Head)(nil),                     // 85: risknet.v1.Head
-	(*Scope)(nil),                    // 86: risknet.v1.Scope
-	(*Exit)(nil),                     // 87: risknet.v1.Exit
-	(*Taken)(nil),                    // 88: risknet.v1.Taken
+	(*OverrideOrigin)(nil),           // 59: risknet.v1.OverrideOrigin
+	(*OverrideBatch)(nil),            // 60: risknet.v1.OverrideBatch
+	(*OverrideBatchResponse)(nil),    // 61: risknet.v1.OverrideBatchResponse
+	(*OverridesRequest)(nil),         // 62: risknet.v1.OverridesRequest
+	(*OverridesResponse)(nil),        // 63: risknet.v1.OverridesResponse
+	(*NodeStatusRequest)(nil),        // 64: risknet.v1.NodeStatusRequest
+	(*NodeStatusResponse)(nil),       // 65: risknet.v1.NodeStatusResponse
+	(*StatusRequest)(nil),            // 66: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 67: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 68: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 69: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 70: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 71: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 72: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 73: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 74: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 75: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 76: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 77: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 78: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 79: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 80: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 81: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 82: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 83: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 84: risknet.v1.CosignResponse
+	(*Recording)(nil),                // 85: risknet.v1.Recording
+	(*Head)(nil),                     // 86: risknet.v1.Head
+	(*Scope)(nil),                    // 87: risknet.v1.Scope
+	(*Exit)(nil),                     // 88: risknet.v1.Exit
+	(*Taken)(nil),                    // 89: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	85, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	86, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	85, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	86, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	85, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	86, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	86, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	87, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	87, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	88, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	88, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	89, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	85, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	86, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -6813,101 +6912,102 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	85, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	86, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	86, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	87, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	86, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	87, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	86, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	58, // 38: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	58, // 39: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	84, // 40: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	67, // 41: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	84, // 42: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	78, // 43: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	80, // 44: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	81, // 45: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	86, // 46: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	86, // 47: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 48: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 49: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 50: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 51: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 52: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 53: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 54: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 55: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 56: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 57: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 58: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 59: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 60: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 61: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 62: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 63: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 64: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 65: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 66: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 67: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	61, // 68: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	61, // 69: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	78, // 70: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	59, // 71: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	59, // 72: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	63, // 73: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	65, // 74: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	70, // 75: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	72, // 76: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 77: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	68, // 78: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	74, // 79: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	76, // 80: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	82, // 81: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	78, // 82: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	79, // 83: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 84: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 85: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 86: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 87: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 88: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 89: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 90: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 91: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 92: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 93: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 94: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 95: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 96: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 97: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 98: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 99: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 100: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 101: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	62, // 102: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	62, // 103: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	62, // 104: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	62, // 105: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	80, // 106: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	60, // 107: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	60, // 108: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	64, // 109: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	66, // 110: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	71, // 111: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	73, // 112: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 113: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	69, // 114: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	75, // 115: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	77, // 116: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	83, // 117: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	80, // 118: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	80, // 119: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	84, // [84:120] is the sub-list for method output_type
-	48, // [48:84] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	87, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	59, // 38: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
+	58, // 39: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	58, // 40: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	85, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	68, // 42: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	85, // 43: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	79, // 44: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	81, // 45: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	82, // 46: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	87, // 47: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	87, // 48: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 49: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 50: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 51: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 52: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 53: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 54: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 55: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 56: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 57: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 58: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 59: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 60: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 61: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 62: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 63: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 64: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 65: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 66: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 67: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 68: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	62, // 69: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	62, // 70: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	79, // 71: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	60, // 72: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	60, // 73: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	64, // 74: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	66, // 75: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	71, // 76: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	73, // 77: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 78: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	69, // 79: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	75, // 80: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	77, // 81: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	83, // 82: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	79, // 83: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	80, // 84: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 85: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 86: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 87: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 88: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 89: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 90: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 91: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 92: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 93: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 94: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 95: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 96: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 97: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 98: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 99: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 100: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 101: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 102: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	63, // 103: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 104: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 105: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	63, // 106: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	81, // 107: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	61, // 108: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	61, // 109: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	65, // 110: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	67, // 111: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	72, // 112: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	74, // 113: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 114: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	70, // 115: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	76, // 116: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	78, // 117: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	84, // 118: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	81, // 119: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	81, // 120: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	85, // [85:121] is the sub-list for method output_type
+	49, // [49:85] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -6918,15 +7018,15 @@ func file_risknet_v1_network_proto_init() {
 	file_risknet_v1_common_proto_init()
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[24].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[64].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[67].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[65].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[68].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   85,
+			NumMessages:   86,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

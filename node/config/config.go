@@ -59,6 +59,10 @@ type Config struct {
 	// `"enforced": false`. If the id is missing, the node raises an alarm. The node does not send
 	// the id to anybody.
 	Reporter string `yaml:"reporter"`
+	// The names in the certificates that may change exceptions and own rules, as given to
+	// `risknet ca issue --name`. Set it on each of your nodes. Without it, every member, hub or
+	// operator certificate of your institution may change exceptions.
+	Editors []string `yaml:"editors,omitempty"`
 	// Turns gRPC reflection on. Leave it off in production.
 	Development bool `yaml:"development"`
 	// Unix socket through which a test network disconnects this node. Leave it empty in production.

@@ -47,6 +47,11 @@ log_key: log.key
 # send the id to anybody.
 #reporter: ffeeddccbbaa99887766554433221100
 
+# The names in the certificates that may change exceptions and own rules, as given to
+# risknet ca issue --name. Set it on each of your nodes. Without it, every member, hub or
+# operator certificate of your institution may change exceptions.
+#editors,omitempty: []
+
 # Turns gRPC reflection on. Leave it off in production.
 #development: false
 

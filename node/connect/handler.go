@@ -143,7 +143,10 @@ func (h *Handler) newContext(r *http.Request) (context.Context, context.CancelFu
 	if r.TLS != nil {
 		p.AuthInfo = h.config.AuthInfo(*r.TLS)
 	}
-	ctx := peer.NewContext(r.Context(), p)
+	ctx, err := withPerson(peer.NewContext(r.Context(), p), r.Header)
+	if err != nil {
+		return nil, nil, err
+	}
 	if version := r.Header.Get("Connect-Protocol-Version"); version != "" && version != "1" {
 		return nil, nil, status.Errorf(codes.InvalidArgument, "Connect-Protocol-Version: %q is not supported; use version 1", version)
 	}

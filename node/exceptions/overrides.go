@@ -31,17 +31,17 @@ const (
 )
 
 func (k *Keeper) PutOverride(ctx context.Context, override *apiv1.Override) (*apiv1.OverridesResponse, error) {
-	if _, err := k.put([]*apiv1.Override{override}); err != nil {
+	if _, err := k.put(ctx, []*apiv1.Override{override}); err != nil {
 		return nil, err
 	}
 	return k.ListOverrides(ctx, nil)
 }
 
-func (k *Keeper) PutOverrides(_ context.Context, batch *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error) {
+func (k *Keeper) PutOverrides(ctx context.Context, batch *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error) {
 	if err := validateBatch(batch); err != nil {
 		return nil, err
 	}
-	return k.put(batch.Overrides)
+	return k.put(ctx, batch.Overrides)
 }
 
 func validateBatch(batch *apiv1.OverrideBatch) error {
@@ -57,13 +57,13 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 // put atomically adds a list of exceptions. An exception is either manual or tied to one of the
 // institution's listings, for example by an import. An exception tied to a listing never replaces
 // an unexpired manual exception.
-func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
+func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
 			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
-	return k.applyOverrides(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
+	return k.applyOverrides(ctx, overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
 		e.Advice, _ = risk.ParseAdvice(override.Advice) // checked by validateOverride
 		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, override.Comment
 		e.Reporter, _ = parseReporter(override)
@@ -129,11 +129,15 @@ func tokenKey(kind risk.Kind, t *apiv1.AskedListing) check.Key {
 }
 
 // applyOverrides calls edit for each override and applies the result atomically. edit receives a
-// template exception with the kind, time and node already set. It appends to changes and reports
+// template exception with the kind and origin already set. It appends to changes and reports
 // whether it changed anything. The response counts the overrides for which edit returned true.
-func (k *Keeper) applyOverrides(overrides []*apiv1.Override, edit func(set *check.Exceptions, now int64, override *apiv1.Override, template check.Exception, changes *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
+func (k *Keeper) applyOverrides(ctx context.Context, overrides []*apiv1.Override, edit func(set *check.Exceptions, now int64, override *apiv1.Override, template check.Exception, changes *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
+	template, err := k.changeByCaller(ctx)
+	if err != nil {
+		return nil, err
+	}
 	response := &apiv1.OverrideBatchResponse{}
-	_, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
+	_, err = k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		changes, changedAt := changeList{indexes: map[check.Exception]int{}}, now
 		for _, override := range overrides {
 			kind, _ := risk.ParseKind(override.Kind) // nothing is stored for an unknown kind
@@ -146,8 +150,9 @@ func (k *Keeper) applyOverrides(overrides []*apiv1.Override, edit func(set *chec
 			}
 		}
 		for _, override := range overrides {
-			kind, _ := risk.ParseKind(override.Kind)
-			if edit(set, now, override, check.Exception{Kind: kind, Changed: changedAt, By: k.nodeTiebreaker()}, &changes) {
+			template.Kind, _ = risk.ParseKind(override.Kind)
+			template.Changed = changedAt
+			if edit(set, now, override, template, &changes) {
 				response.Changed++
 			}
 		}
@@ -224,28 +229,28 @@ func validateTokens(override *apiv1.Override) error {
 }
 
 func (k *Keeper) RemoveOverride(ctx context.Context, override *apiv1.Override) (*apiv1.OverridesResponse, error) {
-	if _, err := k.remove([]*apiv1.Override{override}); err != nil {
+	if _, err := k.remove(ctx, []*apiv1.Override{override}); err != nil {
 		return nil, err
 	}
 	return k.ListOverrides(ctx, nil)
 }
 
-func (k *Keeper) RemoveOverrides(_ context.Context, batch *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error) {
+func (k *Keeper) RemoveOverrides(ctx context.Context, batch *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error) {
 	if err := validateBatch(batch); err != nil {
 		return nil, err
 	}
-	return k.remove(batch.Overrides)
+	return k.remove(ctx, batch.Overrides)
 }
 
 // remove removes exceptions. If a request sets Reporter, only exceptions tied to that reporter's
 // listings are removed.
-func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
+func (k *Keeper) remove(ctx context.Context, overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := validateTokens(override); err != nil {
 			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
-	return k.applyOverrides(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
+	return k.applyOverrides(ctx, overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
 		e.Keep = now + risk.RetentionMillis
 		for _, t := range override.Tokens {
 			old := set.Lookup(tokenKey(e.Kind, t))
@@ -319,9 +324,10 @@ func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) b
 	})
 	return func(yield func(*apiv1.Override) bool) {
 		for _, exception := range matching {
+			origin := originOf(exception)
 			for _, token := range tokens[exception] {
 				override := &apiv1.Override{Kind: exception.Kind.String(), Advice: exception.Advice.String(), ExpiresAtMs: exception.Expires, Comment: exception.Comment,
-					Tokens: []*apiv1.AskedListing{{Epoch: uint32(exception.Epoch), Token: token[:]}}}
+					Tokens: []*apiv1.AskedListing{{Epoch: uint32(exception.Epoch), Token: token[:]}}, Origin: origin}
 				if exception.Scope != (risk.Scope{}) {
 					override.Scope = wire.Scope(exception.Scope)
 				}

@@ -20,7 +20,8 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 	for _, group := range part.Groups {
 		// Keep is the time until which the record must be stored, even after it has expired.
 		e := check.Exception{Scope: wire.ScopeOf(group.Scope), Epoch: risk.Epoch(group.Epoch), Expires: group.ExpiresAtMs, Comment: group.Comment,
-			Changed: group.ChangedAtMs, By: group.ChangedBy, Keep: group.KeepUntilMs, Leaf: group.ListedAtLeaf}
+			Changed: group.ChangedAtMs, By: group.ChangedBy, Keep: group.KeepUntilMs, Leaf: group.ListedAtLeaf,
+			Certificate: group.Certificate, Person: group.Person}
 		if e.Kind, err = risk.ParseKind(group.Kind); err != nil {
 			return nil, nil, err
 		}
@@ -50,7 +51,8 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 // encodeGroup returns a group with the fields of e and no tokens.
 func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	g := &apiv1.ExceptionGroup{Kind: e.Kind.String(), Epoch: uint32(e.Epoch), ExpiresAtMs: e.Expires, Comment: e.Comment,
-		ChangedAtMs: e.Changed, ChangedBy: e.By, KeepUntilMs: e.Keep, ListedAtLeaf: e.Leaf}
+		ChangedAtMs: e.Changed, ChangedBy: e.By, KeepUntilMs: e.Keep, ListedAtLeaf: e.Leaf,
+		Certificate: e.Certificate, Person: e.Person}
 	if e.Scope != (risk.Scope{}) {
 		g.Scope = wire.Scope(e.Scope)
 	}
@@ -63,7 +65,7 @@ func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	return g
 }
 
-// groupBytes is the approximate size of a group, excluding its tokens and comment.
+// groupBytes is the approximate size of a group, excluding its tokens and texts.
 const groupBytes = 100
 
 // partBuilder packs tokens into parts of about targetFrameSize bytes.
@@ -90,7 +92,7 @@ func (builder *partBuilder) addToken(token *risk.Token, e *check.Exception) *api
 		g = encodeGroup(e)
 		builder.groups[e] = g
 		builder.part.Groups = append(builder.part.Groups, g)
-		builder.size += groupBytes + len(e.Comment)
+		builder.size += groupBytes + len(e.Comment) + len(e.Certificate) + len(e.Person)
 	}
 	g.Tokens = append(g.Tokens, token[:]...)
 	if builder.size += len(token); builder.size < targetFrameSize {

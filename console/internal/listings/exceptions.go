@@ -46,6 +46,7 @@ type exceptionRow struct {
 	// Time of the latest withdrawal if the subject is no longer listed; otherwise 0.
 	ClearedMS     int64
 	IsIneffective bool // the key used to compute its tokens has been retired
+	Origin        *apiv1.OverrideOrigin
 
 	override *apiv1.Override
 }
@@ -69,6 +70,7 @@ func (h *Handlers) readExceptions(pc *web.Page) (rows []exceptionRow, hasMore, i
 			Advice:        exception.Advice,
 			Comment:       exception.Comment,
 			ExpiresMS:     exception.ExpiresAtMs,
+			Origin:        exception.Origin,
 			override:      exception,
 			IsIneffective: client.HasEndedWithEpoch(exception, network.Epochs),
 			ExtendURL:     web.URL("exceptions/extend", query),
@@ -322,6 +324,8 @@ func (h *Handlers) exceptionsCSV(pc *web.Page) error {
 		}
 		return ""
 	})
+	table.AddColumn("Changed by", func(r exceptionRow) string { return r.Origin.Author() })
+	table.AddColumn("Time", func(r exceptionRow) string { return web.FormatTime(r.Origin.GetAtMs()) })
 	name := "exceptions"
 	if hasMore {
 		name = "exceptions-of-the-first-10000"

@@ -26,18 +26,23 @@ func NewOverrideCommand() *cobra.Command {
 }
 
 type overrideJSON struct {
-	Kind      string   `json:"kind"`
-	Tokens    []string `json:"tokens"`
-	Advice    string   `json:"advice"`
-	ExpiresAt string   `json:"expires_at"`
-	Comment   string   `json:"comment"`
-	Scope     string   `json:"scope,omitempty"`
-	Reporter  string   `json:"reporter,omitempty"` // reporter of the associated listing
+	Kind        string   `json:"kind"`
+	Tokens      []string `json:"tokens"`
+	Advice      string   `json:"advice"`
+	ExpiresAt   string   `json:"expires_at"`
+	ChangedAt   string   `json:"changed_at,omitempty"`
+	Certificate string   `json:"certificate,omitempty"`
+	Person      string   `json:"person,omitempty"`
+	Comment     string   `json:"comment"`
+	Scope       string   `json:"scope,omitempty"`
+	Reporter    string   `json:"reporter,omitempty"` // reporter of the associated listing
 	// EpochClosed reports that the exception has no effect any more. Its identifier was hashed with a
 	// key that the hub has since taken out of use.
 	EpochClosed bool `json:"epoch_closed,omitempty"`
 	// ListingWithdrawnAt is set if the exception allows a subject whose listing has been withdrawn.
 	ListingWithdrawnAt string `json:"listing_taken_back_at,omitempty"`
+
+	author string // for a person
 }
 
 // maxComparedOverrides limits how many exceptions markUnneededOverrides checks for withdrawn listings.
@@ -92,6 +97,10 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override,
 			Comment:   o.Comment,
 			Reporter:  o.Reporter,
 		}
+		if origin := o.Origin; origin != nil {
+			row.ChangedAt = cli.TimeText(origin.AtMs)
+			row.Certificate, row.Person, row.author = origin.Certificate, origin.Person, origin.Author()
+		}
 		if o.Scope != nil {
 			row.Scope = risk.Scope{Family: risk.Family(o.Scope.Family), Length: uint8(o.Scope.Length)}.String()
 		}
@@ -134,10 +143,10 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 			advice = cli.Tr("%s (listing taken back)", advice)
 		}
 		lines = append(lines, table.Row{
-			cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment,
+			cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment, o.author, o.ChangedAt,
 		})
 	}
-	cli.PrintTable(w, cli.Columns("kind", "token", "advice", "expires", "comment"), lines)
+	cli.PrintTable(w, cli.Columns("kind", "token", "advice", "expires", "comment", "by", "time"), lines)
 }
 
 func newOverridePutCommand() *cobra.Command {
@@ -160,6 +169,7 @@ it when it comes back. Other institutions never receive it.`,
 		"advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	expires := cli.PeriodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in the answers to checks")
+	person := cmd.Flags().String("by", "", "your name; the node stores it beside the name in your certificate")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
 	_ = cmd.MarkFlagRequired("kind")
 	_ = cmd.MarkFlagRequired("advice")
@@ -177,7 +187,8 @@ it when it comes back. Other institutions never receive it.`,
 			return cli.Usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
-			list, err := c.PutOverride(cmd.Context(), client.Exception{Kind: kind, Value: args[0], Advice: advice,
+			ctx := client.WithPerson(cmd.Context(), *person)
+			list, err := c.PutOverride(ctx, client.Exception{Kind: kind, Value: args[0], Advice: advice,
 				Until: wallclock.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *allowBroad})
 			if err != nil {
 				return err

@@ -1,0 +1,19 @@
+package config
+
+import (
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// validateEditors refuses an empty list, which could mean nobody or everybody.
+func (c *Config) validateEditors() error {
+	if c.Editors != nil && len(c.Editors) == 0 {
+		return problem.Errorf("editors: the list is empty; name a certificate, or omit this setting")
+	}
+	for _, name := range c.Editors {
+		if !identity.IsName(name) {
+			return problem.Errorf("editors: %q is not the name in a certificate; write a list such as [li, wang]", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,27 @@
+package node
+
+import (
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// editorDoors change exceptions or own rules.
+var editorDoors = []string{
+	apiv1.Overrides_PutOverride_FullMethodName,
+	apiv1.Overrides_PutOverrides_FullMethodName,
+	apiv1.Overrides_RemoveOverride_FullMethodName,
+	apiv1.Overrides_RemoveOverrides_FullMethodName,
+	apiv1.OwnRules_ChangeOwnRules_FullMethodName,
+}
+
+// requireEditor applies the setting "editors" to a caller whom the table has let in.
+func (a *access) requireEditor(caller Identity, door string) error {
+	editors := a.cfg.Editors
+	if len(editors) == 0 || !slices.Contains(editorDoors, door) || slices.Contains(editors, caller.Name) {
+		return nil
+	}
+	return problem.Errorf("certificate: %q may not change exceptions or own rules at node %s; use a certificate that the node's setting editors names",
+		caller.Name, a.cfg.Name)
+}

@@ -1,0 +1,40 @@
+package exceptions
+
+import (
+	"context"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"google.golang.org/grpc/metadata"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
+)
+
+const maxPersonBytes = 128
+
+// changeByCaller returns an empty change with the node and the names of a call.
+func (k *Keeper) changeByCaller(ctx context.Context) (check.Exception, error) {
+	person := strings.Join(metadata.ValueFromIncomingContext(ctx, apiv1.PersonHeader), ", ")
+	isHidden := func(r rune) bool { return !unicode.IsGraphic(r) }
+	if len(person) > maxPersonBytes || !utf8.ValidString(person) || strings.ContainsFunc(person, isHidden) {
+		return check.Exception{}, rpcerror.Errorf(problem.Invalid,
+			"by: is not a person's name; use one line of at most %d bytes", maxPersonBytes)
+	}
+	change := check.Exception{By: k.nodeTiebreaker(), Person: person}
+	if k.Caller != nil { // a program that uses this package without a node may have none
+		change.Certificate = k.Caller(ctx).Name
+	}
+	return change, nil
+}
+
+// originOf returns nil for an exception of the first release, which has no time.
+func originOf(e *check.Exception) *apiv1.OverrideOrigin {
+	if e.Changed == 0 {
+		return nil
+	}
+	return &apiv1.OverrideOrigin{AtMs: e.Changed, Certificate: e.Certificate, Person: e.Person}
+}
