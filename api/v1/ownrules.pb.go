@@ -74,7 +74,9 @@ type OwnRulesStatus struct {
 	History []*OwnPublication `protobuf:"bytes,1,rep,name=history,proto3" json:"history,omitempty"`
 	Source  []byte            `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
 	// Of the set in force. It has no versions and no other nodes.
-	Brake         *BrakeStatus `protobuf:"bytes,3,opt,name=brake,proto3" json:"brake,omitempty"`
+	Brake *BrakeStatus `protobuf:"bytes,3,opt,name=brake,proto3" json:"brake,omitempty"`
+	// After a change: the names of the institution's nodes that have not confirmed it.
+	LaggingNodes  []string `protobuf:"bytes,4,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -126,6 +128,13 @@ func (x *OwnRulesStatus) GetSource() []byte {
 func (x *OwnRulesStatus) GetBrake() *BrakeStatus {
 	if x != nil {
 		return x.Brake
+	}
+	return nil
+}
+
+func (x *OwnRulesStatus) GetLaggingNodes() []string {
+	if x != nil {
+		return x.LaggingNodes
 	}
 	return nil
 }
@@ -468,11 +477,12 @@ const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"\x19risknet/v1/ownrules.proto\x12\n" +
 	"risknet.v1\x1a\x16risknet/v1/brake.proto\"&\n" +
 	"\x12GetOwnRulesRequest\x12\x10\n" +
-	"\x03set\x18\x01 \x01(\tR\x03set\"\x8d\x01\n" +
+	"\x03set\x18\x01 \x01(\tR\x03set\"\xb2\x01\n" +
 	"\x0eOwnRulesStatus\x124\n" +
 	"\ahistory\x18\x01 \x03(\v2\x1a.risknet.v1.OwnPublicationR\ahistory\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12-\n" +
-	"\x05brake\x18\x03 \x01(\v2\x17.risknet.v1.BrakeStatusR\x05brake\"[\n" +
+	"\x05brake\x18\x03 \x01(\v2\x17.risknet.v1.BrakeStatusR\x05brake\x12#\n" +
+	"\rlagging_nodes\x18\x04 \x03(\tR\flaggingNodes\"[\n" +
 	"\x15ChangeOwnRulesRequest\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1c\n" +

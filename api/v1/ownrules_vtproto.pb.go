@@ -88,6 +88,15 @@ func (m *OwnRulesStatus) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.LaggingNodes) > 0 {
+		for iNdEx := len(m.LaggingNodes) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.LaggingNodes[iNdEx])
+			copy(dAtA[i:], m.LaggingNodes[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.LaggingNodes[iNdEx])))
+			i--
+			dAtA[i] = 0x22
+		}
+	}
 	if m.Brake != nil {
 		size, err := m.Brake.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -429,6 +438,12 @@ func (m *OwnRulesStatus) SizeVT() (n int) {
 	if m.Brake != nil {
 		l = m.Brake.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.LaggingNodes) > 0 {
+		for _, s := range m.LaggingNodes {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -779,6 +794,38 @@ func (m *OwnRulesStatus) UnmarshalVT(dAtA []byte) error {
 			if err := m.Brake.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
+			iNdEx = postIndex
+		case 4:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LaggingNodes", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LaggingNodes = append(m.LaggingNodes, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

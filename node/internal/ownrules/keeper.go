@@ -5,6 +5,7 @@
 //   - keeper.go: follows the records, and gives the set to the checker
 //   - history.go: the publications
 //   - service.go: the calls
+//   - siblings.go: what a change asks the institution's other nodes
 //   - brake.go: reverts rules that stop too many payments
 //   - entries.go: what the inbox is told
 package ownrules

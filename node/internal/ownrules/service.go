@@ -3,11 +3,7 @@ package ownrules
 import (
 	"cmp"
 	"context"
-	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -22,10 +18,11 @@ import (
 )
 
 func (k *Keeper) GetOwnRules(ctx context.Context, req *apiv1.GetOwnRulesRequest) (*apiv1.OwnRulesStatus, error) {
-	if k.Caller(ctx).Role == identity.RoleNode {
-		return &apiv1.OwnRulesStatus{}, nil // a sibling only asks whether this node knows the call
-	}
 	k.records.Refresh(ctx)
+	if k.Caller(ctx).Role == identity.RoleNode { // a sibling only asks which publication runs here
+		running := &apiv1.OwnPublication{Id: k.current.Load().running.Id}
+		return &apiv1.OwnRulesStatus{History: []*apiv1.OwnPublication{running}}, nil
+	}
 	return k.status(req.Set)
 }
 
@@ -60,6 +57,10 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	if err != nil {
 		return nil, err
 	}
+	siblings, err := k.Siblings()
+	if err != nil {
+		return nil, err
+	}
 	k.records.Refresh(ctx)
 	by := k.Caller(ctx).Name
 	if err := k.records.Change(func() ([]shared.Record, error) { return k.recordsFor(call, program, by) }); err != nil {
@@ -67,7 +68,12 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	}
 	s := k.current.Load()
 	k.Log.Info("the own rule set was changed", "set", s.running.Set, "brake_off", s.isBrakeOff, "by", by, "key", req.Key)
-	return k.status("")
+	response, err := k.status("")
+	if err != nil {
+		return nil, err
+	}
+	response.LaggingNodes = k.awaitSiblings(ctx, siblings, s.running.Id)
+	return response, nil
 }
 
 // validateNewSet returns the program that a call publishes, or nil for another change.
@@ -138,40 +144,4 @@ func (k *Keeper) appendPublication(records []shared.Record, p *apiv1.OwnPublicat
 	}
 	records = append(records, shared.Record{ID: recordID(publicationKind, p.Id), Value: string(value)})
 	return append(records, h.outdatedRecords(k.records, p)...), nil
-}
-
-const (
-	siblingTimeout = 2 * time.Second
-	// Programs without own rules stop at this protocol.
-	firstProtocolWithOwnRules = 9
-)
-
-// requireCapableSiblings returns an error if another node of the institution may answer without the
-// own set. A node that is down does not block a change, unless nothing shows that it was upgraded.
-func (k *Keeper) requireCapableSiblings(ctx context.Context) error {
-	siblings, err := k.Siblings()
-	if err != nil {
-		return err
-	}
-	network, err := k.State.Network()
-	if err != nil {
-		return env.InternalError(err)
-	}
-	if network.Protocol >= firstProtocolWithOwnRules {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
-	defer cancel()
-	_, errs := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
-		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{})
-	})
-	for i, err := range errs {
-		switch {
-		case status.Code(err) == codes.Unimplemented:
-			return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs an earlier version, and would answer without own rules; upgrade it first", siblings[i].Name)
-		case err != nil && len(k.current.Load().history) == 0:
-			return rpcerror.Errorf(problem.WrongState, "rules: your node %s does not answer, and may run a version without own rules; start it, and try again", siblings[i].Name)
-		}
-	}
-	return nil
 }

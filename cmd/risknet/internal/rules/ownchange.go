@@ -25,6 +25,9 @@ func (o *ownCommand) change(call *apiv1.OwnRulesCall, question string) (err erro
 	}
 	call.After = o.status.InForce().Id
 	o.status, err = o.node.ChangeOwnRules(o.cmd.Context(), call)
+	for _, name := range o.status.GetLaggingNodes() {
+		cli.Note(o.cmd, "warning: your node %s has not confirmed the change, and may answer without it until it reaches your other nodes", name)
+	}
 	return err
 }
 
