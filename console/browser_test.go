@@ -26,20 +26,20 @@ type testBrowser struct {
 }
 
 // startBrowser starts Chromium, restricted to connections to localhost.
-func startBrowser(t *testing.T, language string) *testBrowser {
+func startBrowser(t *testing.T, language string, more ...chromedp.ExecAllocatorOption) *testBrowser {
 	t.Helper()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.WindowSize(390, 844), chromedp.Flag("lang", language), chromedp.Flag("accept-lang", language),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"), chromedp.Flag("disable-component-update", true))
 	if os.Geteuid() == 0 { // Chromium cannot use its sandbox as root
 		options = append(options, chromedp.NoSandbox)
 	}
-	allocatorCtx, cancelAllocator := chromedp.NewExecAllocator(t.Context(), options...)
+	allocatorCtx, cancelAllocator := chromedp.NewExecAllocator(t.Context(), append(options, more...)...)
 	t.Cleanup(cancelAllocator)
 	ctx, cancel := chromedp.NewContext(allocatorCtx)
 	t.Cleanup(cancel)
 	chrome := &testBrowser{t: t, ctx: ctx, screenshotDir: t.ArtifactDir()}
 	if err := chromedp.Listen(ctx, func(event any) {
-		if entry, ok := event.(*log.EventEntryAdded); ok {
+		if entry, ok := event.(*log.EventEntryAdded); ok && !strings.Contains(entry.Entry.URL, "//127.0.0.2:") { // that is Keycloak
 			t.Errorf("the browser reports an error: %s %s", entry.Entry.Text, entry.Entry.URL)
 		}
 	}); err != nil {

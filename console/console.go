@@ -7,6 +7,8 @@
 // Each page is a handler that fills a template. Both lie in the package of the page's area, such as
 // internal/holds, whose file routes.go lists the pages. Package internal/web has what they share.
 //
+// `risknet desk` serves the same pages to a team. The file desk.go says which role may use each.
+//
 // This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
 // and the types that those three expose.
 package console
@@ -23,6 +25,7 @@ import (
 	"github.com/risknet/risknet/console/internal/month"
 	"github.com/risknet/risknet/console/internal/network"
 	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/proposals"
 	"github.com/risknet/risknet/console/internal/rulesets"
 	"github.com/risknet/risknet/console/internal/search"
 	"github.com/risknet/risknet/console/internal/signing"
@@ -79,6 +82,9 @@ func assemble(session *web.Session) *Console {
 		inboxPages.Area(),
 		todayPages.Area(),
 		searchPages.Area(),
+	}
+	if session.Desk != nil {
+		areas = append(areas, proposals.New(session, listingsPages).Area(), listingsPages.DeskArea(), rulesetsPages.DeskArea())
 	}
 	session.Mount(areas, inboxPages)
 	return &Console{session: session, areas: areas, inbox: inboxPages, listings: listingsPages, network: networkPages}

@@ -112,3 +112,6 @@ func EntryKinds() (kinds []string) {
 	}
 	return kinds
 }
+
+// DeskAccess has the role of each route at the desk.
+var DeskAccess = deskAccess

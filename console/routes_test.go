@@ -1,8 +1,12 @@
 package console
 
 import (
+	"maps"
+	"path"
 	"strings"
 	"testing"
+
+	"github.com/risknet/risknet/console/internal/web"
 )
 
 func TestEachFormGoesThroughAChange(t *testing.T) {
@@ -20,5 +24,38 @@ func TestEachFormGoesThroughAChange(t *testing.T) {
 				t.Errorf("%s needs both Preview and ConfirmedBy, or neither", pattern)
 			}
 		}
+	}
+}
+
+func TestEachRouteHasARoleAtTheDesk(t *testing.T) {
+	unused := maps.Clone(deskAccess)
+	lookUp := func(pattern string) web.Access {
+		access, exists := deskAccess[pattern]
+		if !exists {
+			t.Errorf("%s has no role; add it to desk.go", pattern)
+		}
+		delete(unused, pattern)
+		return access
+	}
+	lookUp("/")
+	lookUp("GET /{$}")
+	for _, area := range NewAtDesk(t.Context(), nil, nil).areas {
+		for pattern := range area.Routes {
+			if access := lookUp(pattern); path.Ext(pattern) != "" && access.Role != "" && access.Act != web.ActExport {
+				t.Errorf("%s must be an export", pattern)
+			}
+		}
+		for pattern, change := range area.Changes {
+			if lookUp(pattern).NeedsSecond != (change.Plan != nil) {
+				t.Errorf("%s needs both a Plan and a second person, or neither", pattern)
+			}
+		}
+	}
+	listed := len(deskChanges)
+	for _, patterns := range deskPages {
+		listed += len(patterns)
+	}
+	if len(unused) > 0 || listed != len(deskAccess) {
+		t.Errorf("desk.go names a route twice, or these that do not exist: %v", unused)
 	}
 }

@@ -83,3 +83,22 @@ func OwnFacts(d *apiv1.Decision) Text {
 	}
 	return i18n.Textf("%s", list)
 }
+
+// OwnSetChanges compares two own sets. A source that is empty, or from a newer version, counts as a set
+// without rules.
+func OwnSetChanges(before, after []byte) []Text {
+	emptyLike := func(p *rules.Program) *rules.Set {
+		return &rules.Set{Name: p.Name(), UTCOffset: p.UTCOffset(), OnError: p.Set().OnError}
+	}
+	oldProgram, oldErr := rules.CompileOwn(before)
+	newProgram, newErr := rules.CompileOwn(after)
+	switch {
+	case oldErr != nil && newErr != nil:
+		return nil
+	case oldErr != nil:
+		return Summary(emptyLike(newProgram), newProgram.Set())
+	case newErr != nil:
+		return Summary(oldProgram.Set(), emptyLike(oldProgram))
+	}
+	return Summary(oldProgram.Set(), newProgram.Set())
+}

@@ -13,7 +13,7 @@ import (
 )
 
 // services lists the public services. The description covers only these.
-var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "OwnRules", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster"}
+var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "OwnRules", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster", "Desk"}
 
 type object = map[string]any
 
@@ -34,7 +34,7 @@ func generate(plugin *protogen.Plugin) error {
 	if err := encoder.Encode(object{
 		"openapi": "3.1.0",
 		"info": object{"title": "risknet", "version": "v1", "license": object{"name": "Apache-2.0", "identifier": "Apache-2.0"},
-			"description": "A node serves this API as JSON over HTTPS, on its `http` port. Callers need a client certificate that the network trusts. Each call is one request and one response, as in the Connect protocol. 64-bit integers are encoded as strings. Zero and empty fields are omitted."},
+			"description": "A node serves this API as JSON over HTTPS, on its `http` port. The calls with the tag Desk are served by `risknet desk run` instead, on its port for programs. Callers need a client certificate that the network trusts. Each call is one request and one response, as in the Connect protocol. 64-bit integers are encoded as strings. Zero and empty fields are omitted."},
 		"paths": d.paths, "components": object{"schemas": d.schemas},
 	}); err != nil {
 		return err

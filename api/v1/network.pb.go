@@ -4396,7 +4396,9 @@ func (x *OverrideBatch) GetOverrides() []*Override {
 type OverrideBatchResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many subjects have changed; the others have an exception that stays.
-	Changed       uint32 `protobuf:"varint,1,opt,name=changed,proto3" json:"changed,omitempty"`
+	Changed uint32 `protobuf:"varint,1,opt,name=changed,proto3" json:"changed,omitempty"`
+	// For an empty batch of PutOverrides: the node's setting editors keeps other certificates out.
+	HasEditors    bool `protobuf:"varint,2,opt,name=has_editors,json=hasEditors,proto3" json:"has_editors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4436,6 +4438,13 @@ func (x *OverrideBatchResponse) GetChanged() uint32 {
 		return x.Changed
 	}
 	return 0
+}
+
+func (x *OverrideBatchResponse) GetHasEditors() bool {
+	if x != nil {
+		return x.HasEditors
+	}
+	return false
 }
 
 type OverridesRequest struct {
@@ -6583,9 +6592,11 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\vcertificate\x18\x02 \x01(\tR\vcertificate\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\"C\n" +
 	"\rOverrideBatch\x122\n" +
-	"\toverrides\x18\x01 \x03(\v2\x14.risknet.v1.OverrideR\toverrides\"1\n" +
+	"\toverrides\x18\x01 \x03(\v2\x14.risknet.v1.OverrideR\toverrides\"R\n" +
 	"\x15OverrideBatchResponse\x12\x18\n" +
-	"\achanged\x18\x01 \x01(\rR\achanged\"\x12\n" +
+	"\achanged\x18\x01 \x01(\rR\achanged\x12\x1f\n" +
+	"\vhas_editors\x18\x02 \x01(\bR\n" +
+	"hasEditors\"\x12\n" +
 	"\x10OverridesRequest\"G\n" +
 	"\x11OverridesResponse\x122\n" +
 	"\toverrides\x18\x01 \x03(\v2\x14.risknet.v1.OverrideR\toverrides\"W\n" +

@@ -3948,6 +3948,16 @@ func (m *OverrideBatchResponse) MarshalToSizedBufferVT(dAtA []byte) (int, error)
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.HasEditors {
+		i--
+		if m.HasEditors {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x10
+	}
 	if m.Changed != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Changed))
 		i--
@@ -7136,6 +7146,9 @@ func (m *OverrideBatchResponse) SizeVT() (n int) {
 	_ = l
 	if m.Changed != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Changed))
+	}
+	if m.HasEditors {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -17882,6 +17895,26 @@ func (m *OverrideBatchResponse) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 2:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field HasEditors", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.HasEditors = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

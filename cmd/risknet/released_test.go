@@ -322,7 +322,7 @@ var specialValues = map[string]any{
 // setNonDefaults sets every configuration key to a non-default value.
 func setNonDefaults(t *testing.T, settings yamlFile, prefix string, v reflect.Value) {
 	for i := range v.NumField() {
-		key := prefix + v.Type().Field(i).Tag.Get("yaml")
+		key, _, _ := strings.Cut(prefix+v.Type().Field(i).Tag.Get("yaml"), ",")
 		value, ok := specialValues[key]
 		switch field := v.Field(i); {
 		case ok:

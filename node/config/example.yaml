@@ -50,7 +50,7 @@ log_key: log.key
 # The names in the certificates that may change exceptions and own rules, as given to
 # risknet ca issue --name. Set it on each of your nodes. Without it, every member, hub or
 # operator certificate of your institution may change exceptions.
-#editors,omitempty: []
+#editors: []
 
 # Turns gRPC reflection on. Leave it off in production.
 #development: false

@@ -54,7 +54,7 @@ func readSections(t *testing.T) []section {
 	defaults := reflect.ValueOf(Default())
 	for i := range defaults.NumField() {
 		field := defaults.Type().Field(i)
-		key := field.Tag.Get("yaml")
+		key, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		if field.Type.Kind() != reflect.Struct {
 			sections[0].settings = append(sections[0].settings, setting{key, comments["Config."+field.Name], defaults.Field(i).Interface()})
 			continue

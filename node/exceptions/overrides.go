@@ -41,7 +41,11 @@ func (k *Keeper) PutOverrides(ctx context.Context, batch *apiv1.OverrideBatch) (
 	if err := validateBatch(batch); err != nil {
 		return nil, err
 	}
-	return k.put(ctx, batch.Overrides)
+	response, err := k.put(ctx, batch.Overrides)
+	if err == nil && len(batch.Overrides) == 0 {
+		response.HasEditors = len(k.Config.Editors) > 0
+	}
+	return response, err
 }
 
 func validateBatch(batch *apiv1.OverrideBatch) error {

@@ -46,6 +46,9 @@ const readmeText = "The manual is in /usr/share/risknet/docs. Begin with README.
 //go:embed files/risknet@.service
 var systemdUnit string
 
+//go:embed files/risknet-desk.service
+var deskUnit string
+
 // collectSupportFiles runs the built program to obtain its version, example configuration, shell
 // completions and manual pages.
 func (r *release) collectSupportFiles() error {
@@ -80,6 +83,7 @@ func (r *release) collectSupportFiles() error {
 		{path: "/etc/risknet/node.yaml.example", content: example, isConfig: true},
 		{path: "/usr/lib/systemd/system/risknet@.service", content: []byte(systemdUnit)},
 		{path: "/usr/lib/systemd/system/risknet.service", content: []byte(unitWithEtcConfig(systemdUnit))},
+		{path: "/usr/lib/systemd/system/risknet-desk.service", content: []byte(deskUnit)},
 		{path: "/usr/share/doc/risknet/README", content: []byte(readmeText)},
 		{path: "/usr/share/doc/risknet/copyright", content: licences},
 	}

@@ -26,6 +26,10 @@ func (h *Handlers) missingKeyNotice(pc *web.Page, form string) (*keyNotice, erro
 		return nil, err
 	}
 	newNotice := func(text string) (*keyNotice, error) {
+		if h.Desk != nil {
+			text = pc.Translate("The desk has no sealing key, so it cannot read the texts of complaints. Ask your technical staff to add your institution's key to sealing_keys in the desk's profile.")
+			return &keyNotice{Text: text}, nil
+		}
 		return &keyNotice{text, pc.AbsoluteURL("complaints/key"), form}, nil
 	}
 	h.KeysMu.RLock()

@@ -181,12 +181,13 @@ func (h *Handlers) actOnHold(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	act := pc.PostForm.Get("act")
-	formValue := func(name string) string { return strings.TrimSpace(pc.PostForm.Get(act + "-" + name)) }
-	if act == partner.Withdraw || act == partner.Extend {
-		err = h.changeHold(pc, hold, act, formValue)
-	} else {
-		err = h.answerHold(pc, hold, act, formValue)
+	change, answer, err := submittedHoldAct(pc, hold)
+	switch {
+	case err != nil:
+	case change != nil:
+		_, err = h.Node.ChangeHold(pc.Context(), change)
+	default:
+		_, err = h.Node.AnswerHold(pc.Context(), answer)
 	}
 	if err != nil {
 		return err
@@ -194,31 +195,34 @@ func (h *Handlers) actOnHold(pc *web.Page) error {
 	return pc.Redirect("holds/" + hold.Id)
 }
 
-func (h *Handlers) changeHold(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
-	request := &apiv1.ChangeHoldRequest{Id: hold.Id, Change: act, Reference: formValue("reference")}
-	if request.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
-		return errInvalidDate
+// submittedHoldAct returns either the requester's change or the other side's answer.
+func submittedHoldAct(pc *web.Page, hold *apiv1.Hold) (change *apiv1.ChangeHoldRequest, answer *apiv1.AnswerHoldRequest, err error) {
+	act := pc.PostForm.Get("act")
+	formValue := func(name string) string { return strings.TrimSpace(pc.PostForm.Get(act + "-" + name)) }
+	if act != partner.Withdraw && act != partner.Extend {
+		answer, err = submittedAnswer(pc, hold, act, formValue)
+		return nil, answer, err
 	}
-	_, err = h.Node.ChangeHold(pc.Context(), request)
-	return err
+	change = &apiv1.ChangeHoldRequest{Id: hold.Id, Change: act, Reference: formValue("reference")}
+	if change.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
+		return nil, nil, errInvalidDate
+	}
+	return change, nil, nil
 }
 
-func (h *Handlers) answerHold(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
+func submittedAnswer(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (*apiv1.AnswerHoldRequest, error) {
 	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
 	// Number of messages that the user has seen.
 	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil {
 		request.Said = uint32(seenMessages) // lets the node detect newer messages
 	}
 	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
-		return errNoReason
+		return nil, errNoReason
 	}
 	if act == partner.Held {
-		if err := parseConfirmHeldForm(pc.Locale, request, hold, formValue); err != nil {
-			return err
-		}
+		return request, parseConfirmHeldForm(pc.Locale, request, hold, formValue)
 	}
-	_, err = h.Node.AnswerHold(pc.Context(), request)
-	return err
+	return request, nil
 }
 
 // Errors for invalid form input. The page replaces each prefix with the field's label, so that

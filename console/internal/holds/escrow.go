@@ -116,8 +116,19 @@ func (h *Handlers) decideEscrow(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
+	request, err := submittedEscrowDecision(pc, record)
+	if err != nil {
+		return err
+	}
+	if _, err := node.ChangeEscrow(pc.Context(), request); err != nil {
+		return err
+	}
+	return pc.Redirect("escrows/" + url.PathEscape(record.Id))
+}
+
+func submittedEscrowDecision(pc *web.Page, record *apiv1.Escrow) (request *apiv1.ChangeEscrowRequest, err error) {
 	// Words is the user's note.
-	request := &apiv1.ChangeEscrowRequest{
+	request = &apiv1.ChangeEscrowRequest{
 		Id:     record.Id,
 		Change: pc.PostForm.Get("decision"),
 		Words:  pc.PostForm.Get("words"),
@@ -125,15 +136,12 @@ func (h *Handlers) decideEscrow(pc *web.Page) error {
 	switch {
 	case request.Change == escrow.Postpone:
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {
-			return errEscrowDate
+			return nil, errEscrowDate
 		}
 	case request.Change != escrow.Pay && request.Change != escrow.Return:
-		return errNoEscrowDecision
+		return nil, errNoEscrowDecision
 	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)):
-		return errEscrowChanged
+		return nil, errEscrowChanged
 	}
-	if _, err := node.ChangeEscrow(pc.Context(), request); err != nil {
-		return err
-	}
-	return pc.Redirect("escrows/" + url.PathEscape(record.Id))
+	return request, nil
 }

@@ -104,11 +104,7 @@ func partnerFormFields[M any](
 // setAutoApproval sets the largest amount for which a partner's hold requests are approved
 // automatically. An amount of 0 disables automatic approval.
 func (h *Handlers) setAutoApproval(pc *web.Page) error {
-	request := &apiv1.SetAcceptanceRequest{}
-	err := pc.ResolvePartner(pc.PostForm)
-	if err == nil {
-		err = fields.AcceptanceForm.Read(request, pc.PostForm)
-	}
+	request, err := submittedAutoApproval(pc)
 	if err == nil {
 		_, err = h.Node.SetAcceptance(pc.Context(), request)
 	}
@@ -116,6 +112,15 @@ func (h *Handlers) setAutoApproval(pc *web.Page) error {
 		return err
 	}
 	return pc.Redirect("holds/partners")
+}
+
+func submittedAutoApproval(pc *web.Page) (*apiv1.SetAcceptanceRequest, error) {
+	request := &apiv1.SetAcceptanceRequest{}
+	err := pc.ResolvePartner(pc.PostForm)
+	if err == nil {
+		err = fields.AcceptanceForm.Read(request, pc.PostForm)
+	}
+	return request, err
 }
 
 func (h *Handlers) partnersCSV(pc *web.Page) error {

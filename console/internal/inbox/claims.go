@@ -20,6 +20,9 @@ func (h *Handlers) SetUserName(name string) {
 // resolveUserName returns the name to record when the user claims an inbox entry, or "" if none is
 // known. If entered is not empty, it replaces the stored name.
 func (h *Handlers) resolveUserName(entered string) string {
+	if h.Desk != nil {
+		return h.Desk.Person().Name
+	}
 	h.SetUserName(entered)
 	if name := h.userName.Load(); name != nil {
 		return *name

@@ -196,6 +196,9 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 		Result: pc.PostForm.Get("result"),
 		Anyway: pc.PostForm.Get("anyway") != "",
 	}
+	if h.Desk != nil {
+		request.By = h.Desk.Person().Name
+	}
 	if request.State == "taken" {
 		request.By = h.resolveUserName(request.By)
 		if request.By == "" {

@@ -39,9 +39,9 @@ func (h *Handlers) Area() web.Area {
 		},
 		Changes: web.Changes{
 			"POST /inbox/{id}":      {Apply: h.handleEntry, Show: h.showInboxError},
-			"POST /inbox-watch":     {Apply: h.watchCustomers, Show: h.showInboxError},
+			"POST /inbox-watch":     {Plan: h.planWatch, Apply: h.watchCustomers, Show: h.showInboxError},
 			"POST /inbox-name":      {Apply: h.changeUserName, Show: h.showInboxError},
-			"POST /inbox-link/{id}": {Apply: h.decideMerchantLink, Show: h.showInboxError},
+			"POST /inbox-link/{id}": {Plan: h.planLinkAnswer, Apply: h.decideMerchantLink, Show: h.showInboxError},
 		},
 		Labels: labels,
 	}

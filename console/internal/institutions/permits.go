@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -186,6 +187,25 @@ func (h *Handlers) requestPermit(pc *web.Page) error {
 		return err
 	}
 	return pc.Redirect(web.URL("permits", url.Values{"asked": {nodeName}}))
+}
+
+func (h *Handlers) planPermitRequest(pc *web.Page) (*web.Plan, error) {
+	code, err := h.parseAcquirer(pc, pc.PostForm)
+	if err != nil {
+		return nil, err
+	}
+	known, err := h.Node.Permits(pc.Context(), "", "")
+	if err != nil {
+		return nil, err
+	}
+	product := pc.PostForm.Get("product")
+	if !slices.ContainsFunc(known.Products, func(p *apiv1.Product) bool { return p.Id == product }) {
+		return nil, web.Errorf("product: the network has no such product; choose one")
+	}
+	plan := &web.Plan{Fields: []string{"product", "acquirer"}}
+	plan.Add(pc.Translate("Product"), product)
+	plan.Add(pc.Translate("Acquirer's code"), code)
+	return plan, nil
 }
 
 // warnAboutRemainingPermits returns a warning if an institution would keep product permits after

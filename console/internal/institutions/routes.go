@@ -43,7 +43,7 @@ func (h *Handlers) Area() web.Area {
 			"GET /institutions/{reporter}/run/{task}": h.conformancePage,
 		},
 		Changes: web.Changes{
-			"POST /permits/ask": {Apply: h.requestPermit, Show: h.showPermits},
+			"POST /permits/ask": {Plan: h.planPermitRequest, Apply: h.requestPermit, Show: h.showPermits},
 			"POST /permits/change": {
 				Apply: h.signing.Sign(h.buildPermitCommand),
 				Show:  h.showPermits,

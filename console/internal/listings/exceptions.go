@@ -195,7 +195,7 @@ func exceptionForm(l web.Locale) []web.Field {
 	}
 }
 
-func (h *Handlers) addException(pc *web.Page) error {
+func submittedException(pc *web.Page) (client.Exception, error) {
 	exception := client.Exception{
 		Value:   strings.TrimSpace(pc.PostForm.Get("value")),
 		Comment: strings.TrimSpace(pc.PostForm.Get("comment")),
@@ -208,6 +208,11 @@ func (h *Handlers) addException(pc *web.Page) error {
 	if err == nil && exception.Comment == "" {
 		err = web.Errorf("comment: is missing; enter a reason, which will be shown with the check result")
 	}
+	return exception, err
+}
+
+func (h *Handlers) addException(pc *web.Page) error {
+	exception, err := submittedException(pc)
 	if err == nil {
 		_, err = h.Node.PutOverride(pc.Context(), exception)
 	}
@@ -261,15 +266,20 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 	}, formErr)
 }
 
+func laterEndOf(pc *web.Page, exception *apiv1.Override) (time.Time, error) {
+	until, err := web.EndOfDay(pc.PostForm.Get("until"))
+	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
+		err = web.Errorf("until: the exception already lasts that long; choose a later date")
+	}
+	return until, err
+}
+
 func (h *Handlers) extendException(pc *web.Page) error {
 	exception, err := h.exceptionFromURL(pc)
 	if err != nil {
 		return err
 	}
-	until, err := web.EndOfDay(pc.PostForm.Get("until"))
-	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
-		err = web.Errorf("until: the exception already lasts that long; choose a later date")
-	}
+	until, err := laterEndOf(pc, exception)
 	if err == nil {
 		exception.ExpiresAtMs = until.UnixMilli()
 		_, err = h.Node.PutOverrides(pc.Context(), []*apiv1.Override{exception})

@@ -57,7 +57,7 @@ func (h *Handlers) importTask(r *report, l web.Locale, isDryRun bool) func(conte
 		}
 		total := uint64(0)
 		if !isDryRun {
-			total = uint64(h.Tasks.Get(r.dryRunTaskID).Result.(*importResult).Read)
+			total = uint64(r.dryRun.Result.(*importResult).Read)
 		}
 		importer.Progress = func(read int) {
 			t.SetProgress(web.Progress{Text: l.Translate("The lines are being read."), Done: uint64(read), Total: total})
@@ -115,6 +115,8 @@ func (h *Handlers) prepareImport(ctx context.Context, r *report, isDryRun bool) 
 	if r.file != nil {
 		input = r.file.open()
 		source = client.SourceOf(r.file.Name)
+	} else if h.Desk != nil {
+		source = client.SingleReportsSource // so that no program's report replaces it
 	}
 	rows, err := template.OpenRows(input, time.Time{}, options)
 	if err != nil {
@@ -130,7 +132,7 @@ func (h *Handlers) prepareImport(ctx context.Context, r *report, isDryRun bool) 
 		return slices.ContainsFunc(rows.Columns, func(c client.Column) bool { return c.Field == field })
 	}
 	if !hasColumn("code") && !hasColumn("expires") { // all records share the form's risk type and expiry
-		isCustomExpiry := r.values.Get("expires") != wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)
+		isCustomExpiry := r.values.Get("expires") != r.triedAt.Add(defaultListingPeriod).Format(time.DateOnly)
 		if err := h.Node.FitLife(ctx, &template, isCustomExpiry); err != nil { // enforces the maximum lifetime
 			return nil, nil, err
 		}

@@ -11,8 +11,6 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-const ()
-
 // maxInspectionRejects limits how many rejected lines the page shows.
 const maxInspectionRejects = 100
 
@@ -56,7 +54,7 @@ func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 // addInspections is the equivalent of `risknet attest add --inspection`.
 func (h *Handlers) addInspections(pc *web.Page) error {
 	page := submittedInspection(pc)
-	if err := h.sendInspections(pc, page, pc.File.Content); err != nil {
+	if err := h.importInspections(pc, page, false); err != nil {
 		return err
 	}
 	return showInspections(pc, page, nil)
@@ -103,7 +101,8 @@ func inspectionRows(pc *web.Page, inspection client.Inspection, file []byte) (*c
 	return rows, nil
 }
 
-func (h *Handlers) sendInspections(pc *web.Page, page *inspectionsView, file []byte) error {
+func (h *Handlers) importInspections(pc *web.Page, page *inspectionsView, isDryRun bool) error {
+	file := pc.File.Content
 	if len(file) == 0 && page.Merchant == "" {
 		return web.Errorf("file: is missing; choose a file or enter a merchant number")
 	}
@@ -124,10 +123,13 @@ func (h *Handlers) sendInspections(pc *web.Page, page *inspectionsView, file []b
 		return err
 	}
 	result := &importResult{}
-	importer := &client.Importer{Template: baseReport, To: author, Reject: func(r client.Reject) error {
+	importer := &client.Importer{Template: baseReport, Reject: func(r client.Reject) error {
 		result.Rejects = append(result.Rejects, r)
 		return nil
 	}}
+	if !isDryRun {
+		importer.To = author
+	}
 	if err := h.Node.PrepareInspections(pc.Context(), importer, author.Reporter); err != nil {
 		return err
 	}
@@ -139,6 +141,7 @@ func (h *Handlers) sendInspections(pc *web.Page, page *inspectionsView, file []b
 		return err
 	}
 	result.recordFormat(rows)
+	result.Unnamed = nil // the code of a failed inspection is not one that the user has chosen
 	page.Imported = result
 	if len(file) == 0 && len(result.Rejects) == 0 {
 		page.Inspection = client.Inspection{} // clear the form for the next inspection

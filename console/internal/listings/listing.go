@@ -243,15 +243,19 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 		texts = append(texts, pc.Translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
 	}
 	return pc.ShowConfirm(&web.ConfirmView{
-		Title:  "Take back a listing",
-		Texts:  texts,
-		Fields: []web.Field{{Name: "note", Label: "Note; personal numbers are masked"}},
-		ReasonButtons: []web.Option{
-			{Value: "error", Text: pc.Translate("Take it back: it was a mistake")},
-			{Value: "withdrawn", Text: pc.Translate("Take it back: the case is over")},
-		},
-		BackURL: row.URL,
+		Title:         "Take back a listing",
+		Texts:         texts,
+		Fields:        []web.Field{{Name: "note", Label: "Note; personal numbers are masked"}},
+		ReasonButtons: liftReasons(pc.Locale),
+		BackURL:       row.URL,
 	}, formErr)
+}
+
+func liftReasons(l web.Locale) []web.Option {
+	return []web.Option{
+		{Value: "error", Text: l.Translate("Take it back: it was a mistake")},
+		{Value: "withdrawn", Text: l.Translate("Take it back: the case is over")},
+	}
 }
 
 // canUndo reports whether the network's protocol supports undoing a withdrawal.

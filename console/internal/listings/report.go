@@ -1,11 +1,13 @@
 package listings
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -22,9 +24,10 @@ const maxReports = 10
 // start the real import.
 type report struct {
 	submittedReport
-	dryRunTaskID int
-	mu           sync.Mutex
-	importTaskID *int // task number of the import; nil until it starts
+	triedAt    time.Time
+	dryRun     *web.Task
+	mu         sync.Mutex
+	importTask *web.Task // nil until it starts
 }
 
 // reportStore holds the console's reports by number. Old reports are evicted.
@@ -133,7 +136,7 @@ func (h *Handlers) startReportDryRun(pc *web.Page) error {
 			return web.Errorf("file: the earlier upload is no longer available; choose the file again")
 		}
 	}
-	r := &report{submittedReport: submittedReport{values, file}}
+	r := &report{submittedReport: submittedReport{values, file}, triedAt: wallclock.Now()}
 	if file == nil && values.Get("value") == "" {
 		err = errNoFile
 	} else if file != nil && values.Get("value") != "" {
@@ -141,12 +144,15 @@ func (h *Handlers) startReportDryRun(pc *web.Page) error {
 	} else {
 		_, _, err = r.recordDefaults(wallclock.Now())
 	}
+	if err == nil && file != nil {
+		err = pc.CountUpload()
+	}
 	if err != nil {
 		file.close()
 		return err
 	}
-	r.dryRunTaskID = h.Tasks.Start(h.importTask(r, pc.Locale, true))
-	h.Tasks.Get(r.dryRunTaskID).Wait(web.SlowDataTimeout)
+	r.dryRun = h.Tasks.Get(h.Tasks.Start(h.importTask(r, pc.Locale, true)))
+	r.dryRun.Wait(web.SlowDataTimeout)
 	return pc.Redirect("report/" + strconv.Itoa(h.reports.add(r)))
 }
 
@@ -154,33 +160,56 @@ func (h *Handlers) showReportFault(pc *web.Page, formErr error) error {
 	return showReportForm(pc, pc.PostForm, nil, "", formErr)
 }
 
+// triedReport returns the report of a proposal or of the URL, if its dry run has succeeded.
+func (h *Handlers) triedReport(pc *web.Page) (*report, error) {
+	if pc.Proposal != nil {
+		return pc.Proposal.Upload.Prepared.(*report), nil
+	}
+	r := h.reports.get(pc.PathValue("number"))
+	switch {
+	case r == nil:
+		return nil, errReportExpired
+	case !r.dryRun.HasEnded() || r.dryRun.Err != nil:
+		return nil, errNotTried
+	}
+	return r, nil
+}
+
+var errNotTried = web.Errorf("path: the trial of this report has not succeeded; go back to its page")
+
 // sendReport starts the import, unless it has already started.
 func (h *Handlers) sendReport(pc *web.Page) error {
-	r := h.reports.get(pc.PathValue("number"))
-	if r == nil {
-		return errReportExpired
+	resultPage := "report/" + pc.PathValue("number")
+	if pc.Proposal != nil {
+		resultPage = web.ProposalsPath + "/" + pc.Proposal.ID
 	}
-	dryRun := h.Tasks.Get(r.dryRunTaskID)
+	r, err := h.triedReport(pc)
+	if errors.Is(err, errNotTried) {
+		return pc.Redirect(resultPage)
+	}
+	if err != nil {
+		return err
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.importTaskID == nil && dryRun.HasEnded() && dryRun.Err == nil {
-		r.importTaskID = new(h.Tasks.Start(h.importTask(r, pc.Locale, false)))
-		h.Tasks.Get(*r.importTaskID).Wait(web.SlowDataTimeout)
+	if r.importTask == nil {
+		r.importTask = h.Tasks.Get(pc.StartChange(h.importTask(r, pc.Locale, false), importDetails))
+		r.importTask.Wait(web.SlowDataTimeout)
 	}
-	return pc.Redirect("report/" + pc.PathValue("number"))
+	return pc.Redirect(resultPage)
 }
 
 // errReportExpired means that the report with the number in the URL path was evicted.
 var errReportExpired = web.Errorf("path: this report is no longer available in the console; fill in the report form again")
 
 // newestTask returns the import's task or, if the import has not started, the dry run's task.
-func (h *Handlers) newestTask(r *report) (t *web.Task, isSent bool) {
+func (r *report) newestTask() (t *web.Task, isSent bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.importTaskID != nil {
-		return h.Tasks.Get(*r.importTaskID), true
+	if r.importTask != nil {
+		return r.importTask, true
 	}
-	return h.Tasks.Get(r.dryRunTaskID), false
+	return r.dryRun, false
 }
 
 // reportResultView is the result of a dry run or an import.
@@ -206,7 +235,7 @@ func (h *Handlers) reportResultPage(pc *web.Page) error {
 	if r == nil {
 		return errReportExpired
 	}
-	t, isSent := h.newestTask(r)
+	t, isSent := r.newestTask()
 	title := pc.Translate("Trial of a report")
 	if isSent {
 		title = pc.Translate("Reporting")
@@ -247,7 +276,7 @@ func (h *Handlers) rejectsCSV(pc *web.Page) error {
 	if r == nil {
 		return errReportExpired
 	}
-	t, _ := h.newestTask(r)
+	t, _ := r.newestTask()
 	var result *importResult
 	if t.HasEnded() {
 		result, _ = t.Result.(*importResult)

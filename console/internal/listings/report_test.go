@@ -21,7 +21,7 @@ func TestRejectedLinesAreSentOnlyAfterTheTask(t *testing.T) {
 		<-release
 		return &importResult{Rejects: []client.Reject{{Line: 3, Input: "abc"}}}, nil
 	})
-	c.reports.add(&report{dryRunTaskID: number})
+	c.reports.add(&report{dryRun: c.Tasks.Get(number)})
 	download := func() (string, error) {
 		w, request := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/report/0/rejects.csv", nil)
 		request.SetPathValue("number", "0")

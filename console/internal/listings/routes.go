@@ -55,24 +55,35 @@ func (h *Handlers) Area() web.Area {
 		},
 		Changes: web.Changes{
 			"POST /report":          {Apply: h.startReportDryRun, Show: h.showReportFault},
-			"POST /report/{number}": {Apply: h.sendReport},
+			"POST /report/{number}": {Plan: h.planReport, Apply: h.sendReport},
 			"POST /inspections": {
 				MaxFileBytes: web.MaxInspectionsBytes,
+				Plan:         h.planInspections,
 				Apply:        h.addInspections,
 				Show:         h.showInspectionsFault,
 			},
 			"POST /listings":             {Apply: h.searchListings, Show: h.showSearchFault},
 			"POST /found":                {Apply: h.startListingSearch},
-			"POST /listings/{id}/extend": {Apply: h.extendListing, Show: h.showExtend},
-			"POST /listings/{id}/lift":   {Apply: h.withdrawListing, Show: h.showWithdraw},
-			"POST /exceptions":           {Apply: h.addException, Show: h.showExceptions},
-			"POST /exceptions/extend":    {Apply: h.extendException, Show: h.showExtendException},
-			"POST /exceptions/end":       {Apply: h.endException},
+			"POST /listings/{id}/extend": {Plan: h.planExtension, Apply: h.extendListing, Show: h.showExtend},
+			"POST /listings/{id}/lift":   {Plan: h.planLift, Apply: h.withdrawListing, Show: h.showWithdraw},
+			"POST /exceptions":           {Plan: h.planException, Apply: h.addException, Show: h.showExceptions},
+			"POST /exceptions/extend":    {Plan: h.planExceptionExtension, Apply: h.extendException, Show: h.showExtendException},
+			"POST /exceptions/end":       {Plan: h.planExceptionEnd, Apply: h.endException},
 		},
 		Forms: map[string][]web.Field{
 			"report": slices.Concat(mainFields, otherFields, payments.PaymentForm()), // a report may describe a payment
 		},
 		Labels: labels,
+	}
+}
+
+// DeskArea returns the pages that only a desk has. The user of a console has the command line.
+func (h *Handlers) DeskArea() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes:    web.Routes{"GET /undo": h.undoPage},
+		Changes:   web.Changes{"POST /undo": {Plan: h.planUndo, Apply: h.undo, Show: h.showUndo}},
+		Labels:    web.Labels{"undo": {"range": "Entries of the ledger"}},
 	}
 }
 

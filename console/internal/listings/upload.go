@@ -1,6 +1,9 @@
 package listings
 
 import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
 	"errors"
 	"io"
 	"mime/multipart"
@@ -12,25 +15,30 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 )
 
-const ()
-
 // upload is an uploaded file of identifiers, stored in a temporary file. Where possible, the file
 // is unlinked while still open. This hides it from other processes and ensures that it is deleted
-// when this process exits.
+// when this process exits. It is encrypted with a key that is only in memory.
 type upload struct {
 	Name string
 	file *os.File
 	size int64
+	key  cipher.Block
 }
 
 func newUpload(name string, content io.Reader) (*upload, error) {
+	secret := make([]byte, 32)
+	_, _ = rand.Read(secret) // never fails
+	key, err := aes.NewCipher(secret)
+	if err != nil {
+		return nil, err
+	}
 	file, err := os.CreateTemp("", "risknet-*")
 	if err != nil {
 		return nil, web.Errorf("file: failed to create a temporary file for the upload: %w", err)
 	}
-	u := &upload{Name: name, file: file}
+	u := &upload{Name: name, file: file, key: key}
 	_ = os.Remove(file.Name()) // fails on Windows; u.close tries again
-	if u.size, err = io.Copy(file, content); err != nil {
+	if u.size, err = io.Copy(cipher.StreamWriter{S: u.keyStream(), W: file}, content); err != nil {
 		u.close()
 		return nil, err
 	}
@@ -38,7 +46,12 @@ func newUpload(name string, content io.Reader) (*upload, error) {
 }
 
 // open returns a new reader for the file. Several readers may be used concurrently.
-func (u *upload) open() io.Reader { return io.NewSectionReader(u.file, 0, u.size) }
+func (u *upload) open() io.Reader {
+	return cipher.StreamReader{S: u.keyStream(), R: io.NewSectionReader(u.file, 0, u.size)}
+}
+
+// keyStream needs no IV, because each key is for one file that is written once.
+func (u *upload) keyStream() cipher.Stream { return cipher.NewCTR(u.key, make([]byte, aes.BlockSize)) }
 
 // close closes and removes the file. It is safe to call repeatedly and on nil.
 func (u *upload) close() {

@@ -140,6 +140,9 @@ func (h *Handlers) checkPayment(pc *web.Page) error {
 	}
 	var question *client.Question
 	if question, check.err = check.Form.ToCheckRequest(); check.err == nil {
+		check.err = h.CountLookups(check.Form.FilledRows()...)
+	}
+	if check.err == nil {
 		check.Answer, check.err = h.Node.Check(pc.Context(), question)
 	}
 	return pc.Redirect("ask/" + strconv.Itoa(h.RecentChecks.Add(check)))

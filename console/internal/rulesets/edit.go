@@ -74,15 +74,18 @@ func (h *Handlers) editPage(pc *web.Page) error {
 	return pc.Render(http.StatusOK, "edit.html", "Edit rules", web.URL("rules/edit", pc.URL.Query()), h.newEditView(source))
 }
 
-// editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
-// shows the editor again.
-func (h *Handlers) editRules(pc *web.Page) error {
+func submittedSource(pc *web.Page) []byte {
 	source := pc.File.Content
 	if len(source) == 0 {
 		source = []byte(pc.PostForm.Get("source"))
 	}
-	source = bytes.ReplaceAll(textform.AsUTF8(source), []byte("\r\n"), []byte("\n")) // browsers send CRLF
-	page, program, err := h.compileSource(pc, source)
+	return bytes.ReplaceAll(textform.AsUTF8(source), []byte("\r\n"), []byte("\n")) // browsers send CRLF
+}
+
+// editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
+// shows the editor again.
+func (h *Handlers) editRules(pc *web.Page) error {
+	page, program, err := h.compileSource(pc, submittedSource(pc))
 	if err != nil {
 		return err
 	}
@@ -90,7 +93,7 @@ func (h *Handlers) editRules(pc *web.Page) error {
 	if program == nil || action != "try" && action != "publish" {
 		return h.redirectToEditResult(pc, page)
 	}
-	if action == "try" {
+	if action == "try" || h.Desk != nil { // a desk never signs the network's rules
 		return h.startTrial(pc, []byte(page.Source), "")
 	}
 	version, err := h.publishSource(pc, []byte(page.Source))

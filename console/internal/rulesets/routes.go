@@ -52,6 +52,24 @@ func (h *Handlers) Area() web.Area {
 	}
 }
 
+// DeskArea returns the pages that only a desk has. The user of a console has the command line.
+func (h *Handlers) DeskArea() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes:    web.Routes{"GET /own-rules": h.ownRulesPage},
+		Changes: web.Changes{
+			"POST /own-rules": {
+				MaxFileBytes: risk.MaxRuleSetBytes,
+				Preview:      h.tryOwnRules,
+				ConfirmedBy:  "propose",
+				Plan:         h.planOwnRules,
+				Apply:        h.changeOwnRules,
+				Show:         h.showOwnRules,
+			},
+		},
+	}
+}
+
 var labels = web.Labels{
 	"rules": {
 		"from":   "From rule set",

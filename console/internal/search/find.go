@@ -77,6 +77,7 @@ func (h *Handlers) searchText(pc *web.Page, s *client.SearchText, isConfirmedOrd
 				pc.Translate("%s cannot be searched now. ", source.name)+errView.Hint+errView.Text)
 		}
 	}
+	group.Failures = slices.Compact(group.Failures) // each kind of identifier fails in the same way
 	group.SearchedKinds = strings.Join(names, pc.Translate("{cases}, "))
 	switch {
 	case len(group.Hits) > 0:

@@ -21,6 +21,10 @@ type Change struct {
 	// must not have responded.
 	Apply Handler
 
+	// Plan is for changes that need a second person at a desk. It validates the form and changes
+	// nothing. It returns nil if one person may make this change.
+	Plan func(*Page) (*Plan, error)
+
 	// Show responds to an error of Preview or Apply. It shows the form again, with the user's input
 	// and the fault, which [Page.ExplainError] words with the label of its field. If Show is nil,
 	// the user sees the fault on a page of its own.
@@ -42,6 +46,8 @@ func (c Change) serve(pc *Page) error {
 	case err != nil:
 	case c.Preview != nil && pc.PostForm.Get("do") != c.ConfirmedBy:
 		err = c.Preview(pc)
+	case pc.access.Title != "":
+		err = c.applyAtDesk(pc)
 	default:
 		err = c.Apply(pc)
 	}

@@ -82,10 +82,7 @@ func ParsePage(text string) (string, error) {
 // MaxFormBytes limits the size of a form, in bytes.
 const MaxFormBytes = 1 << 20
 
-// admit reports whether the request may proceed to a page handler. If not, admit has already
-// responded: it either rejected the request or redeemed a one-time link.
-func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
-	h := w.Header()
+func setSecurityHeaders(h http.Header) {
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
 	h.Set("Cache-Control", "no-store")
 	h.Set("Referrer-Policy", "same-origin") // with no-referrer, our own forms would not send their Origin
@@ -93,6 +90,11 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+}
+
+// admit reports whether the request may proceed to a page handler. If not, admit has already
+// responded: it either rejected the request or redeemed a one-time link.
+func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	pathSecret, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	if r.Host != g.address || !equalSecrets(pathSecret, g.secret) {
 		respondForbidden(w)
@@ -105,9 +107,6 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	if !g.isFromOwnBrowser(r) {
 		respondForbidden(w)
 		return false
-	}
-	if rest != PapersPath { // uploads to PapersPath are limited by maxPapersSize instead
-		r.Body = &limitedBody{r.Body, bodyLimit(rest)}
 	}
 	return true
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/risknet/risknet/internal/desk/team"
 )
 
 // The roles that have their own menu. A user's role comes from the certificate.
@@ -129,4 +131,9 @@ var SearchHints = map[string]string{
 const roleOperator = "operator"
 
 // CanWrite reports whether the user may send and answer requests.
-func (s *Session) CanWrite() bool { return s.Node.Profile().Role() != roleOperator }
+func (s *Session) CanWrite() bool {
+	if s.Desk != nil {
+		return s.Desk.Person().Has(team.Officer)
+	}
+	return s.Node.Profile().Role() != roleOperator
+}

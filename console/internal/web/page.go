@@ -15,7 +15,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/ownwrites"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -33,6 +35,10 @@ type Page struct {
 	File           File             // see [Change.MaxFileBytes]
 	cachedPartners []*apiv1.Partner // see [Page.Partners]
 	Headline       *Headline        // copied to layoutData.Headline
+
+	// Proposal is set if the form comes from a proposal, and not from the browser.
+	Proposal *team.Proposal
+	deskRequest
 }
 
 // layoutData is the data passed to the layout template. Page holds the page's own data; the other fields
@@ -56,6 +62,8 @@ type layoutData struct {
 	Headline     *Headline         // only on the hub's start page
 	RelatedEntry *RelatedEntry     // the inbox entry about this page, or nil
 	CopyWarning  string            // set if no second node has confirmed the user's last write
+	CanWrite     bool
+	Desk         *deskFrame // nil in a console
 	Page         any
 
 	path  string // path of the page
@@ -120,7 +128,8 @@ func (pc *Page) Redirect(page string) error {
 	if pc.Method == http.MethodPost { // submitting the form may have completed a pending task
 		pc.Session.inbox.ExpireCounts()
 	}
-	pc.Out.Header().Set("Location", "/"+pc.Session.guard.secret+"/"+page)
+	pc.Out.Header().Set("Location", pc.AbsoluteURL(page))
+	pc.nextPage = page
 	pc.Out.WriteHeader(http.StatusSeeOther)
 	return nil
 }
@@ -129,7 +138,8 @@ func (pc *Page) Redirect(page string) error {
 func (pc *Page) Render(status int, name, title, sharedURL string, page any) error {
 	c := pc.Session
 	pageFrame := layoutData{
-		Root:        "/" + c.guard.secret,
+		Root:        c.root,
+		CanWrite:    c.CanWrite(),
 		Language:    pc.LanguageTag(),
 		Title:       pc.Translate(title),
 		SharedURL:   sharedURL,
@@ -155,6 +165,10 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 	if c.hasSearch {
 		pageFrame.SearchHint = pc.Translate(SearchHints[c.Role])
 	}
+	if c.Desk != nil {
+		c.Desk.fillFrame(pc, &pageFrame)
+	}
+	pc.status = status
 	var out bytes.Buffer
 	if err := pc.Session.template(pc.Locale, name).ExecuteTemplate(&out, layoutFile, pageFrame); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
@@ -184,8 +198,16 @@ func StatusOf(err error) int {
 		return http.StatusNotFound
 	case isCallError && call.Temporary():
 		return http.StatusBadGateway
+	case isCallError:
+		return http.StatusBadRequest
 	}
-	return http.StatusBadRequest
+	return cmp.Or(statusByKind[problem.KindOf(err)], http.StatusBadRequest)
+}
+
+var statusByKind = map[problem.Kind]int{
+	problem.Forbidden: http.StatusForbidden,
+	problem.TooMuch:   http.StatusTooManyRequests,
+	problem.NotNow:    http.StatusServiceUnavailable,
 }
 
 func (pc *Page) showError(err error) {
@@ -197,13 +219,13 @@ func (pc *Page) showError(err error) {
 func (pc *Page) Now() time.Time { return wallclock.Now() }
 
 // Root returns the secret prefix of all paths of the console.
-func (pc *Page) Root() string { return "/" + pc.Session.guard.secret }
+func (pc *Page) Root() string { return pc.Session.root }
 
 // AbsoluteURL returns the absolute path of a page, including the console's secret path prefix. The
 // templates of the components in parts.go cannot access that prefix, so their links must already
 // contain it.
 func (pc *Page) AbsoluteURL(page string) string {
-	return "/" + pc.Session.guard.secret + "/" + page
+	return pc.Session.root + "/" + page
 }
 
 // BriefWait is how long a page waits for optional data, such as the stopped payments on the

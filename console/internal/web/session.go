@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -18,6 +19,7 @@ import (
 // Session is the state of one user's console that all areas share. It is safe for concurrent use.
 type Session struct {
 	Node Node
+	Desk *Desk       // nil in a console
 	Role string      // role in the user's certificate
 	Menu []MenuEntry // menu for this role
 
@@ -34,7 +36,9 @@ type Session struct {
 	Identifiers      KnownIdentifiers
 	OpenLedgerReader func() (LeafReader, error)
 
-	guard     *guard
+	guard     *guard  // nil at a desk
+	root      string  // prefix of all paths
+	changes   Changes // of all areas
 	areas     []Area
 	inbox     Inbox
 	pages     http.Handler
@@ -81,6 +85,7 @@ func NewSession(node Node, address, directory string) *Session {
 		role = RoleMember
 	}
 	s := &Session{Node: node, guard: newGuard(address), Role: role, Menu: menus[role], Tasks: NewTaskSet()}
+	s.root = "/" + s.guard.secret
 	if role == RoleHub || role == RoleAuditor {
 		s.InstitutionNamesPath = filepath.Join(directory, "openings.txt")
 	}
@@ -103,15 +108,22 @@ func (s *Session) Mount(areas []Area, inbox Inbox) {
 		},
 	}
 	s.areas = append([]Area{own}, areas...)
-	s.inbox = inbox
+	s.inbox, s.changes = inbox, Changes{}
 	mux := http.NewServeMux()
+	handle := func(pattern string, handler Handler) {
+		if s.Desk != nil {
+			handler = s.Desk.admit(pattern, handler)
+		}
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, handler) })
+	}
 	for _, area := range s.areas {
 		for pattern, handler := range area.Routes {
-			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, handler) })
+			handle(pattern, handler)
 		}
 		for pattern, change := range area.Changes {
 			s.hasSearch = s.hasSearch || pattern == "POST /search"
-			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, change.serve) })
+			s.changes[pattern] = change
+			handle(pattern, change.serve)
 		}
 	}
 	for _, name := range []string{"console.css", "old.css", "icon.svg", "live.js"} {
@@ -119,12 +131,17 @@ func (s *Session) Mount(areas []Area, inbox Inbox) {
 			http.ServeFileFS(w, r, staticFiles, "static/"+name)
 		})
 	}
-	s.pages = http.StripPrefix("/"+s.guard.secret, mux)
+	s.pages = http.StripPrefix(s.root, mux)
 }
 
 // ServeHTTP serves the user's own browser and rejects all other clients.
 func (s *Session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if s.guard.admit(w, r) {
-		s.pages.ServeHTTP(w, r)
+	setSecurityHeaders(w.Header())
+	if s.Desk == nil && !s.guard.admit(w, r) { // a desk has its own sign-in
+		return
 	}
+	if page := strings.TrimPrefix(r.URL.Path, s.root+"/"); page != PapersPath { // papers are limited by maxPapersSize
+		r.Body = &limitedBody{r.Body, bodyLimit(page)}
+	}
+	s.pages.ServeHTTP(w, r)
 }

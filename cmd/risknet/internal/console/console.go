@@ -1,5 +1,5 @@
-// Package console has the command "risknet console", which serves the pages of the top-level
-// package of the same name.
+// Package console has the commands "risknet console" and "risknet desk", which serve the pages of the
+// top-level package of the same name.
 package console
 
 import (

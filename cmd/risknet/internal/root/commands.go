@@ -161,6 +161,7 @@ func commandMap() []commandGroup {
 				nodecmd.NewNodeCommand,
 				map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"},
 			},
+			{console.NewDeskCommand, map[string]string{member + " " + node.RoleOperator: "run backup"}},
 			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal"}},
 			{keys.NewCACommand, map[string]string{hub: "new issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},

@@ -33,7 +33,7 @@ func (o *ownCommand) change(call *apiv1.OwnRulesCall, question string) (err erro
 
 // putInForce shows what source changes, sends the call that publishes it, and prints the result.
 func (o *ownCommand) putInForce(source []byte, call *apiv1.OwnRulesCall, question string) error {
-	for _, change := range ownSetChanges(o.status.Source, source) {
+	for _, change := range explain.OwnSetChanges(o.status.Source, source) {
 		cli.Note(o.cmd, "%s", change)
 	}
 	if err := o.change(call, question); err != nil {
@@ -52,25 +52,6 @@ func (o *ownCommand) putInForce(source []byte, call *apiv1.OwnRulesCall, questio
 		}
 		cli.Printf(w, "own rule set %s is in force (%s)\n", out.Set, i18n.Count(int(out.Rules), "rule"))
 	})
-}
-
-// ownSetChanges compares two own sets. A source that is empty, or from a newer version, counts as a set
-// without rules.
-func ownSetChanges(before, after []byte) []explain.Text {
-	emptyLike := func(p *rules.Program) *rules.Set {
-		return &rules.Set{Name: p.Name(), UTCOffset: p.UTCOffset(), OnError: p.Set().OnError}
-	}
-	oldProgram, oldErr := rules.CompileOwn(before)
-	newProgram, newErr := rules.CompileOwn(after)
-	switch {
-	case oldErr != nil && newErr != nil:
-		return nil
-	case oldErr != nil:
-		return explain.Summary(emptyLike(newProgram), newProgram.Set())
-	case newErr != nil:
-		return explain.Summary(oldProgram.Set(), emptyLike(oldProgram))
-	}
-	return explain.Summary(oldProgram.Set(), newProgram.Set())
 }
 
 func publicationOf(source []byte) *apiv1.OwnRulesCall {

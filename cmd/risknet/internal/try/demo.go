@@ -100,6 +100,12 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 		fmt.Fprintf(&links, "   %s: %s\n", console.name, server.Link(""))
 		serve = append(serve, func() error { return server.Serve(groupCtx, listener) })
 	}
+	deskAddress, serveDesk, err := newDemoDesk(groupCtx, profiles["member-1"])
+	if err != nil {
+		return err
+	}
+	serve = append(serve, serveDesk)
+	fmt.Fprintf(&links, "   %s: %s\n", cli.Tr("the acquirer's desk, for a team"), deskAddress)
 	fmt.Fprintf(out, "   %s\n%s", cli.Tr("payments keep arriving: open a console in your browser to see its pending tasks; each link works once"), links.String())
 	for _, serveConsole := range serve {
 		group.Go(serveConsole)

@@ -1,0 +1,109 @@
+package holds
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+var errHoldChanged = web.Errorf("hold: has changed meanwhile, so nothing was done; open it, and decide again")
+
+// planHoldAct lets one person allow or refuse a request. All other acts move money, or say that it has moved.
+func (h *Handlers) planHoldAct(pc *web.Page) (*web.Plan, error) {
+	hold, err := h.holdByID(pc, pc.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	act, said := pc.PostForm.Get("act"), strconv.Itoa(int(hold.Said))
+	forms := holdForms(pc.Locale, hold, pc.Now().UnixMilli(), pc.PostForm)
+	chosen := slices.IndexFunc(forms, func(f holdForm) bool { return f.Action == act })
+	switch {
+	case chosen < 0, pc.PostForm.Has("said") && pc.PostForm.Get("said") != said:
+		return nil, errHoldChanged
+	case act == partner.Allow, act == partner.Refused:
+		return nil, nil
+	}
+	if _, _, err := submittedHoldAct(pc, hold); err != nil {
+		return nil, err
+	}
+	pc.PostForm.Set("said", said)
+	plan := &web.Plan{Fields: []string{"act", "said"}}
+	plan.Add(pc.Translate("{proposal}Change"), forms[chosen].Title)
+	plan.Add(pc.Translate("Partner"), hold.Partner)
+	plan.Add(pc.Translate("Order"), hold.Order)
+	plan.Add(pc.Translate("Amount"), partner.Amount(cmp.Or(hold.Held, hold.Amount), hold.Currency))
+	plan.Add(pc.Translate("State"), NewHoldRow(pc.Locale, hold).StateText)
+	for _, field := range forms[chosen].Fields {
+		value := pc.PostForm.Get(field.Name)
+		plan.Add(pc.Translate(field.Label), pc.ValueText(field, value))
+		switch {
+		case strings.HasSuffix(field.Name, "-words"), strings.HasSuffix(field.Name, "-reference"):
+			plan.Notes = append(plan.Notes, field.Name)
+		case field.Options != nil && !slices.ContainsFunc(field.Options, func(o web.Option) bool { return o.Value == value }):
+			return nil, errNoReason
+		default:
+			plan.Fields = append(plan.Fields, field.Name)
+		}
+	}
+	return plan, nil
+}
+
+func (h *Handlers) planEscrowDecision(pc *web.Page) (*web.Plan, error) {
+	_, record, err := h.escrowFromURL(pc)
+	if err != nil {
+		return nil, err
+	}
+	request, err := submittedEscrowDecision(pc, record)
+	if err != nil {
+		return nil, err
+	}
+	if strings.TrimSpace(request.Words) == "" {
+		return nil, web.Errorf("words: is missing; say why")
+	}
+	plan := &web.Plan{Fields: []string{"decision", "kept"}, Notes: []string{"words"}}
+	if record.Token != nil {
+		plan.Subject = &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{record.Token}}
+	}
+	switch request.Change {
+	case escrow.Pay:
+		plan.Lines = []string{pc.Translate("The merchant gets the money. That cannot be undone.")}
+	case escrow.Return:
+		plan.Lines = []string{pc.Translate("The buyers get the money back. That cannot be undone.")}
+	default:
+		plan.Lines = []string{pc.Translate("The money stays in escrow until %s.", web.FormatTime(request.UntilMs))}
+		plan.Fields = []string{"decision", "until"}
+	}
+	plan.Add(pc.Translate("Orders in escrow"), strconv.Itoa(int(record.KeptOrders)))
+	for _, sum := range record.Sums {
+		plan.Add(pc.Translate("Amount"), partner.Amount(sum.Open, sum.Currency))
+	}
+	plan.Add(pc.Translate("{escrow}Reason"), request.Words)
+	return plan, nil
+}
+
+func (h *Handlers) planAutoApproval(pc *web.Page) (*web.Plan, error) {
+	request, err := submittedAutoApproval(pc)
+	if err != nil {
+		return nil, err
+	}
+	partners, err := pc.PartnerChoices("")
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(partners, func(p web.InstitutionChoice) bool { return p.Value == request.Partner }) {
+		return nil, web.Errorf("partner: is not an institution of the network; choose one")
+	}
+	plan := &web.Plan{Fields: []string{"partner", "currency", "amount", "hours"}}
+	plan.Add(pc.Translate("Partner"), request.Partner)
+	plan.Add(pc.Translate("Up to this amount"), partner.Amount(request.Amount, request.Currency))
+	plan.Add(pc.Translate("For so many hours at most"), strconv.Itoa(cmp.Or(int(request.Hours), partner.MaxHoldHours)))
+	plan.Lines = []string{pc.Translate("Within these limits, this partner's requests for holds are allowed without a person. An amount of 0 ends that.")}
+	return plan, nil
+}

@@ -1,0 +1,154 @@
+package proposals
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/risknet/risknet/console/internal/listings"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/desk/trail"
+)
+
+// stateView is a badge, and a sentence for the proposal's own page.
+type stateView struct {
+	Tone        string
+	Badge, Text web.Phrase
+}
+
+var states = map[trail.Step]stateView{
+	trail.Proposed:   {"warn", web.Phrase("{proposal}waiting"), web.Phrase("Nothing has changed yet. An approver must release this.")},
+	trail.Released:   {"info", web.Phrase("{proposal}running"), web.Phrase("The change is being made.")},
+	trail.Done:       {"good", web.Phrase("{proposal}done"), web.Phrase("The change was released and made.")},
+	trail.Failed:     {"bad", web.Phrase("{proposal}failed"), web.Phrase("The change has failed, but may be made in part. Look at the result before you propose it again.")},
+	team.Interrupted: {"bad", web.Phrase("{proposal}interrupted"), web.Phrase("The desk stopped during the change. Look at the result before you propose it again.")},
+	trail.Rejected:   {"", web.Phrase("{proposal}rejected"), web.Phrase("Nothing was changed.")},
+	trail.Withdrawn:  {"", web.Phrase("{proposal}withdrawn"), web.Phrase("Nothing was changed.")},
+	team.Expired:     {"", web.Phrase("{proposal}expired"), web.Phrase("Nobody released this within 24 hours, so nothing was changed.")},
+	team.Lost:        {"", web.Phrase("{proposal}lost"), web.Phrase("The desk was restarted, and keeps uploads only in memory. Propose this again.")},
+}
+
+type proposalRow struct {
+	team.Proposal
+	Title  string
+	Shown  stateView
+	EndsMS int64
+	// IsInvolved is set for the proposer and for approvers. Others do not see what is proposed.
+	IsInvolved bool
+}
+
+func (h *Handlers) newRow(p team.Proposal) proposalRow {
+	person := h.Desk.Person()
+	return proposalRow{
+		Proposal:   p,
+		Title:      h.Desk.Access[p.Route].Title,
+		Shown:      states[p.State],
+		EndsMS:     p.At.Add(team.ProposalLife).UnixMilli(),
+		IsInvolved: person.ID == p.Proposer.ID || person.Has(team.Approver),
+	}
+}
+
+func (h *Handlers) proposalsPage(pc *web.Page) error {
+	var waiting, ended []proposalRow
+	for _, p := range h.Desk.Proposals.All() {
+		if p.IsWaiting() {
+			waiting = append(waiting, h.newRow(p))
+		} else {
+			ended = append(ended, h.newRow(p))
+		}
+	}
+	slices.Reverse(waiting) // the oldest ends first
+	table := web.NewTable(pc, web.ProposalsPath, append(waiting, ended...))
+	table.SelectFromOffset(web.RowsPerPage)
+	return pc.Render(http.StatusOK, "proposals.html", "Proposals", "", table)
+}
+
+// review is all that an approver sees of a change.
+type review struct {
+	*web.Plan
+	Kind     string
+	Listings []listings.ListingRow
+	Digest   string
+}
+
+func (h *Handlers) review(pc *web.Page, p *team.Proposal) (*review, error) {
+	plan, err := pc.PlanOf(p)
+	if err != nil {
+		return nil, err
+	}
+	r := &review{Plan: plan}
+	hash := sha256.New()
+	fmt.Fprintf(hash, "%q %q %q %q", p.ID, plan.Facts, plan.Lines, plan.Source)
+	if plan.Subject != nil {
+		found, err := h.Node.ListingsOf(pc.Context(), plan.Subject.Kind, plan.Subject.Tokens)
+		if err != nil {
+			return nil, err
+		}
+		r.Kind = pc.KindTitle(plan.Subject.Kind)
+		for _, listing := range slices.DeleteFunc(found, listings.ListingHasEnded) {
+			r.Listings = append(r.Listings, h.listings.NewListingRow(pc, listing, nil))
+			fmt.Fprintln(hash, listing.Id, listing.State, listing.ChangedAtMs, listing.ExpiresAtMs)
+		}
+	}
+	r.Digest = hex.EncodeToString(hash.Sum(nil))
+	return r, nil
+}
+
+type proposalView struct {
+	proposalRow
+	Review                                  *review // nil if it no longer waits, or cannot be made
+	CanDecide, CanWithdraw, LacksIdentifier bool
+	Results                                 []web.Option
+	Error                                   *web.ErrorView
+}
+
+var resultLabels = []web.Field{
+	{Name: "listed", Label: "Newly listed"},
+	{Name: "unchanged", Label: "Listed already"},
+	{Name: "changed", Label: "Changed or extended"},
+	{Name: "rejected", Label: "Left out because of errors"},
+	{Name: "undone", Label: "Listings that were undone"},
+	{Name: "not_undone", Label: "Listings that cannot be undone"},
+	{Name: "range", Label: "Entries of the ledger"},
+}
+
+func (h *Handlers) proposalFromURL(pc *web.Page) (*team.Proposal, error) {
+	p, exists := h.Desk.Proposals.Get(pc.PathValue("id"))
+	if !exists {
+		return nil, web.ErrPageNotFound
+	}
+	return &p, nil
+}
+
+func (h *Handlers) proposalPage(pc *web.Page) error { return h.showProposal(pc, nil) }
+
+func (h *Handlers) showProposal(pc *web.Page, formErr error) error {
+	p, err := h.proposalFromURL(pc)
+	if err != nil {
+		return err
+	}
+	person := h.Desk.Person()
+	page := &proposalView{
+		proposalRow:     h.newRow(*p),
+		CanDecide:       p.WaitsFor(person),
+		CanWithdraw:     p.IsWaiting() && p.Proposer.ID == person.ID,
+		LacksIdentifier: lacksIdentifier(p),
+	}
+	if p.IsWaiting() && page.IsInvolved {
+		page.Review, err = h.review(pc, p)
+	}
+	if p.Failure != nil && page.IsInvolved {
+		err = p.Failure
+	}
+	for _, field := range resultLabels {
+		if value := p.Result[field.Name]; value != "" {
+			page.Results = append(page.Results, web.Option{Text: pc.Translate(field.Label), Value: value})
+		}
+	}
+	page.Error = pc.ExplainError(cmp.Or(formErr, err))
+	return pc.Render(web.StatusOf(formErr), "proposal.html", page.Title, "", page)
+}

@@ -1,0 +1,222 @@
+package programs
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+// signer is a [client.Sender] that signs one command, and sends nothing.
+type signer struct {
+	author *client.Author
+	signed *risk.Signed
+}
+
+var errSigned = errors.New("signed, but not sent")
+
+func (s *signer) Do(_ context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (_ *apiv1.Receipt, err error) {
+	s.signed, err = s.author.Sign(params, items, bodies)
+	return nil, cmp.Or(err, errSigned)
+}
+
+// identifyReport returns what a record keeps of a request.
+func (s *Service) identifyReport(ctx context.Context, request *apiv1.DeskReportRequest) (digest string, subjects []*apiv1.Subject, err error) {
+	if len(request.Subjects) == 0 {
+		return "", nil, problem.Errorf("subjects: is missing; name at least one, with its kind and value")
+	}
+	for i, given := range request.Subjects {
+		kind, err := risk.ParseKind(given.Kind)
+		var subject *apiv1.Subject
+		if err == nil {
+			subject, err = s.Node.ListedSubject(ctx, kind, given.Value)
+		}
+		if err != nil {
+			return "", nil, fmt.Errorf("subjects[%d]: %w", i, err)
+		}
+		if slices.ContainsFunc(subjects, func(other *apiv1.Subject) bool { return other.Kind == subject.Kind }) {
+			return "", nil, problem.Errorf("subjects: has two of the kind %s, but a case has one of each kind; send two reports", subject.Kind)
+		}
+		subjects = append(subjects, subject)
+	}
+	slices.SortFunc(subjects, func(a, b *apiv1.Subject) int { return strings.Compare(a.Kind, b.Kind) })
+	rest := proto.CloneOf(request)
+	rest.Subjects = nil
+	data, err := rest.MarshalVT()
+	return hashOf(data), subjects, err
+}
+
+// isSameSubject needs one common token, because the token keys can change between two tries.
+func isSameSubject(a, b *apiv1.Subject) bool {
+	return a.Kind == b.Kind && slices.ContainsFunc(a.Tokens, func(x *apiv1.AskedToken) bool {
+		return slices.ContainsFunc(b.Tokens, func(y *apiv1.AskedToken) bool { return bytes.Equal(x.Token, y.Token) })
+	})
+}
+
+func templateOf(request *apiv1.DeskReportRequest) (client.Report, error) {
+	template := client.NewReport(0, wallclock.Now())
+	template.CodeTable = risk.MerchantTable // a code means what risknet's own table says
+	if request.Code == 0 {
+		return template, problem.Errorf("code: is missing; name the risk type, such as 46 for gambling or 99 for another")
+	}
+	masked := func(text string) string {
+		for _, subject := range request.Subjects {
+			text = team.MaskNote(text, subject.Value)
+		}
+		return text
+	}
+	fields := [][2]string{
+		{"code", fmt.Sprint(request.Code)}, {"list", request.List}, {"expires", request.Expires}, {"role", request.Role},
+		{"reference", masked(request.Reference)}, {"note", masked(request.Note)}, {"note_zh", masked(request.NoteZh)},
+	}
+	if request.Level != 0 {
+		fields = append(fields, [2]string{"level", fmt.Sprint(request.Level)})
+	}
+	if request.Tier != nil {
+		fields = append(fields, [2]string{"tier", fmt.Sprint(*request.Tier)})
+	}
+	for _, field := range fields {
+		if err := template.Set(field[0], field[1]); err != nil {
+			return template, err
+		}
+	}
+	return template, nil
+}
+
+// signReport imports one row, so a program's report is validated like all others.
+func (s *Service) signReport(ctx context.Context, request *apiv1.DeskReportRequest, r *record, signer *signer) error {
+	importer, err := s.newImporter(ctx, request, signer)
+	if err != nil {
+		return err
+	}
+	if err := s.refuseTakeover(ctx, r, &importer.Template.Item); err != nil {
+		return err
+	}
+	row := map[string]string{}
+	for _, subject := range request.Subjects {
+		row[subject.Kind] = subject.Value
+	}
+	line, _ := json.Marshal(row) // texts cannot fail
+	rows, err := importer.Template.OpenRows(bytes.NewReader(line), time.Time{}, client.RowOptions{Format: client.FormatNDJSON})
+	if err != nil {
+		return err
+	}
+	rejection := problem.Errorf("subjects: has nothing that can be listed; check the values")
+	importer.Reject = func(reject client.Reject) error {
+		rejection = errors.New(reject.Reason)
+		return nil
+	}
+	r.ExpiresAtMs = importer.Template.Item.Expiry
+	if _, err := importer.Run(ctx, rows); !errors.Is(err, errSigned) {
+		return cmp.Or(err, rejection)
+	}
+	return nil
+}
+
+// newImporter gives each program a source of its own. So it can neither revise nor lift the listing that an
+// officer or another program has made of the same subject.
+func (s *Service) newImporter(ctx context.Context, request *apiv1.DeskReportRequest, signer *signer) (*client.Importer, error) {
+	template, err := templateOf(request)
+	if err != nil {
+		return nil, err
+	}
+	importer := &client.Importer{Template: template, To: signer, Source: "program/" + callerOf(ctx).Name, Exact: true}
+	err = s.Node.FitLife(ctx, &importer.Template, request.Expires != "")
+	if err == nil {
+		err = s.Node.PrepareImport(ctx, importer, signer.author.Reporter)
+	}
+	if _, isOfNode := errors.AsType[*client.CallError](err); isOfNode {
+		return nil, nodeError(err)
+	}
+	if err == nil && importer.Source == "" {
+		err = problem.WrongState.Errorf("protocol: programs can report from protocol %d on; ask the hub to raise it", client.SourcesProtocol)
+	}
+	importer.Past = nil
+	return importer, err
+}
+
+// refuseTakeover protects listings that name no source, because the ledger gives them to the first report that does.
+func (s *Service) refuseTakeover(ctx context.Context, r *record, item *risk.Item) error {
+	for _, subject := range r.Subjects {
+		listings, err := s.Node.ListingsOf(ctx, subject.Kind, subject.Tokens)
+		if err != nil {
+			return nodeError(err)
+		}
+		for _, l := range listings {
+			hasNoSource := l.Reporter == s.Node.Profile().Reporter && l.Origin == risk.OriginOwn.String() && l.OriginRef == ""
+			isCurrent := l.EndedAtMs == 0 && l.State != risk.Expired.String()
+			if hasNoSource && isCurrent && l.Code == uint32(item.Code) && l.List == item.List.String() {
+				return problem.WrongState.Errorf("subjects: your institution lists this already as %s, which a program may not change; ask an officer if it needs a change", l.Id)
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Service) signLift(ctx context.Context, request *apiv1.DeskLiftRequest, r *record, signer *signer) error {
+	reason, reasonErr := risk.ParseLiftReason(request.Reason)
+	listings, err := s.listingsOf(r)
+	if err := cmp.Or(reasonErr, err); err != nil {
+		return err
+	}
+	ids := make([]risk.ListingID, len(listings))
+	for i, listing := range listings {
+		if ids[i], err = risk.ParseItemID(listing); err != nil {
+			return err
+		}
+	}
+	if _, err := client.Lift(ctx, signer, reason, team.MaskNote(request.Note, ""), ids...); !errors.Is(err, errSigned) {
+		return err
+	}
+	return nil
+}
+
+// send returns the answer to a pending command, or the network's refusal. After err, the outcome is not known.
+func send(ctx context.Context, author *client.Author, pending *command, isLift bool) (answered *command, refusal, err error) {
+	signed, err := risk.DecodeSigned(pending.Signed)
+	if err != nil {
+		return nil, nil, err
+	}
+	receipt, err := author.Send(ctx, signed)
+	switch {
+	case isRefusal(err):
+		return nil, problem.WrongState.Errorf("desk: the network has refused its command (%s); have that mended, then send the request again", err.Error()), nil
+	case err != nil:
+		return nil, nil, err
+	case len(receipt.Outcomes) == 0:
+		return nil, nil, errors.New("the receipt has no outcome")
+	}
+	for _, outcome := range receipt.Outcomes {
+		hasEnded := outcome.Refusal == risk.Ended.String() || outcome.Refusal == risk.NotFound.String() // as a lift wants
+		if outcome.Status == risk.Refused.String() && (!hasEnded || !isLift) {
+			return nil, problem.WrongState.Errorf("listing: the network has refused this as %q, and nothing has changed; have an officer look at the subject", outcome.Refusal), nil
+		}
+	}
+	first := receipt.Outcomes[0]
+	return &command{Outcome: first.Status, Listing: first.Listing, Size: receipt.Leaf + 1}, nil, nil
+}
+
+// isRefusal also knows the refusals that a node gives without a receipt, whose text begins with their kind.
+func isRefusal(err error) bool {
+	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
+		kind, _, _ := strings.Cut(call.Status.Message(), ":")
+		_, err := risk.ParseRefusal(kind)
+		return err == nil
+	}
+	_, ok := errors.AsType[*client.RefusedError](err)
+	return ok
+}

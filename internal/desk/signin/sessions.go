@@ -1,0 +1,133 @@
+package signin
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/desk/trail"
+)
+
+const (
+	sessionCookie = "session"
+	sessionLife   = 12 * time.Hour
+	// maxSessions is for one person. A further session ends the oldest.
+	maxSessions = 32
+)
+
+// session is one browser of one person. It is only in memory.
+type session struct {
+	pages   http.Handler
+	beganAt time.Time
+	grant   atomic.Pointer[grant]
+
+	confirming  sync.Mutex // a refresh token may work only once
+	confirmedAt time.Time
+}
+
+func (s *session) person() team.Person { return s.grant.Load().person }
+
+// lock locks g and drops the sessions whose time is over.
+func (g *Gate) lock() {
+	g.mu.Lock()
+	now := g.Team.Now()
+	maps.DeleteFunc(g.sessions, func(_ string, s *session) bool { return now.Sub(s.beganAt) >= sessionLife })
+}
+
+// Sessions returns the number of sessions.
+func (g *Gate) Sessions() int {
+	g.lock()
+	defer g.mu.Unlock()
+	return len(g.sessions)
+}
+
+func (g *Gate) sessionOf(r *http.Request) *session {
+	g.lock()
+	defer g.mu.Unlock()
+	return g.sessions[g.cookie(r, sessionCookie)]
+}
+
+func (g *Gate) takeSession(r *http.Request) *session {
+	g.lock()
+	defer g.mu.Unlock()
+	key := g.cookie(r, sessionCookie)
+	s := g.sessions[key]
+	delete(g.sessions, key)
+	return s
+}
+
+// openSession returns the value of a new cookie. A person who signs in again keeps searches and uploads,
+// because some providers give no refresh token.
+func (g *Gate) openSession(r *http.Request, granted *grant) string {
+	s := g.takeSession(r)
+	if s == nil || s.person().ID != granted.person.ID {
+		s = &session{beganAt: g.Team.Now()}
+		s.grant.Store(granted)
+		s.pages = g.NewPages(&team.Seat{Team: g.Team, Person: s.person})
+	}
+	s.confirming.Lock()
+	s.grant.Store(granted)
+	s.confirmedAt = g.Team.Now()
+	s.confirming.Unlock()
+
+	g.lock()
+	defer g.mu.Unlock()
+	g.makeRoomFor(granted.person)
+	key := rand.Text()
+	g.sessions[key] = s
+	return key
+}
+
+func (g *Gate) makeRoomFor(person team.Person) {
+	var keys []string
+	for key, s := range g.sessions {
+		if s.person().ID == person.ID {
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) >= maxSessions {
+		oldest := slices.MinFunc(keys, func(a, b string) int { return g.sessions[a].beganAt.Compare(g.sessions[b].beganAt) })
+		delete(g.sessions, oldest)
+	}
+}
+
+// confirm returns nil if the provider has recently given the person a role.
+func (g *Gate) confirm(ctx context.Context, s *session) error {
+	s.confirming.Lock()
+	defer s.confirming.Unlock()
+	now := g.Team.Now()
+	if now.Sub(s.confirmedAt) < g.Recheck {
+		return nil
+	}
+	before, next := s.person(), *s.grant.Load()
+	err := g.Provider.refresh(context.WithoutCancel(ctx), &next) // a cancelled call could lose the new token
+	if err == nil && !next.person.Has(team.Viewer) || errors.Is(err, errGrantEnded) {
+		next.refreshToken, err = "", errGrantEnded
+	}
+	s.grant.Store(&next)
+	if !slices.Equal(before.Roles, next.person.Roles) {
+		_ = g.Team.Trail.Write(rolesEntry("roles", next.person)) // if this fails, the person's next act fails too
+	}
+	if err == nil {
+		s.confirmedAt = now
+	}
+	return err
+}
+
+func rolesEntry(act string, person team.Person) trail.Entry {
+	var roles []string
+	for _, role := range person.Roles {
+		roles = append(roles, string(role))
+	}
+	entry := person.Entry(act, trail.Done)
+	entry.Details = trail.Details{"roles": strings.Join(roles, " ")}
+	return entry
+}

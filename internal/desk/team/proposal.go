@@ -1,0 +1,115 @@
+package team
+
+import (
+	"io"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/desk/trail"
+)
+
+const (
+	// ProposalLife is how long a proposal waits.
+	ProposalLife = 24 * time.Hour
+	// proposalRetention is how long a proposal is shown. An upload can be undone for seven days.
+	proposalRetention = ProposalLife + 7*24*time.Hour
+)
+
+// States of a proposal that nobody has caused.
+const (
+	Expired     trail.Step = "expired"
+	Lost        trail.Step = "lost"        // its upload was in memory when the desk stopped
+	Interrupted trail.Step = "interrupted" // the desk stopped while it carried the proposal out
+)
+
+// Request is a form that waits to be submitted. It never changes.
+type Request struct {
+	Act     string            `json:"act"`
+	Route   string            `json:"route"`
+	Record  string            `json:"record,omitempty"`  // the {id} of the route
+	About   string            `json:"about,omitempty"`   // see [trail.Entry]
+	Subject string            `json:"subject,omitempty"` // kind and tokens
+	Fields  trail.Details     `json:"fields,omitempty"`
+	Notes   map[string]string `json:"notes,omitempty"` // masked free text, which stays out of the trail
+	// HasIdentifier and HasUpload say what was in memory when it was proposed.
+	HasIdentifier bool `json:"has_identifier,omitempty"`
+	HasUpload     bool `json:"has_upload,omitempty"`
+}
+
+// Upload is the part of a proposal that may have any number of identifiers.
+type Upload struct {
+	Form url.Values
+	// Open reads the file with this Name. It is nil if there is none.
+	Name string
+	Open func() io.Reader
+	// Digest is the same if form and file are.
+	Digest string
+	// Prepared is for the page that made the proposal.
+	Prepared any
+}
+
+// Proposal is a change that one person wants and another must release.
+type Proposal struct {
+	Request
+	ID        string        `json:"id"`
+	Proposer  Person        `json:"proposer"`
+	At        time.Time     `json:"at"`
+	State     trail.Step    `json:"state"`
+	Decider   Person        `json:"decider,omitzero"`
+	DecidedAt time.Time     `json:"decided_at,omitzero"`
+	Result    trail.Details `json:"result,omitempty"`
+	Failure   error         `json:"-"` // its text may have identifiers
+
+	// These are only in memory, and only while the proposal waits.
+	Identifier string  `json:"-"`
+	Upload     *Upload `json:"-"`
+}
+
+// IsWaiting reports whether the proposal can be released.
+func (p Proposal) IsWaiting() bool { return p.State == trail.Proposed }
+
+// WaitsFor reports whether a person can release the proposal.
+func (p Proposal) WaitsFor(person Person) bool {
+	return p.IsWaiting() && person.Has(Approver) && person.ID != p.Proposer.ID
+}
+
+func (p Proposal) entry(person Person) trail.Entry {
+	e := person.Entry(p.Act, p.State)
+	e.Route, e.About, e.Subject, e.Details = p.Route, p.About, p.Subject, p.Fields
+	e.Proposal, e.Proposer = p.ID, p.Proposer.Name
+	if p.Result != nil {
+		e.Details = p.Result
+	}
+	return e
+}
+
+func (p Proposal) endedAs(state trail.Step) Proposal {
+	p.State, p.Identifier, p.Upload = state, "", nil
+	return p
+}
+
+// MaskNote hides personal numbers, merchants, and the subject itself. People write a merchant without its acquirer too.
+func MaskNote(note, identifier string) string {
+	const shortest = 4
+	_, merchant, _ := strings.Cut(identifier, "/")
+	for _, text := range []string{identifier, merchant} {
+		if pattern, err := regexp.Compile("(?i)" + regexp.QuoteMeta(text)); err == nil && len(text) >= shortest {
+			note = pattern.ReplaceAllString(note, "***")
+		}
+	}
+	note = merchantOrDate.ReplaceAllStringFunc(note, func(text string) string {
+		if date.MatchString(text) {
+			return text
+		}
+		return "***"
+	})
+	return mask.Text(strings.TrimSpace(note))
+}
+
+var (
+	merchantOrDate = regexp.MustCompile(`\d{4,}/[\w-]+`)
+	date           = regexp.MustCompile(`^20\d\d/`) // or the number of a file, such as 2026/117
+)

@@ -1,0 +1,184 @@
+package team
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// maxWaiting limits the waiting proposals of one person.
+const maxWaiting = 200
+
+// Proposals keeps each proposal in a file, and holds to the rule of two persons.
+type Proposals struct {
+	dir   string
+	trail *trail.Trail
+	now   func() time.Time
+
+	mu   sync.Mutex
+	byID map[string]Proposal
+}
+
+// OpenProposals reads the proposals in dir.
+func OpenProposals(dir string, t *trail.Trail, now func() time.Time) (*Proposals, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	s := &Proposals{dir: dir, trail: t, now: now, byID: map[string]Proposal{}}
+	names, err := fs.Glob(os.DirFS(dir), "*.json")
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		if err := s.load(path); err != nil {
+			return nil, problem.Errorf("data: cannot read the proposal %s: %w; remove the file, and have the change proposed again", path, err)
+		}
+	}
+	return s, err
+}
+
+func (s *Proposals) load(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	var p Proposal
+	if err := json.Unmarshal(text, &p); err != nil {
+		return err
+	}
+	switch {
+	case p.State == trail.Released:
+		p.State = Interrupted
+	case p.IsWaiting() && p.HasUpload:
+		p.State = Lost
+	}
+	s.byID[p.ID] = p
+	return nil
+}
+
+func (s *Proposals) path(id string) string { return filepath.Join(s.dir, id+".json") }
+
+// lock locks s and ends the proposals whose time is over.
+func (s *Proposals) lock() {
+	s.mu.Lock()
+	now := s.now()
+	for id, p := range s.byID {
+		switch age := now.Sub(p.At); {
+		case age >= proposalRetention:
+			delete(s.byID, id)
+			_ = os.Remove(s.path(id)) // the next start tries again
+		case age >= ProposalLife && p.IsWaiting():
+			s.byID[id] = p.endedAs(Expired)
+		}
+	}
+}
+
+// save writes the trail first.
+func (s *Proposals) save(p Proposal, by Person) error {
+	text, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	if err := s.trail.Write(p.entry(by)); err != nil {
+		return err
+	}
+	if err := durable.ReplaceFile(s.path(p.ID), text); err != nil {
+		_ = s.trail.Write(p.endedAs(trail.Failed).entry(by)) // the trail reports its own errors
+		return problem.NotNow.Errorf("proposal: cannot be saved, so nothing was done: %w; ask your technical staff to look at the desk's disk", err)
+	}
+	s.byID[p.ID] = p
+	return nil
+}
+
+// Add stores a new proposal, and returns its id. A form that is sent twice makes one proposal.
+func (s *Proposals) Add(p Proposal) (id string, err error) {
+	s.lock()
+	defer s.mu.Unlock()
+	p.HasIdentifier, p.HasUpload = p.Identifier != "", p.Upload != nil
+	waiting := 0
+	for _, other := range s.byID {
+		if !other.IsWaiting() || other.Proposer.ID != p.Proposer.ID {
+			continue
+		}
+		if reflect.DeepEqual(other.Request, p.Request) && (p.Upload == nil || other.Upload.Digest == p.Upload.Digest) {
+			return other.ID, nil
+		}
+		waiting++
+	}
+	if waiting >= maxWaiting {
+		return "", problem.TooMuch.Errorf("proposal: %d of yours are waiting; withdraw some, or ask an approver to decide them", waiting)
+	}
+	p.ID, p.At, p.State = rand.Text(), s.now(), trail.Proposed
+	return p.ID, s.save(p, p.Proposer)
+}
+
+// Get returns a proposal.
+func (s *Proposals) Get(id string) (p Proposal, exists bool) {
+	s.lock()
+	defer s.mu.Unlock()
+	p, exists = s.byID[id]
+	return p, exists
+}
+
+// All returns the proposals, the newest first.
+func (s *Proposals) All() []Proposal {
+	s.lock()
+	defer s.mu.Unlock()
+	return slices.SortedFunc(maps.Values(s.byID), func(a, b Proposal) int { return b.At.Compare(a.At) })
+}
+
+// Identify gives a waiting proposal an identifier that the caller has compared with its tokens.
+func (s *Proposals) Identify(id, identifier string) {
+	s.lock()
+	defer s.mu.Unlock()
+	if p := s.byID[id]; p.IsWaiting() && p.Identifier == "" {
+		p.Identifier = identifier
+		s.byID[id] = p
+	}
+}
+
+// Decide ends the wait of a proposal with Released, Rejected or Withdrawn. It succeeds once. After a
+// release, the caller makes the change and calls Finish. Until then, the result is the provisional one.
+func (s *Proposals) Decide(id string, person Person, decision trail.Step, provisional trail.Details) error {
+	s.lock()
+	defer s.mu.Unlock()
+	p := s.byID[id]
+	var refusal error
+	switch {
+	case !p.IsWaiting():
+		return problem.WrongState.Errorf("proposal: is no longer waiting, so nothing was done; see its state below")
+	case decision == trail.Withdrawn && person.ID != p.Proposer.ID:
+		refusal = problem.Errorf("proposal: is another person's; ask an approver to reject it")
+	case decision != trail.Withdrawn && !p.WaitsFor(person):
+		refusal = problem.Errorf("proposal: needs a second person; ask an approver who has not proposed it")
+	}
+	if refusal != nil {
+		_ = s.trail.Write(p.endedAs(trail.Refused).entry(person)) // the trail reports its own errors
+		return problem.Forbidden.Wrap(refusal)
+	}
+	p.Decider, p.DecidedAt, p.Result = person, s.now(), provisional
+	return s.save(p.endedAs(decision), person)
+}
+
+// Finish records that a released proposal is done, or has failed.
+func (s *Proposals) Finish(id string, result trail.Details, failure error) {
+	s.lock()
+	defer s.mu.Unlock()
+	p := s.byID[id]
+	p.State, p.Result, p.Failure = trail.StepAfter(failure), result, failure
+	s.byID[id] = p
+	// The change has happened, so errors cannot stop it. After a restart the proposal is then Interrupted.
+	_ = s.trail.Write(p.entry(p.Decider))
+	if text, err := json.Marshal(p); err == nil {
+		_ = durable.ReplaceFile(s.path(id), text)
+	}
+}
