@@ -33,7 +33,8 @@ type monitorOptions struct {
 	once            bool
 	every, duration cli.DurationValue
 	evidenceDir     string
-	outboxes        []string
+	outbox          string
+	otherOutboxes   []string
 	stateDir        string
 }
 
@@ -73,8 +74,10 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 	flags.StringVar(&o.stateDir, "keep", "",
 		"save the copy of the ledger in this `directory`, and continue from it after a restart")
 	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` for evidence files")
-	flags.StringArrayVar(&o.outboxes, "outbox", nil,
-		"`file` that records the commands you have sent; may be repeated (default: \"outbox\" in the profile)")
+	flags.StringVar(&o.outbox, "outbox", "",
+		"`file` that records the commands you have sent (default: \"outbox\" in the profile)")
+	flags.StringArrayVar(&o.otherOutboxes, "also-outbox", nil,
+		"outbox `file` of another program that signs for you, such as the desk; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.every < cli.DurationValue(10*time.Millisecond) {
 			return cli.Usagef("every: %s is too short; use 10ms or more", &o.every)
@@ -93,7 +96,7 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 			return err
 		}
 		defer a.log.Close()
-		m, err := a.newMonitor(o.outboxes)
+		m, err := a.newMonitor(o.outbox, o.otherOutboxes)
 		if err != nil {
 			return err
 		}
@@ -107,9 +110,9 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 	return cmd
 }
 
-func (a *auditor) newMonitor(outboxes []string) (*audit.Monitor, error) {
+func (a *auditor) newMonitor(outbox string, others []string) (*audit.Monitor, error) {
 	m := &audit.Monitor{Log: a.log, Network: a.Network, Nodes: audit.Network{TLS: a.tls}}
-	outboxes, err := a.chooseOutboxes(outboxes)
+	outboxes, err := a.chooseOutboxes(outbox, others)
 	if err != nil {
 		return nil, err
 	}

@@ -11,16 +11,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// chooseOutboxes returns the named files, which must exist, or else the profile's outbox.
-func (a *auditor) chooseOutboxes(named []string) ([]string, error) {
-	named = slices.DeleteFunc(named, func(path string) bool { return path == "" })
-	if len(named) == 0 && a.Profile.Outbox != "" {
-		return []string{a.Profile.Outbox}, nil
+// chooseOutboxes returns the named files, which must exist. Without own, it adds the profile's outbox.
+func (a *auditor) chooseOutboxes(own string, others []string) ([]string, error) {
+	named := slices.Clone(others)
+	if own != "" {
+		named = append(named, own)
 	}
 	for _, path := range named {
 		if _, err := os.Stat(path); err != nil {
 			return nil, problem.Errorf("outbox: %w; specify the file in which this institution's programs record the commands they send", err)
 		}
+	}
+	if own == "" && a.Profile.Outbox != "" {
+		named = append(named, a.Profile.Outbox)
 	}
 	return named, nil
 }
