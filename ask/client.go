@@ -29,6 +29,16 @@ type Config struct {
 	// Institution is your institution's name. It is required if the certificate does not contain
 	// the name, as with certificates issued by your own CA.
 	Institution string
+	// Host is for a guest: the institution whose nodes may read your identifiers. They get no facts.
+	Host string
+
+	// Mode is required for [Client.Decide]. In shadow, New also succeeds with unusable PEM files.
+	Mode Mode
+	// Deadline is how long a check of Decide may take, at most two seconds. Zero means 500 ms.
+	Deadline time.Duration
+	// OnResult, if set, gets each check that Decide has sent. In shadow, this is where the advice
+	// arrives. Several goroutines call it.
+	OnResult func(Payment, Result)
 
 	// nodesFile caches discovered addresses across restarts. Empty disables the cache.
 	nodesFile string
@@ -39,7 +49,7 @@ type Config struct {
 const (
 	// requestTimeout bounds a whole request, including retries.
 	requestTimeout = 2 * time.Second
-	// nodeTimeout is how long to wait for one node before trying the next.
+	// nodeTimeout is how long [Client.Call] waits for one node before trying the next.
 	nodeTimeout = 500 * time.Millisecond
 	// downTimeout replaces nodeTimeout while all nodes are known to be down, so that payments do
 	// not queue up behind hung nodes. It is still long enough for a node that has recovered to
@@ -61,10 +71,11 @@ var (
 
 // Client queries the nodes of one institution. It is safe for concurrent use.
 type Client struct {
-	config       Config
-	files        *identity.ClientTLSFiles
-	institutions []string // our institution, as a list for identity.CheckInstitution
-	nodes        atomic.Pointer[[]*node]
+	config Config
+	loaded atomic.Pointer[credentials]
+	hedges hedgeBudget
+	shadow shadowQueue
+	nodes  atomic.Pointer[[]*node]
 
 	ctx      context.Context
 	cancel   context.CancelFunc
@@ -88,6 +99,44 @@ func New(config Config) (*Client, error) {
 			return nil, problem.Errorf("%s: the path of a PEM file is required", file.key)
 		}
 	}
+	if config.Mode != "" && config.Mode != Shadow && config.Mode != Enforce {
+		return nil, errNoMode
+	}
+	if config.Deadline != 0 && (config.Deadline < 10*time.Millisecond || config.Deadline > requestTimeout) {
+		return nil, problem.Errorf("deadline: must be from 10 ms to 2 s")
+	}
+	if config.dial == nil {
+		// Keep-alive probes detect a dead connection before a request uses it.
+		config.dial = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 2 * time.Second, Count: 3}}).DialContext
+	}
+	c := &Client{config: config}
+	if _, err := c.credentials(); err != nil && config.Mode != Shadow {
+		return nil, err
+	}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.nodes.Store(&[]*node{})
+	c.setNodes(slices.Concat(config.Nodes, readSavedAddresses(config.nodesFile)))
+	if len(config.Nodes) == 1 {
+		c.startGoroutine(c.discoverNodes)
+	}
+	if config.Mode == Shadow {
+		c.shadow.start(c)
+	}
+	return c, nil
+}
+
+// credentials are the client's files, and the institution whose nodes it trusts.
+type credentials struct {
+	files       *identity.ClientTLSFiles
+	institution string
+}
+
+// credentials reads the files until that has succeeded once.
+func (c *Client) credentials() (*credentials, error) {
+	if loaded := c.loaded.Load(); loaded != nil {
+		return loaded, nil
+	}
+	config := &c.config
 	files, err := identity.OpenOwnFiles(identity.Files{CA: config.CA, Certificate: config.Certificate, Key: config.Key})
 	if err != nil {
 		return nil, err
@@ -96,18 +145,8 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if config.dial == nil {
-		// Keep-alive probes detect a dead connection before a request uses it.
-		config.dial = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 2 * time.Second, Count: 3}}).DialContext
-	}
-	c := &Client{config: config, files: files, institutions: []string{institution}}
-	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.nodes.Store(&[]*node{})
-	c.setNodes(slices.Concat(config.Nodes, readSavedAddresses(config.nodesFile)))
-	if len(config.Nodes) == 1 {
-		c.startGoroutine(c.discoverNodes)
-	}
-	return c, nil
+	c.loaded.CompareAndSwap(nil, &credentials{files, cmp.Or(config.Host, institution)})
+	return c.loaded.Load(), nil
 }
 
 // institutionName returns the institution named in the certificate, or the configured name if the
@@ -125,8 +164,9 @@ func institutionName(files *identity.ClientTLSFiles, configured string) (string,
 	return id.Institution, nil
 }
 
-// Close closes all connections. Pending requests fail.
+// Close closes all connections. Pending requests fail. It first waits up to five seconds for the queue of shadow.
 func (c *Client) Close() {
+	c.shadow.drain()
 	c.mu.Lock()
 	c.isClosed = true
 	c.mu.Unlock()
@@ -185,7 +225,7 @@ func (c *Client) discoverNodes() {
 	for wait := minBackoff; ; wait = min(2*wait, requestTimeout) {
 		canRetry := false
 		for _, n := range c.nodesInOrder() {
-			addresses, err := n.fetchNodeAddresses(c.ctx, c.institutions[0])
+			addresses, err := n.fetchNodeAddresses(c.ctx)
 			if err == nil {
 				first := c.config.Nodes[0]
 				addresses = slices.DeleteFunc(addresses, func(address string) bool { return address == first })
@@ -204,30 +244,24 @@ func (c *Client) discoverNodes() {
 }
 
 // Check asks whether a payment may proceed. It returns when ctx is done, or after two seconds at
-// the latest. Each node gets up to half a second before Check tries the next. While all nodes are
-// known to be down, Check allows only a tenth of a second per node and does not retry.
+// the latest. If a node has not answered after a quarter of that time, the next is asked as well.
+// While all nodes are known to be down, Check allows only a tenth of a second per node and does not retry.
 //
-// If Check returns an error, do not authorize. Verify the payer as for [StepUp].
+// If Check returns an error, do not authorize. Verify the payer as for [StepUp]. [Client.Decide] does
+// that for you, and is safe in shadow.
 func (c *Client) Check(ctx context.Context, p Payment) (Answer, error) {
+	if c.config.Host != "" {
+		p.Facts = nil
+	}
 	request, err := p.encode()
 	if err != nil {
 		return Answer{}, err
 	}
-	var best *checkResponse
-	err = c.send(ctx, "Checks/Check", request, func(body []byte) (fresh bool, err error) {
-		answer := &checkResponse{}
-		if err := answer.decode(body); err != nil {
-			return false, err
-		}
-		if best == nil || !answer.Stale || answer.AgeMillis < best.AgeMillis {
-			best = answer
-		}
-		return !answer.Stale, nil
-	})
-	if err != nil {
+	r := &race{client: c, request: request, header: p.header()}
+	if err := c.send(ctx, r.round); err != nil {
 		return Answer{}, err
 	}
-	return best.Answer, nil
+	return r.best.Answer, nil
 }
 
 // Call invokes any other API method, such as Decisions/ReportOutcomes. The request and response use
@@ -239,20 +273,19 @@ func (c *Client) Call(ctx context.Context, method string, request, response any)
 		return err
 	}
 	var answer json.RawMessage
-	err = c.send(ctx, method, body, func(body []byte) (bool, error) { return true, json.Unmarshal(body, &answer) })
+	handle := func(body []byte) error { return json.Unmarshal(body, &answer) }
+	err = c.send(ctx, func(ctx context.Context) error { return c.tryEachNode(ctx, method, body, handle) })
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal(answer, response)
 }
 
-// responseHandler processes a response body. fresh is false if the node's data may be out of date.
-// Another node should then be tried.
-type responseHandler func(body []byte) (fresh bool, err error)
+// responseHandler processes a response body.
+type responseHandler func(body []byte) error
 
-// send tries the nodes in turn, with backoff between rounds, until a round succeeds or time runs
-// out.
-func (c *Client) send(ctx context.Context, method string, request []byte, handle responseHandler) error {
+// send repeats a round of the nodes, with backoff, until it succeeds or time runs out.
+func (c *Client) send(ctx context.Context, round func(context.Context) error) error {
 	if c.ctx.Err() != nil {
 		return ErrClosed
 	}
@@ -271,7 +304,7 @@ func (c *Client) send(ctx context.Context, method string, request []byte, handle
 		defer cancelEarly()
 	}
 	for wait := minBackoff; ; wait = min(2*wait, maxBackoff) {
-		err := c.tryEachNode(ctx, method, request, handle)
+		err := round(ctx)
 		if err == nil {
 			return nil
 		}
@@ -288,39 +321,24 @@ func (c *Client) send(ctx context.Context, method string, request []byte, handle
 	}
 }
 
-// tryEachNode sends the request to each node once, stopping at the first fresh answer. It also
-// succeeds if all answers are stale.
+// tryEachNode sends the request to one node after the other, until one answers.
 func (c *Client) tryEachNode(ctx context.Context, method string, request []byte, handle responseHandler) error {
-	hasAnswer, noAnswer := false, &noAnswerError{}
+	noAnswer := &noAnswerError{}
 	nodes := c.nodesInOrder()
 	for i, n := range nodes {
-		if hasAnswer && n.state.Load() != ready {
-			continue // we already have a stale answer, and this node is not ready
+		err := n.send(ctx, len(nodes)-i-1, method, request, handle)
+		nodeErr, ok := errors.AsType[*nodeError](err)
+		if !ok {
+			return err // nil, or the other nodes would refuse it too
 		}
-		fresh, err := n.send(ctx, len(nodes)-i-1, method, request, handle)
-		if fresh {
-			return nil
-		}
-		state := unready
-		if err == nil {
-			hasAnswer = true
-		} else {
-			nodeErr, ok := errors.AsType[*nodeError](err)
-			if !ok {
-				return err // the other nodes would refuse it too
-			}
-			noAnswer.nodeErrors, state = append(noAnswer.nodeErrors, nodeErr), nodeErr.state
-		}
+		noAnswer.nodeErrors = append(noAnswer.nodeErrors, nodeErr)
 		if errors.Is(ctx.Err(), context.Canceled) {
 			break // cancellation is not the node's fault
 		}
-		c.recordFailure(n, state)
+		c.recordFailure(n, nodeErr.state)
 		if ctx.Err() != nil {
 			break
 		}
-	}
-	if hasAnswer {
-		return nil
 	}
 	return noAnswer
 }
@@ -359,6 +377,9 @@ func (c *Client) watchNode(n *node) {
 	}
 	c.startGoroutine(func() {
 		for wait := minBackoff; ; wait = min(2*wait, time.Second) {
+			if n.state.Load() == slow && !sleepWithJitter(c.ctx, maxBackoff) { // or the waiting checks would not notice
+				return
+			}
 			state := n.probeState(c.ctx)
 			if state == ready {
 				n.isWatched.Store(false) // before setState, so a new failure can start a watch

@@ -159,13 +159,13 @@ func TestNodeDiscovery(t *testing.T) {
 	})
 }
 
-func TestShortTimeoutIsSplitAmongNodes(t *testing.T) {
+func TestNextNodeIsAskedAfterAQuarterOfTheTime(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		network.net.SetUnresponsive(hostName(0), true)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		if answer, elapsed, err := checkPayment(ctx, c); err != nil || !answer.Authorize() || elapsed != 50*time.Millisecond {
+		if answer, elapsed, err := checkPayment(ctx, c); err != nil || !answer.Authorize() || elapsed != 25*time.Millisecond {
 			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
 	})
@@ -201,7 +201,7 @@ func TestStaleAnswerIsReturnedIfNoneIsFresh(t *testing.T) {
 		network.nodes[0].setAnswer(0, staleAnswer, false)
 		network.nodes[1].setAnswer(0, `{"advice":"deny","stale":true,"ageMs":"39000"}`, false)
 		network.net.SetUnresponsive(hostName(2), true)
-		for _, wait := range []time.Duration{nodeTimeout, 0, 0} {
+		for _, wait := range []time.Duration{requestTimeout, 0, 0} {
 			answer, elapsed, err := checkPayment(t.Context(), c)
 			if err != nil || !answer.Stale || answer.Authorize() || elapsed != wait {
 				t.Errorf("%+v, %v after %s; want an answer after %s", answer, err, elapsed, wait)
@@ -383,6 +383,7 @@ func TestBurstOfRequestsIsAnswered(t *testing.T) {
 // A request with too short a deadline fails, but the node must remain the first choice.
 func TestShortTimeoutDoesNotChangeNodeOrder(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
+		network.nodes[1].delay = 50 * time.Millisecond
 		network.nodes[0].delay = 50 * time.Millisecond
 		c := network.newClient(network.newConfig())
 		expiredCtx, cancel := context.WithTimeout(t.Context(), 0)

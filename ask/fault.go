@@ -60,10 +60,10 @@ func (n *node) transportError(err error) error {
 	if nodeErr, ok := errors.AsType[*nodeError](err); ok {
 		return nodeErr
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, context.DeadlineExceeded) || n.client.loaded.Load() == nil {
 		return &nodeError{state: unreachable, error: problem.Errorf("%s did not answer in time", n.address)}
 	}
-	explainedErr := identity.ExplainHandshake(n.tlsConfig(), n.client.files.Certificate, n.address, err)
+	explainedErr := identity.ExplainHandshake(n.tlsConfig(), n.client.config.Certificate, n.address, err)
 	if !errors.Is(err, explainedErr) { // only certificate problems are reworded
 		return &nodeError{error: explainedErr, state: unreachable, retryAfter: noRetry}
 	}

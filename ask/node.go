@@ -42,12 +42,15 @@ type node struct {
 	openRequests   chan struct{} // semaphore for requests in flight
 	openHandshakes chan struct{} // semaphore for handshakes in progress
 	state          atomic.Int32
-	isWatched      atomic.Bool // watchNode is polling this node
+	slowAfter      atomic.Int64 // a slow node is ready again once a probe takes less
+	answeredAt     atomic.Int64 // of its last check, in Unix nanoseconds
+	isWatched      atomic.Bool  // watchNode is polling this node
 }
 
 // Node states, in order of preference.
 const (
 	ready       int32 = iota // healthy, or not contacted yet
+	slow                     // a check was late
 	unready                  // responds, but is starting or stale
 	unreachable              // does not respond, or fails authentication
 )
@@ -69,6 +72,9 @@ func (c *Client) newNode(address string) *node {
 }
 
 func (n *node) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if _, err := n.client.credentials(); err != nil {
+		return nil, &nodeError{error: err, state: unreachable, retryAfter: noRetry}
+	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	defer context.AfterFunc(n.client.ctx, cancel)()
@@ -94,7 +100,8 @@ func (n *node) dial(ctx context.Context, network, address string) (net.Conn, err
 // tlsConfig returns the TLS configuration for one connection. The handshake succeeds only if the
 // peer is a node of our institution.
 func (n *node) tlsConfig() *tls.Config {
-	files := n.client.files
+	own := n.client.loaded.Load()
+	files := own.files
 	bundle := files.Current()
 	host, _, _ := net.SplitHostPort(n.address)
 	return &tls.Config{MinVersion: tls.VersionTLS13, ServerName: host, RootCAs: bundle.CAs,
@@ -110,7 +117,7 @@ func (n *node) tlsConfig() *tls.Config {
 			peer := state.PeerCertificates[0]
 			err := identity.CheckNode(bundle.Certificate.Leaf, peer)
 			if err == nil {
-				err = identity.CheckInstitution(peer, n.client.institutions)
+				err = identity.CheckInstitution(peer, []string{own.institution})
 			}
 			if err != nil {
 				return &nodeError{error: fmt.Errorf("%s: %w", n.address, err), state: unreachable, retryAfter: noRetry}
@@ -122,26 +129,30 @@ func (n *node) tlsConfig() *tls.Config {
 // send sends one request and passes the response to handle. remainingNodes is the number of nodes
 // not tried yet, and send leaves part of ctx's time for them. Time spent waiting for a free
 // connection does not count against the node's timeout.
-func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (isAnswerFresh bool, err error) {
+func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) error {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
-		return false, err
+		return err
 	}
 	defer func() { <-n.openRequests }()
 	timeout := timeoutPerNode(ctx, remainingNodes+1)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	data, err := n.call(ctx, http.MethodPost, "/risknet.v1."+method, request)
+	data, err := n.call(ctx, http.MethodPost, "/risknet.v1."+method, requestHeader, request)
 	if nodeErr, ok := errors.AsType[*nodeError](err); ok && timeout < minConclusiveTimeout && ctx.Err() != nil {
 		n.client.watchNode(n) // inconclusive; probe the node in the background
-		return false, &nodeError{error: nodeErr.error, state: ready, retryAfter: noRetry}
+		return &nodeError{error: nodeErr.error, state: ready, retryAfter: noRetry}
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
-	if isAnswerFresh, err = handle(data); err != nil {
-		return false, &nodeError{error: problem.Errorf("failed to parse the response from %s (%w); check that this is a node's listen.http address", n.address, err), state: unready, retryAfter: noRetry}
+	if err := handle(data); err != nil {
+		return n.unreadableError(err)
 	}
-	return isAnswerFresh, nil
+	return nil
+}
+
+func (n *node) unreadableError(err error) error {
+	return &nodeError{error: problem.Errorf("failed to parse the response from %s (%w); check that this is a node's listen.http address", n.address, err), state: unready, retryAfter: noRetry}
 }
 
 // waitForSlot waits until the node has fewer than [maxConnections] open requests.
@@ -169,18 +180,22 @@ func (n *node) waitForSlot(ctx context.Context, remainingNodes int) error {
 func (n *node) probeState(ctx context.Context) (state int32) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	_, err := n.call(ctx, http.MethodGet, "/readyz", nil)
+	began := time.Now()
+	_, err := n.call(ctx, http.MethodGet, "/readyz", requestHeader, nil)
 	if nodeErr, ok := errors.AsType[*nodeError](err); ok {
 		return nodeErr.state
+	}
+	if n.state.Load() == slow && time.Since(began) >= time.Duration(n.slowAfter.Load()) {
+		return slow
 	}
 	return ready
 }
 
 // fetchNodeAddresses returns the addresses of the institution's nodes from the network registry.
-func (n *node) fetchNodeAddresses(ctx context.Context, institution string) (addresses []string, err error) {
+func (n *node) fetchNodeAddresses(ctx context.Context) (addresses []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	data, err := n.call(ctx, http.MethodPost, "/risknet.v1.Registry/Network", []byte("{}"))
+	data, err := n.call(ctx, http.MethodPost, "/risknet.v1.Registry/Network", requestHeader, []byte("{}"))
 	if err != nil {
 		return nil, err
 	}
@@ -191,7 +206,7 @@ func (n *node) fetchNodeAddresses(ctx context.Context, institution string) (addr
 		return nil, err
 	}
 	for _, record := range network.Nodes {
-		if record.Institution == institution && record.HTTP != "" {
+		if record.Institution == n.client.loaded.Load().institution && record.HTTP != "" {
 			addresses = append(addresses, record.HTTP)
 		}
 	}
@@ -205,12 +220,12 @@ var requestHeader = http.Header{"Content-Type": {"application/json"}, "Idempoten
 
 // call performs one HTTP request. It does not follow redirects, because the body contains
 // identifiers.
-func (n *node) call(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+func (n *node) call(ctx context.Context, method, path string, header http.Header, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "https://"+n.address+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
-	request.Header = requestHeader
+	request.Header = header
 	response, err := n.transport.RoundTrip(request)
 	if err != nil {
 		return nil, n.transportError(err)

@@ -2,6 +2,9 @@ package ask
 
 import (
 	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -46,6 +49,8 @@ type Payment struct {
 	NoSubjects bool `json:"-"`
 	// Facts are for your institution's own rules. A value is a whole number, a string or a bool.
 	Facts map[string]any `json:"-"`
+	// Traceparent is the W3C header whose trace id the node stores. A malformed one is left out.
+	Traceparent string `json:"-"`
 }
 
 // Subject is one identifier in a payment.
@@ -60,6 +65,12 @@ type Subject struct {
 	// strict as the rule set's advice for errors.
 	Value string `json:"value,omitempty"`
 }
+
+// String leaves out the identifier, so that a payment can be logged.
+func (s Subject) String() string { return "ask.Subject(" + s.Role + ")" }
+
+// GoString is like String.
+func (s Subject) GoString() string { return s.String() }
 
 // Payer returns a subject that identifies the paying party.
 func Payer(kind, value string) Subject { return Subject{Kind: kind, Role: "payer", Value: value} }
@@ -110,4 +121,33 @@ func (p *Payment) encode() ([]byte, error) {
 		}
 	}
 	return json.Marshal(&request)
+}
+
+func (p *Payment) header() http.Header {
+	const traceparentBytes = 55
+	if len(p.Traceparent) != traceparentBytes || strings.Trim(p.Traceparent, "0123456789abcdef-") != "" {
+		return requestHeader
+	}
+	header := requestHeader.Clone()
+	header.Set("Traceparent", p.Traceparent)
+	return header
+}
+
+// withoutIdentifiers hides the identifiers in a node's error, also one that was passed as a kind by mistake.
+func (p *Payment) withoutIdentifiers(err error) error {
+	const shortest = 4
+	text := err.Error()
+	for _, s := range p.Subjects {
+		identifier := s.Value
+		if strings.Trim(s.Kind, "abcdefghijklmnopqrstuvwxyz_") != "" {
+			identifier = s.Kind
+		}
+		if len(identifier) >= shortest {
+			text = strings.ReplaceAll(text, identifier, "***")
+		}
+	}
+	if text == err.Error() {
+		return err
+	}
+	return errors.New(text)
 }
