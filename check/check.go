@@ -202,6 +202,9 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 			w.collectMatchingListings(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, firstInForce)
 		}
 		w.weighListings(s, firstInForce, isOverridden)
+		if w.view.ownLists != nil && !isOverridden {
+			w.addOwnLists(q, i)
+		}
 	}
 	return true
 }

@@ -107,6 +107,9 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 			lists = lists[1:]
 		}
 		w.weighListings(s, firstInForce, isOverridden)
+		if w.view.ownLists != nil && !isOverridden {
+			w.addOwnLists(p.query, i)
+		}
 	}
 	return w.verdict, &w.facts
 }

@@ -29,6 +29,7 @@ type View struct {
 	cacheStep   uint64                // sequence number of the last batch or reset; see membershipCache
 	filter      filter
 	exceptions  *Exceptions   // the institution's own exceptions
+	ownLists    *ownLists     // nil if there are none
 	identities  *Exceptions   // identity checks of payers; see identity.go
 	next        chan struct{} // closed when a newer view is in place
 }

@@ -45,6 +45,7 @@ var tableInputs = func() map[string]*tableField {
 			return textBetween(web.t, web.post(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
 		}},
 		"parts.html note": nil, "parts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
+		"own.html source": nil, "own.html file": nil,
 		"edit.html source": nil, "edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
 	}
 }()

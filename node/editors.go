@@ -14,6 +14,8 @@ var editorDoors = []string{
 	apiv1.Overrides_RemoveOverride_FullMethodName,
 	apiv1.Overrides_RemoveOverrides_FullMethodName,
 	apiv1.OwnRules_ChangeOwnRules_FullMethodName,
+	apiv1.OwnLists_ImportOwnList_FullMethodName,
+	apiv1.OwnLists_UndoOwnList_FullMethodName,
 }
 
 // requireEditor applies the setting "editors" to a caller whom the table has let in.

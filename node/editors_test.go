@@ -7,7 +7,7 @@ import (
 
 // A new method of these services is taken for a change, unless its name says that it reads.
 func TestOnlyEditorsChangeExceptionsAndOwnRules(t *testing.T) {
-	services := regexp.MustCompile(`\.(Overrides|OwnRules)/`)
+	services := regexp.MustCompile(`\.(Overrides|OwnRules|OwnLists)/`)
 	reads := regexp.MustCompile(`/(Get|List|Export|Copy)`)
 	a := newTestNode(t).access
 	own := a.creds.Identity.Institution

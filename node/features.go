@@ -26,6 +26,7 @@ import (
 	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/node/internal/ownlists"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
@@ -60,6 +61,7 @@ type features struct {
 	permits         *permits.Service
 	registry        *registry.Service
 	exceptions      *exceptions.Keeper
+	ownLists        *ownlists.Keeper
 	identityChecks  *exceptions.IdentityChecks
 	partners        *partners.Service
 	escrows         *escrows.Service
@@ -120,6 +122,9 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.exceptions, err = exceptions.New(f.env, n.store, n.checker, n.refreshKeys); err != nil {
+		return err
+	}
+	if f.ownLists, err = ownlists.Open(f.env, f.shared, n.checker, f.exceptions.UseScopes); err != nil {
 		return err
 	}
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
@@ -202,6 +207,8 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterPermitsServer(server, f.permits)
 	apiv1.RegisterRegistryServer(server, f.registry)
 	apiv1.RegisterOverridesServer(server, conflicts.OverridesServer{OverridesServer: f.exceptions, Log: f.steps})
+	apiv1.RegisterOwnListsServer(server, f.ownLists)
+	apiv1.RegisterAlertsServer(server, lookback.NewService(f.lookback))
 	apiv1.RegisterAttestationsServer(server, f.identityChecks)
 	apiv1.RegisterHoldsServer(server, conflicts.HoldsServer{HoldsServer: f.partners, Log: f.steps})
 	apiv1.RegisterEscrowsServer(server, conflicts.EscrowsServer{EscrowsServer: f.escrows, Log: f.steps})
@@ -271,4 +278,9 @@ func (f *features) openEscrows(merchantFinder *escrows.Network, ready func() err
 			return net.Origin, nil
 		}})
 	return err
+}
+
+// countLeftBehind returns the exceptions and entries of own lists that would end with the old token key.
+func (f *features) countLeftBehind(oldest, newest risk.Epoch) uint64 {
+	return f.exceptions.CountWithoutNewestToken(oldest, newest) + f.ownLists.CountBefore(newest) - f.ownLists.CountBefore(oldest)
 }

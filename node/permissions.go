@@ -234,6 +234,7 @@ var permissions = []Permission{
 
 	// These methods concern the institution's own payments, so even the hub may not call them.
 	{"/risknet.v1.Alerts/WatchAlerts", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Alerts/ListAlerts", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Imports/FindPaid", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Imports/JudgeImport", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Imports/NoteImport", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
@@ -263,6 +264,9 @@ var permissions = []Permission{
 	// A change must also be signed with a key of the institution, which a payment system lacks.
 	{"/risknet.v1.OwnRules/GetOwnRules", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.OwnRules/ChangeOwnRules", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.OwnLists/ListOwnLists", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.OwnLists/ImportOwnList", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.OwnLists/UndoOwnList", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 
 	// This request must also be signed with a key of the hub; see package drafts.
 	{"/risknet.v1.Drafts/KeepDrafts", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},

@@ -21,7 +21,6 @@ import (
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/siblings"
-	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/registry"
 	"github.com/risknet/risknet/node/serving"
 )
@@ -50,7 +49,6 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 		grpc.UnaryInterceptor(n.access.authorizeUnary),
 		grpc.StreamInterceptor(n.access.authorizeStream))...)
 	n.registerInstitutionServices(server, checks)
-	apiv1.RegisterAlertsServer(server, lookback.NewService(n.features.lookback))
 	apiv1.RegisterTokensServer(server, registry.NewTokens(n.features.env, n.store, n.keys))
 	apiv1.RegisterPartnerNodesServer(server, n.features.partners)
 	apiv1.RegisterEscrowNodesServer(server, n.features.escrows)

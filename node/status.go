@@ -28,7 +28,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		Listings: n.store.Count(), RulesVersion: view.ProgramVersion, Leader: stats.LeaderID,
 		Ready: n.ready() == nil, Server: n.recovery.self.raftServerID(), LedgerFrom: n.store.LedgerFrom(),
 		TokenEpochs: epochs, Term: stats.Term, CertificateExpiresAtMs: n.creds.Expires().UnixMilli(),
-		ExceptionsLeftBehind: n.features.exceptions.CountWithoutNewestToken(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
+		ExceptionsLeftBehind: n.features.countLeftBehind(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
 		ExceptionsAlone:  n.features.exceptions.OutdatedAlarm() != nil,
 		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
 		Alarms: n.alarms(), Raft: n.cfg.Listen.Raft, Process: n.process.String(),
@@ -67,7 +67,8 @@ func (n *Node) alarms() (messages []string) {
 		loadError(&n.creds.ReloadError),
 		loadError(&n.creds.RefusalError),
 		n.features.exceptions.KeyRotationAlarm(), // a new hashing key disabled some local overrides
-		n.rules.brake.Alarm(),                    // a new rule stopped too many legitimate payments and was reverted
+		n.features.ownLists.Alarm(n.keys.Current().Epochs()),
+		n.rules.brake.Alarm(), // a new rule stopped too many legitimate payments and was reverted
 		n.features.backups.Alarm(),
 		loadError(&n.rules.memory.tooSmallAlarm),
 		loadError(&n.replication.clocks.skewAlarm),

@@ -24,6 +24,182 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ListAlertsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the last answer of any of your nodes; empty for all alerts that are kept.
+	Cursor        string `protobuf:"bytes,1,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListAlertsRequest) Reset() {
+	*x = ListAlertsRequest{}
+	mi := &file_risknet_v1_check_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListAlertsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListAlertsRequest) ProtoMessage() {}
+
+func (x *ListAlertsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_check_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListAlertsRequest.ProtoReflect.Descriptor instead.
+func (*ListAlertsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ListAlertsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ListAlertsResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Alerts []*Alert               `protobuf:"bytes,1,rep,name=alerts,proto3" json:"alerts,omitempty"`
+	// Save it after you have handled the alerts.
+	Cursor string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// This node may have more alerts.
+	More bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
+	// The name of this node, and the other nodes of the institution.
+	Node          string       `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`
+	OtherNodes    []*AlertNode `protobuf:"bytes,5,rep,name=other_nodes,json=otherNodes,proto3" json:"other_nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListAlertsResponse) Reset() {
+	*x = ListAlertsResponse{}
+	mi := &file_risknet_v1_check_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListAlertsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListAlertsResponse) ProtoMessage() {}
+
+func (x *ListAlertsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_check_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListAlertsResponse.ProtoReflect.Descriptor instead.
+func (*ListAlertsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListAlertsResponse) GetAlerts() []*Alert {
+	if x != nil {
+		return x.Alerts
+	}
+	return nil
+}
+
+func (x *ListAlertsResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *ListAlertsResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *ListAlertsResponse) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ListAlertsResponse) GetOtherNodes() []*AlertNode {
+	if x != nil {
+		return x.OtherNodes
+	}
+	return nil
+}
+
+type AlertNode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Http          string                 `protobuf:"bytes,2,opt,name=http,proto3" json:"http,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertNode) Reset() {
+	*x = AlertNode{}
+	mi := &file_risknet_v1_check_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertNode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertNode) ProtoMessage() {}
+
+func (x *AlertNode) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_check_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertNode.ProtoReflect.Descriptor instead.
+func (*AlertNode) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *AlertNode) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AlertNode) GetHttp() string {
+	if x != nil {
+		return x.Http
+	}
+	return ""
+}
+
 type IdentityCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// passed; or failed, which ends what an earlier check has given.
@@ -48,7 +224,7 @@ type IdentityCheck struct {
 
 func (x *IdentityCheck) Reset() {
 	*x = IdentityCheck{}
-	mi := &file_risknet_v1_check_proto_msgTypes[0]
+	mi := &file_risknet_v1_check_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -60,7 +236,7 @@ func (x *IdentityCheck) String() string {
 func (*IdentityCheck) ProtoMessage() {}
 
 func (x *IdentityCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[0]
+	mi := &file_risknet_v1_check_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -73,7 +249,7 @@ func (x *IdentityCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityCheck.ProtoReflect.Descriptor instead.
 func (*IdentityCheck) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{0}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *IdentityCheck) GetResult() string {
@@ -137,7 +313,7 @@ type IdentityCheckResponse struct {
 
 func (x *IdentityCheckResponse) Reset() {
 	*x = IdentityCheckResponse{}
-	mi := &file_risknet_v1_check_proto_msgTypes[1]
+	mi := &file_risknet_v1_check_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -149,7 +325,7 @@ func (x *IdentityCheckResponse) String() string {
 func (*IdentityCheckResponse) ProtoMessage() {}
 
 func (x *IdentityCheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[1]
+	mi := &file_risknet_v1_check_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -162,7 +338,7 @@ func (x *IdentityCheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityCheckResponse.ProtoReflect.Descriptor instead.
 func (*IdentityCheckResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{1}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *IdentityCheckResponse) GetChanged() bool {
@@ -220,7 +396,7 @@ type Payment struct {
 
 func (x *Payment) Reset() {
 	*x = Payment{}
-	mi := &file_risknet_v1_check_proto_msgTypes[2]
+	mi := &file_risknet_v1_check_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -232,7 +408,7 @@ func (x *Payment) String() string {
 func (*Payment) ProtoMessage() {}
 
 func (x *Payment) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[2]
+	mi := &file_risknet_v1_check_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -245,7 +421,7 @@ func (x *Payment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payment.ProtoReflect.Descriptor instead.
 func (*Payment) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{2}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Payment) GetTransactionId() string {
@@ -363,7 +539,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_risknet_v1_check_proto_msgTypes[3]
+	mi := &file_risknet_v1_check_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +551,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[3]
+	mi := &file_risknet_v1_check_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +564,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Subject) GetKind() string {
@@ -448,7 +624,7 @@ type AskedToken struct {
 
 func (x *AskedToken) Reset() {
 	*x = AskedToken{}
-	mi := &file_risknet_v1_check_proto_msgTypes[4]
+	mi := &file_risknet_v1_check_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +636,7 @@ func (x *AskedToken) String() string {
 func (*AskedToken) ProtoMessage() {}
 
 func (x *AskedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[4]
+	mi := &file_risknet_v1_check_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +649,7 @@ func (x *AskedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedToken.ProtoReflect.Descriptor instead.
 func (*AskedToken) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AskedToken) GetKind() string {
@@ -538,7 +714,7 @@ type CheckRequest struct {
 
 func (x *CheckRequest) Reset() {
 	*x = CheckRequest{}
-	mi := &file_risknet_v1_check_proto_msgTypes[5]
+	mi := &file_risknet_v1_check_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +726,7 @@ func (x *CheckRequest) String() string {
 func (*CheckRequest) ProtoMessage() {}
 
 func (x *CheckRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[5]
+	mi := &file_risknet_v1_check_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +739,7 @@ func (x *CheckRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckRequest.ProtoReflect.Descriptor instead.
 func (*CheckRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CheckRequest) GetPayment() *Payment {
@@ -703,7 +879,7 @@ type CheckResponse struct {
 
 func (x *CheckResponse) Reset() {
 	*x = CheckResponse{}
-	mi := &file_risknet_v1_check_proto_msgTypes[6]
+	mi := &file_risknet_v1_check_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -715,7 +891,7 @@ func (x *CheckResponse) String() string {
 func (*CheckResponse) ProtoMessage() {}
 
 func (x *CheckResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[6]
+	mi := &file_risknet_v1_check_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -728,7 +904,7 @@ func (x *CheckResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResponse.ProtoReflect.Descriptor instead.
 func (*CheckResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CheckResponse) GetAdvice() string {
@@ -952,7 +1128,7 @@ type OtherInstitution struct {
 
 func (x *OtherInstitution) Reset() {
 	*x = OtherInstitution{}
-	mi := &file_risknet_v1_check_proto_msgTypes[7]
+	mi := &file_risknet_v1_check_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -964,7 +1140,7 @@ func (x *OtherInstitution) String() string {
 func (*OtherInstitution) ProtoMessage() {}
 
 func (x *OtherInstitution) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[7]
+	mi := &file_risknet_v1_check_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -977,7 +1153,7 @@ func (x *OtherInstitution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OtherInstitution.ProtoReflect.Descriptor instead.
 func (*OtherInstitution) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OtherInstitution) GetName() string {
@@ -1022,7 +1198,7 @@ type StandingListing struct {
 
 func (x *StandingListing) Reset() {
 	*x = StandingListing{}
-	mi := &file_risknet_v1_check_proto_msgTypes[8]
+	mi := &file_risknet_v1_check_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1210,7 @@ func (x *StandingListing) String() string {
 func (*StandingListing) ProtoMessage() {}
 
 func (x *StandingListing) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[8]
+	mi := &file_risknet_v1_check_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1223,7 @@ func (x *StandingListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingListing.ProtoReflect.Descriptor instead.
 func (*StandingListing) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StandingListing) GetToken() []byte {
@@ -1110,7 +1286,7 @@ type Weight struct {
 
 func (x *Weight) Reset() {
 	*x = Weight{}
-	mi := &file_risknet_v1_check_proto_msgTypes[9]
+	mi := &file_risknet_v1_check_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1298,7 @@ func (x *Weight) String() string {
 func (*Weight) ProtoMessage() {}
 
 func (x *Weight) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[9]
+	mi := &file_risknet_v1_check_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1311,7 @@ func (x *Weight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Weight.ProtoReflect.Descriptor instead.
 func (*Weight) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Weight) GetSubject() int32 {
@@ -1279,7 +1455,7 @@ type Reason struct {
 
 func (x *Reason) Reset() {
 	*x = Reason{}
-	mi := &file_risknet_v1_check_proto_msgTypes[10]
+	mi := &file_risknet_v1_check_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1467,7 @@ func (x *Reason) String() string {
 func (*Reason) ProtoMessage() {}
 
 func (x *Reason) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[10]
+	mi := &file_risknet_v1_check_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1480,7 @@ func (x *Reason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reason.ProtoReflect.Descriptor instead.
 func (*Reason) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Reason) GetRule() string {
@@ -1485,7 +1661,7 @@ type Matched struct {
 
 func (x *Matched) Reset() {
 	*x = Matched{}
-	mi := &file_risknet_v1_check_proto_msgTypes[11]
+	mi := &file_risknet_v1_check_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1497,7 +1673,7 @@ func (x *Matched) String() string {
 func (*Matched) ProtoMessage() {}
 
 func (x *Matched) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[11]
+	mi := &file_risknet_v1_check_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1510,7 +1686,7 @@ func (x *Matched) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Matched.ProtoReflect.Descriptor instead.
 func (*Matched) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Matched) GetKind() string {
@@ -1555,7 +1731,7 @@ type RuleTrace struct {
 
 func (x *RuleTrace) Reset() {
 	*x = RuleTrace{}
-	mi := &file_risknet_v1_check_proto_msgTypes[12]
+	mi := &file_risknet_v1_check_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1743,7 @@ func (x *RuleTrace) String() string {
 func (*RuleTrace) ProtoMessage() {}
 
 func (x *RuleTrace) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[12]
+	mi := &file_risknet_v1_check_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1580,7 +1756,7 @@ func (x *RuleTrace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleTrace.ProtoReflect.Descriptor instead.
 func (*RuleTrace) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RuleTrace) GetRule() string {
@@ -1621,7 +1797,7 @@ type CheckBatchRequest struct {
 
 func (x *CheckBatchRequest) Reset() {
 	*x = CheckBatchRequest{}
-	mi := &file_risknet_v1_check_proto_msgTypes[13]
+	mi := &file_risknet_v1_check_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1633,7 +1809,7 @@ func (x *CheckBatchRequest) String() string {
 func (*CheckBatchRequest) ProtoMessage() {}
 
 func (x *CheckBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[13]
+	mi := &file_risknet_v1_check_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1646,7 +1822,7 @@ func (x *CheckBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckBatchRequest.ProtoReflect.Descriptor instead.
 func (*CheckBatchRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CheckBatchRequest) GetChecks() []*CheckRequest {
@@ -1666,7 +1842,7 @@ type CheckBatchResponse struct {
 
 func (x *CheckBatchResponse) Reset() {
 	*x = CheckBatchResponse{}
-	mi := &file_risknet_v1_check_proto_msgTypes[14]
+	mi := &file_risknet_v1_check_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1854,7 @@ func (x *CheckBatchResponse) String() string {
 func (*CheckBatchResponse) ProtoMessage() {}
 
 func (x *CheckBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[14]
+	mi := &file_risknet_v1_check_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1867,7 @@ func (x *CheckBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckBatchResponse.ProtoReflect.Descriptor instead.
 func (*CheckBatchResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CheckBatchResponse) GetChecks() []*CheckResponse {
@@ -1713,7 +1889,7 @@ type WatchAlertsRequest struct {
 
 func (x *WatchAlertsRequest) Reset() {
 	*x = WatchAlertsRequest{}
-	mi := &file_risknet_v1_check_proto_msgTypes[15]
+	mi := &file_risknet_v1_check_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1901,7 @@ func (x *WatchAlertsRequest) String() string {
 func (*WatchAlertsRequest) ProtoMessage() {}
 
 func (x *WatchAlertsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[15]
+	mi := &file_risknet_v1_check_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1914,7 @@ func (x *WatchAlertsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAlertsRequest.ProtoReflect.Descriptor instead.
 func (*WatchAlertsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WatchAlertsRequest) GetAfter() uint64 {
@@ -1808,7 +1984,7 @@ type Alert struct {
 
 func (x *Alert) Reset() {
 	*x = Alert{}
-	mi := &file_risknet_v1_check_proto_msgTypes[16]
+	mi := &file_risknet_v1_check_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1996,7 @@ func (x *Alert) String() string {
 func (*Alert) ProtoMessage() {}
 
 func (x *Alert) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_check_proto_msgTypes[16]
+	mi := &file_risknet_v1_check_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +2009,7 @@ func (x *Alert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alert.ProtoReflect.Descriptor instead.
 func (*Alert) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_check_proto_rawDescGZIP(), []int{16}
+	return file_risknet_v1_check_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Alert) GetCursor() uint64 {
@@ -1995,7 +2171,19 @@ var File_risknet_v1_check_proto protoreflect.FileDescriptor
 const file_risknet_v1_check_proto_rawDesc = "" +
 	"\n" +
 	"\x16risknet/v1/check.proto\x12\n" +
-	"risknet.v1\x1a\x1cgoogle/protobuf/struct.proto\x1a\x17risknet/v1/common.proto\"\xe2\x01\n" +
+	"risknet.v1\x1a\x1cgoogle/protobuf/struct.proto\x1a\x17risknet/v1/common.proto\"+\n" +
+	"\x11ListAlertsRequest\x12\x16\n" +
+	"\x06cursor\x18\x01 \x01(\tR\x06cursor\"\xb7\x01\n" +
+	"\x12ListAlertsResponse\x12)\n" +
+	"\x06alerts\x18\x01 \x03(\v2\x11.risknet.v1.AlertR\x06alerts\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x12\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\x12\x12\n" +
+	"\x04node\x18\x04 \x01(\tR\x04node\x126\n" +
+	"\vother_nodes\x18\x05 \x03(\v2\x15.risknet.v1.AlertNodeR\n" +
+	"otherNodes\"3\n" +
+	"\tAlertNode\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04http\x18\x02 \x01(\tR\x04http\"\xe2\x01\n" +
 	"\rIdentityCheck\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
@@ -2193,9 +2381,11 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x05Check\x12\x18.risknet.v1.CheckRequest\x1a\x19.risknet.v1.CheckResponse\x12K\n" +
 	"\n" +
 	"CheckBatch\x12\x1d.risknet.v1.CheckBatchRequest\x1a\x1e.risknet.v1.CheckBatchResponse\x12P\n" +
-	"\vCheckStream\x12\x1d.risknet.v1.CheckBatchRequest\x1a\x1e.risknet.v1.CheckBatchResponse(\x010\x012L\n" +
+	"\vCheckStream\x12\x1d.risknet.v1.CheckBatchRequest\x1a\x1e.risknet.v1.CheckBatchResponse(\x010\x012\x99\x01\n" +
 	"\x06Alerts\x12B\n" +
-	"\vWatchAlerts\x12\x1e.risknet.v1.WatchAlertsRequest\x1a\x11.risknet.v1.Alert0\x012`\n" +
+	"\vWatchAlerts\x12\x1e.risknet.v1.WatchAlertsRequest\x1a\x11.risknet.v1.Alert0\x01\x12K\n" +
+	"\n" +
+	"ListAlerts\x12\x1d.risknet.v1.ListAlertsRequest\x1a\x1e.risknet.v1.ListAlertsResponse2`\n" +
 	"\fAttestations\x12P\n" +
 	"\x10AddIdentityCheck\x12\x19.risknet.v1.IdentityCheck\x1a!.risknet.v1.IdentityCheckResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
@@ -2211,66 +2401,73 @@ func file_risknet_v1_check_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_check_proto_rawDescData
 }
 
-var file_risknet_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_risknet_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_risknet_v1_check_proto_goTypes = []any{
-	(*IdentityCheck)(nil),         // 0: risknet.v1.IdentityCheck
-	(*IdentityCheckResponse)(nil), // 1: risknet.v1.IdentityCheckResponse
-	(*Payment)(nil),               // 2: risknet.v1.Payment
-	(*Subject)(nil),               // 3: risknet.v1.Subject
-	(*AskedToken)(nil),            // 4: risknet.v1.AskedToken
-	(*CheckRequest)(nil),          // 5: risknet.v1.CheckRequest
-	(*CheckResponse)(nil),         // 6: risknet.v1.CheckResponse
-	(*OtherInstitution)(nil),      // 7: risknet.v1.OtherInstitution
-	(*StandingListing)(nil),       // 8: risknet.v1.StandingListing
-	(*Weight)(nil),                // 9: risknet.v1.Weight
-	(*Reason)(nil),                // 10: risknet.v1.Reason
-	(*Matched)(nil),               // 11: risknet.v1.Matched
-	(*RuleTrace)(nil),             // 12: risknet.v1.RuleTrace
-	(*CheckBatchRequest)(nil),     // 13: risknet.v1.CheckBatchRequest
-	(*CheckBatchResponse)(nil),    // 14: risknet.v1.CheckBatchResponse
-	(*WatchAlertsRequest)(nil),    // 15: risknet.v1.WatchAlertsRequest
-	(*Alert)(nil),                 // 16: risknet.v1.Alert
-	nil,                           // 17: risknet.v1.CheckRequest.FactsEntry
-	(*Scope)(nil),                 // 18: risknet.v1.Scope
-	(*Exit)(nil),                  // 19: risknet.v1.Exit
-	(*Taken)(nil),                 // 20: risknet.v1.Taken
-	(*structpb.Value)(nil),        // 21: google.protobuf.Value
+	(*ListAlertsRequest)(nil),     // 0: risknet.v1.ListAlertsRequest
+	(*ListAlertsResponse)(nil),    // 1: risknet.v1.ListAlertsResponse
+	(*AlertNode)(nil),             // 2: risknet.v1.AlertNode
+	(*IdentityCheck)(nil),         // 3: risknet.v1.IdentityCheck
+	(*IdentityCheckResponse)(nil), // 4: risknet.v1.IdentityCheckResponse
+	(*Payment)(nil),               // 5: risknet.v1.Payment
+	(*Subject)(nil),               // 6: risknet.v1.Subject
+	(*AskedToken)(nil),            // 7: risknet.v1.AskedToken
+	(*CheckRequest)(nil),          // 8: risknet.v1.CheckRequest
+	(*CheckResponse)(nil),         // 9: risknet.v1.CheckResponse
+	(*OtherInstitution)(nil),      // 10: risknet.v1.OtherInstitution
+	(*StandingListing)(nil),       // 11: risknet.v1.StandingListing
+	(*Weight)(nil),                // 12: risknet.v1.Weight
+	(*Reason)(nil),                // 13: risknet.v1.Reason
+	(*Matched)(nil),               // 14: risknet.v1.Matched
+	(*RuleTrace)(nil),             // 15: risknet.v1.RuleTrace
+	(*CheckBatchRequest)(nil),     // 16: risknet.v1.CheckBatchRequest
+	(*CheckBatchResponse)(nil),    // 17: risknet.v1.CheckBatchResponse
+	(*WatchAlertsRequest)(nil),    // 18: risknet.v1.WatchAlertsRequest
+	(*Alert)(nil),                 // 19: risknet.v1.Alert
+	nil,                           // 20: risknet.v1.CheckRequest.FactsEntry
+	(*Scope)(nil),                 // 21: risknet.v1.Scope
+	(*Exit)(nil),                  // 22: risknet.v1.Exit
+	(*Taken)(nil),                 // 23: risknet.v1.Taken
+	(*structpb.Value)(nil),        // 24: google.protobuf.Value
 }
 var file_risknet_v1_check_proto_depIdxs = []int32{
-	3,  // 0: risknet.v1.IdentityCheck.subjects:type_name -> risknet.v1.Subject
-	4,  // 1: risknet.v1.Subject.tokens:type_name -> risknet.v1.AskedToken
-	18, // 2: risknet.v1.AskedToken.scope:type_name -> risknet.v1.Scope
-	2,  // 3: risknet.v1.CheckRequest.payment:type_name -> risknet.v1.Payment
-	3,  // 4: risknet.v1.CheckRequest.subjects:type_name -> risknet.v1.Subject
-	17, // 5: risknet.v1.CheckRequest.facts:type_name -> risknet.v1.CheckRequest.FactsEntry
-	10, // 6: risknet.v1.CheckResponse.reasons:type_name -> risknet.v1.Reason
-	12, // 7: risknet.v1.CheckResponse.trace:type_name -> risknet.v1.RuleTrace
-	9,  // 8: risknet.v1.CheckResponse.weights:type_name -> risknet.v1.Weight
-	7,  // 9: risknet.v1.CheckResponse.other_institution:type_name -> risknet.v1.OtherInstitution
-	10, // 10: risknet.v1.OtherInstitution.unlisted:type_name -> risknet.v1.Reason
-	8,  // 11: risknet.v1.OtherInstitution.standing:type_name -> risknet.v1.StandingListing
-	19, // 12: risknet.v1.Reason.exit:type_name -> risknet.v1.Exit
-	20, // 13: risknet.v1.Reason.taken:type_name -> risknet.v1.Taken
-	11, // 14: risknet.v1.Reason.matched:type_name -> risknet.v1.Matched
-	5,  // 15: risknet.v1.CheckBatchRequest.checks:type_name -> risknet.v1.CheckRequest
-	6,  // 16: risknet.v1.CheckBatchResponse.checks:type_name -> risknet.v1.CheckResponse
-	4,  // 17: risknet.v1.Alert.token:type_name -> risknet.v1.AskedToken
-	21, // 18: risknet.v1.CheckRequest.FactsEntry.value:type_name -> google.protobuf.Value
-	5,  // 19: risknet.v1.Checks.Check:input_type -> risknet.v1.CheckRequest
-	13, // 20: risknet.v1.Checks.CheckBatch:input_type -> risknet.v1.CheckBatchRequest
-	13, // 21: risknet.v1.Checks.CheckStream:input_type -> risknet.v1.CheckBatchRequest
-	15, // 22: risknet.v1.Alerts.WatchAlerts:input_type -> risknet.v1.WatchAlertsRequest
-	0,  // 23: risknet.v1.Attestations.AddIdentityCheck:input_type -> risknet.v1.IdentityCheck
-	6,  // 24: risknet.v1.Checks.Check:output_type -> risknet.v1.CheckResponse
-	14, // 25: risknet.v1.Checks.CheckBatch:output_type -> risknet.v1.CheckBatchResponse
-	14, // 26: risknet.v1.Checks.CheckStream:output_type -> risknet.v1.CheckBatchResponse
-	16, // 27: risknet.v1.Alerts.WatchAlerts:output_type -> risknet.v1.Alert
-	1,  // 28: risknet.v1.Attestations.AddIdentityCheck:output_type -> risknet.v1.IdentityCheckResponse
-	24, // [24:29] is the sub-list for method output_type
-	19, // [19:24] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	19, // 0: risknet.v1.ListAlertsResponse.alerts:type_name -> risknet.v1.Alert
+	2,  // 1: risknet.v1.ListAlertsResponse.other_nodes:type_name -> risknet.v1.AlertNode
+	6,  // 2: risknet.v1.IdentityCheck.subjects:type_name -> risknet.v1.Subject
+	7,  // 3: risknet.v1.Subject.tokens:type_name -> risknet.v1.AskedToken
+	21, // 4: risknet.v1.AskedToken.scope:type_name -> risknet.v1.Scope
+	5,  // 5: risknet.v1.CheckRequest.payment:type_name -> risknet.v1.Payment
+	6,  // 6: risknet.v1.CheckRequest.subjects:type_name -> risknet.v1.Subject
+	20, // 7: risknet.v1.CheckRequest.facts:type_name -> risknet.v1.CheckRequest.FactsEntry
+	13, // 8: risknet.v1.CheckResponse.reasons:type_name -> risknet.v1.Reason
+	15, // 9: risknet.v1.CheckResponse.trace:type_name -> risknet.v1.RuleTrace
+	12, // 10: risknet.v1.CheckResponse.weights:type_name -> risknet.v1.Weight
+	10, // 11: risknet.v1.CheckResponse.other_institution:type_name -> risknet.v1.OtherInstitution
+	13, // 12: risknet.v1.OtherInstitution.unlisted:type_name -> risknet.v1.Reason
+	11, // 13: risknet.v1.OtherInstitution.standing:type_name -> risknet.v1.StandingListing
+	22, // 14: risknet.v1.Reason.exit:type_name -> risknet.v1.Exit
+	23, // 15: risknet.v1.Reason.taken:type_name -> risknet.v1.Taken
+	14, // 16: risknet.v1.Reason.matched:type_name -> risknet.v1.Matched
+	8,  // 17: risknet.v1.CheckBatchRequest.checks:type_name -> risknet.v1.CheckRequest
+	9,  // 18: risknet.v1.CheckBatchResponse.checks:type_name -> risknet.v1.CheckResponse
+	7,  // 19: risknet.v1.Alert.token:type_name -> risknet.v1.AskedToken
+	24, // 20: risknet.v1.CheckRequest.FactsEntry.value:type_name -> google.protobuf.Value
+	8,  // 21: risknet.v1.Checks.Check:input_type -> risknet.v1.CheckRequest
+	16, // 22: risknet.v1.Checks.CheckBatch:input_type -> risknet.v1.CheckBatchRequest
+	16, // 23: risknet.v1.Checks.CheckStream:input_type -> risknet.v1.CheckBatchRequest
+	18, // 24: risknet.v1.Alerts.WatchAlerts:input_type -> risknet.v1.WatchAlertsRequest
+	0,  // 25: risknet.v1.Alerts.ListAlerts:input_type -> risknet.v1.ListAlertsRequest
+	3,  // 26: risknet.v1.Attestations.AddIdentityCheck:input_type -> risknet.v1.IdentityCheck
+	9,  // 27: risknet.v1.Checks.Check:output_type -> risknet.v1.CheckResponse
+	17, // 28: risknet.v1.Checks.CheckBatch:output_type -> risknet.v1.CheckBatchResponse
+	17, // 29: risknet.v1.Checks.CheckStream:output_type -> risknet.v1.CheckBatchResponse
+	19, // 30: risknet.v1.Alerts.WatchAlerts:output_type -> risknet.v1.Alert
+	1,  // 31: risknet.v1.Alerts.ListAlerts:output_type -> risknet.v1.ListAlertsResponse
+	4,  // 32: risknet.v1.Attestations.AddIdentityCheck:output_type -> risknet.v1.IdentityCheckResponse
+	27, // [27:33] is the sub-list for method output_type
+	21, // [21:27] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_check_proto_init() }
@@ -2279,15 +2476,15 @@ func file_risknet_v1_check_proto_init() {
 		return
 	}
 	file_risknet_v1_common_proto_init()
-	file_risknet_v1_check_proto_msgTypes[6].OneofWrappers = []any{}
-	file_risknet_v1_check_proto_msgTypes[10].OneofWrappers = []any{}
+	file_risknet_v1_check_proto_msgTypes[9].OneofWrappers = []any{}
+	file_risknet_v1_check_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_check_proto_rawDesc), len(file_risknet_v1_check_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

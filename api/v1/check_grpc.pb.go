@@ -205,6 +205,7 @@ var Checks_ServiceDesc = grpc.ServiceDesc{
 
 const (
 	Alerts_WatchAlerts_FullMethodName = "/risknet.v1.Alerts/WatchAlerts"
+	Alerts_ListAlerts_FullMethodName  = "/risknet.v1.Alerts/ListAlerts"
 )
 
 // AlertsClient is the client API for Alerts service.
@@ -218,6 +219,9 @@ type AlertsClient interface {
 	// and, with follow, those that come. Whoever was cut off goes on behind the last
 	// cursor that it has read.
 	WatchAlerts(ctx context.Context, in *WatchAlertsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Alert], error)
+	// ListAlerts gives up to 256 of this node's alerts. Ask each node of your institution in turn, with the
+	// cursor that the one before has returned.
+	ListAlerts(ctx context.Context, in *ListAlertsRequest, opts ...grpc.CallOption) (*ListAlertsResponse, error)
 }
 
 type alertsClient struct {
@@ -247,6 +251,16 @@ func (c *alertsClient) WatchAlerts(ctx context.Context, in *WatchAlertsRequest, 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Alerts_WatchAlertsClient = grpc.ServerStreamingClient[Alert]
 
+func (c *alertsClient) ListAlerts(ctx context.Context, in *ListAlertsRequest, opts ...grpc.CallOption) (*ListAlertsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListAlertsResponse)
+	err := c.cc.Invoke(ctx, Alerts_ListAlerts_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AlertsServer is the server API for Alerts service.
 // All implementations must embed UnimplementedAlertsServer
 // for forward compatibility.
@@ -258,6 +272,9 @@ type AlertsServer interface {
 	// and, with follow, those that come. Whoever was cut off goes on behind the last
 	// cursor that it has read.
 	WatchAlerts(*WatchAlertsRequest, grpc.ServerStreamingServer[Alert]) error
+	// ListAlerts gives up to 256 of this node's alerts. Ask each node of your institution in turn, with the
+	// cursor that the one before has returned.
+	ListAlerts(context.Context, *ListAlertsRequest) (*ListAlertsResponse, error)
 	mustEmbedUnimplementedAlertsServer()
 }
 
@@ -270,6 +287,9 @@ type UnimplementedAlertsServer struct{}
 
 func (UnimplementedAlertsServer) WatchAlerts(*WatchAlertsRequest, grpc.ServerStreamingServer[Alert]) error {
 	return status.Error(codes.Unimplemented, "method WatchAlerts not implemented")
+}
+func (UnimplementedAlertsServer) ListAlerts(context.Context, *ListAlertsRequest) (*ListAlertsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListAlerts not implemented")
 }
 func (UnimplementedAlertsServer) mustEmbedUnimplementedAlertsServer() {}
 func (UnimplementedAlertsServer) testEmbeddedByValue()                {}
@@ -303,13 +323,36 @@ func _Alerts_WatchAlerts_Handler(srv interface{}, stream grpc.ServerStream) erro
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Alerts_WatchAlertsServer = grpc.ServerStreamingServer[Alert]
 
+func _Alerts_ListAlerts_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListAlertsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AlertsServer).ListAlerts(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Alerts_ListAlerts_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AlertsServer).ListAlerts(ctx, req.(*ListAlertsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Alerts_ServiceDesc is the grpc.ServiceDesc for Alerts service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
 var Alerts_ServiceDesc = grpc.ServiceDesc{
 	ServiceName: "risknet.v1.Alerts",
 	HandlerType: (*AlertsServer)(nil),
-	Methods:     []grpc.MethodDesc{},
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ListAlerts",
+			Handler:    _Alerts_ListAlerts_Handler,
+		},
+	},
 	Streams: []grpc.StreamDesc{
 		{
 			StreamName:    "WatchAlerts",

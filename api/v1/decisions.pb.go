@@ -50,7 +50,9 @@ type Decision struct {
 	Products      string `protobuf:"bytes,11,opt,name=products,proto3" json:"products,omitempty"`
 	ProductsInUse bool   `protobuf:"varint,12,opt,name=products_in_use,json=productsInUse,proto3" json:"products_in_use,omitempty"`
 	// Each fact that the own rule set declared, by name. The value is empty if it was missing or unreadable.
-	OwnFacts      map[string]string `protobuf:"bytes,13,rep,name=own_facts,json=ownFacts,proto3" json:"own_facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	OwnFacts map[string]string `protobuf:"bytes,13,rep,name=own_facts,json=ownFacts,proto3" json:"own_facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// From the header traceparent of a single check: 32 hex digits.
+	TraceId       string `protobuf:"bytes,14,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -174,6 +176,13 @@ func (x *Decision) GetOwnFacts() map[string]string {
 		return x.OwnFacts
 	}
 	return nil
+}
+
+func (x *Decision) GetTraceId() string {
+	if x != nil {
+		return x.TraceId
+	}
+	return ""
 }
 
 // Facts are what rules could read of some subjects, such as payee.listed.
@@ -1171,7 +1180,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xb5\x04\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xd0\x04\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1186,7 +1195,8 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	" \x03(\v2\x1a.risknet.v1.PaymentOutcomeR\boutcomes\x12\x1a\n" +
 	"\bproducts\x18\v \x01(\tR\bproducts\x12&\n" +
 	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\x12?\n" +
-	"\town_facts\x18\r \x03(\v2\".risknet.v1.Decision.OwnFactsEntryR\bownFacts\x1a;\n" +
+	"\town_facts\x18\r \x03(\v2\".risknet.v1.Decision.OwnFactsEntryR\bownFacts\x12\x19\n" +
+	"\btrace_id\x18\x0e \x01(\tR\atraceId\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc1\x05\n" +

@@ -50,3 +50,6 @@ func (x *CheckResponse) NetworkPart() *CheckResponse {
 	part.BrakedRules = slices.DeleteFunc(part.BrakedRules, isOwnRule)
 	return part
 }
+
+// OwnListPrefix begins the id of each [OwnList].
+const OwnListPrefix = "here-"

@@ -106,9 +106,22 @@ func TestEveryOperatorPageIsTyped(t *testing.T) {
 				t.Fatal(err)
 			}
 			name := folder + "/" + strings.TrimSuffix(strings.TrimSuffix(filepath.Base(page), ".md"), ".zh-CN")
-			if slices.ContainsFunc(guideBlocks(string(text)), isShell) && !slices.Contains(typed, name) {
+			commands := slices.DeleteFunc(guideBlocks(string(text)), func(b guideBlock) bool { return !isShell(b) })
+			if len(commands) > countTypedByTranscripts(t, name) && !slices.Contains(typed, name) {
 				t.Errorf("no script in %s types the commands of %s", pageScripts, page)
 			}
 		}
 	}
+}
+
+func countTypedByTranscripts(t *testing.T, page string) (blocks int) {
+	transcripts, _ := filepath.Glob("testdata/transcripts/*.txt")
+	for _, transcript := range transcripts {
+		text, err := os.ReadFile(transcript)
+		if err != nil {
+			t.Fatal(err)
+		}
+		blocks += strings.Count(string(text), "\n@ "+page+".md ")
+	}
+	return blocks
 }

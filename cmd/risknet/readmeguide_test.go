@@ -43,7 +43,7 @@ func TestReadmeGuide(t *testing.T) {
 		if !strings.Contains(lines.Text(), ": http://127.0.0.1:") {
 			continue
 		}
-		if linkCount++; linkCount == 3 {
+		if linkCount++; linkCount == 4 {
 			fmt.Printf("the demo of the README was up after %s\n", time.Since(start).Round(time.Second))
 			if err := syscall.Kill(-command.Process.Pid, syscall.SIGINT); err != nil {
 				t.Error(err)
@@ -53,7 +53,7 @@ func TestReadmeGuide(t *testing.T) {
 	// `go run` always fails after Ctrl-C. If the program itself also failed, its exit status
 	// appears on standard error.
 	err = command.Wait()
-	if linkCount != 3 || strings.Contains(stderr.String(), "exit status") {
+	if linkCount != 4 || strings.Contains(stderr.String(), "exit status") {
 		t.Errorf("the demo ended with %v and %d links, and printed\n%s%s", err, linkCount, output, stderr.String())
 	}
 }

@@ -126,7 +126,7 @@ func makeCloneDir(t *testing.T) string {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	for _, part := range []string{"docs", "examples"} {
+	for _, part := range []string{"docs", "examples", "sdk"} {
 		if err := os.Symlink(filepath.Join(module, part), filepath.Join(dir, part)); err != nil {
 			t.Fatal(err)
 		}

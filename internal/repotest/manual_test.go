@@ -93,7 +93,7 @@ var (
 	// translatedPattern matches the pages that need a Chinese version.
 	translatedPattern = regexp.MustCompile(`^(README|docs/(README|how-it-works|limits|mistakes|trust/data-protection|(start|integrate|desk|hub|deploy)/.*))\.md$`)
 	// notTranslatedYet are the exceptions.
-	notTranslatedYet = []string{"docs/integrate/java.md", "docs/integrate/python.md", "docs/hub/admit.md", "docs/deploy/join.md"}
+	notTranslatedYet = []string{"docs/hub/admit.md", "docs/deploy/join.md"}
 
 	fencedBlock  = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
 	headingMarks = regexp.MustCompile(`(?m)^#+ `)

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
@@ -146,6 +147,10 @@ func (h *Handler) newContext(r *http.Request) (context.Context, context.CancelFu
 	ctx, err := withPerson(peer.NewContext(r.Context(), p), r.Header)
 	if err != nil {
 		return nil, nil, err
+	}
+	if trace := r.Header["Traceparent"]; trace != nil {
+		known, _ := metadata.FromIncomingContext(ctx)
+		ctx = metadata.NewIncomingContext(ctx, metadata.Join(known, metadata.MD{"traceparent": trace}))
 	}
 	if version := r.Header.Get("Connect-Protocol-Version"); version != "" && version != "1" {
 		return nil, nil, status.Errorf(codes.InvalidArgument, "Connect-Protocol-Version: %q is not supported; use version 1", version)

@@ -52,6 +52,9 @@ func (r *Recorder) IsEnabled() bool { return r.logs != nil && r.logs.keepsDecisi
 // RequestState is a [Recorder]'s per-request state. A request can contain many checks. A goroutine can
 // reuse its RequestState for the next request.
 type RequestState struct {
+	// TraceID is stored with the answers, until [Recorder.End].
+	TraceID string
+
 	now                time.Time
 	nowMillis          int64  // now in Unix ms; 0 until an answer has an id
 	idText             IDText // the newest id
@@ -125,6 +128,7 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 		e.writeForJournal(&q.Payment, answer)
 	} else {
 		e.writeDecision(caller, q, answer)
+		e.writeText(14, req.TraceID)
 		keys = [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}
 	}
 	log := r.logs.Advised
@@ -178,6 +182,7 @@ func (r *Recorder) reserve(req *RequestState) bool {
 
 // End must be called after the last answer to a request.
 func (r *Recorder) End(req *RequestState) {
+	req.TraceID = ""
 	if req.skipped > 0 {
 		r.skippedSinceGap.Add(req.skipped)
 		r.skippedTotal.Add(req.skipped)

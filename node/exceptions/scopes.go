@@ -76,3 +76,19 @@ func (s *replicatedSet) addScopes(extra scopeSet) {
 		s.onNewScopes()
 	}
 }
+
+// UseScopes makes checks look up the scopes of the institution's own lists too. The caller repeats it at
+// each start.
+func (k *Keeper) UseScopes(scopes []risk.Scope) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if old := k.scopesInUse(); len(old.union(scopes)) == len(old) {
+		return
+	}
+	for part := range encodeParts(nil, scopes) {
+		if err := k.file.appendPart(part); err != nil {
+			k.Log.Warn("cannot save the scopes of an own list", "error", err)
+		}
+	}
+	k.addScopes(scopes)
+}

@@ -47,6 +47,8 @@ func (k *Keeper) MoreAlerts() <-chan struct{} {
 // for a slow client.
 const alertsPerRead = 256
 
+var errNoJournal = rpcerror.Errorf(problem.WrongState, "alerts are unavailable because this node's journal is disabled; set journal.keep and journal.bytes")
+
 // WatchAlerts sends the alerts after a cursor. If req.Follow is set, it then keeps streaming new
 // alerts.
 func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerStreamingServer[apiv1.Alert]) error {
@@ -54,7 +56,7 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 		return rpcerror.From(err, problem.Invalid)
 	}
 	if s.keeper == nil {
-		return rpcerror.Errorf(problem.WrongState, "alerts are unavailable because this node's journal is disabled; set journal.keep and journal.bytes")
+		return errNoJournal
 	}
 	lastSent := req.After
 	send := func(alert *apiv1.Alert) error {

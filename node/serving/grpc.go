@@ -71,6 +71,7 @@ func (s *Service) check(ctx context.Context, request []byte) (any, error) {
 	started := s.shedder.clock()
 	scratch := s.takeScratch(s.config.CallerOf(ctx))
 	defer s.releaseScratch(scratch)
+	scratch.recorderState.TraceID = traceID(ctx)
 	response := &reply{}
 	if err := s.answer(ctx, scratch, request, response); err != nil {
 		return nil, s.metrics.countError(err)

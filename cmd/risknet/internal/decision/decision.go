@@ -42,6 +42,7 @@ type decisionJSON struct {
 	Answer          apiv1.Answer         `json:"answer"`
 	Facts           []factsJSON          `json:"facts"`
 	OwnFacts        map[string]string    `json:"own_facts,omitempty"` // empty if missing or unreadable
+	TraceID         string               `json:"trace_id,omitempty"`
 	Outcomes        []outcomeJSON        `json:"outcomes"`
 	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
@@ -103,6 +104,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		Answer:   apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})),
 		Facts:    []factsJSON{},
 		OwnFacts: d.OwnFacts,
+		TraceID:  d.TraceId,
 		Outcomes: []outcomeJSON{},
 	}
 	for _, s := range d.Subjects {
@@ -153,6 +155,9 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs),
 		cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
 	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
+	if out.TraceID != "" {
+		cli.Printf(w, "trace id: %s\n", out.TraceID)
+	}
 	fmt.Fprintf(w, "%s: %s\n", cli.Tr("asked"), strings.Join(queryText(d), ", "))
 	printCheckAnswer(w, out.Answer, out.Payment.Currency)
 	printRules(w, out.Answer, conditions)

@@ -88,7 +88,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 	noteSuspended(cmd, result)
 	if err != nil {
 		noteUndoCommand(cmd, result)
-		return err
+		return suggestOnlyHere(err)
 	}
 	if rejectErr != nil {
 		return rejectErr

@@ -31,6 +31,7 @@ type importOptions struct {
 	shared.ImportMode
 	kind                   string
 	rejects                string
+	onlyHere               string
 	table                  *cli.TableFlags
 	acceptsBroadValues     bool
 	acceptsRoundedNumbers  bool
@@ -71,6 +72,7 @@ Your nodes then deny them until the listing expires or is lifted.`,
 			"  risknet list import --format csv --column id=merchant --column tel=phone --column why=note merchants.csv\n" +
 			"  risknet list import --format csv --column domain=domain --column since=listed --column until=delisted --sync domains.csv\n" +
 			"  risknet list import --kind ip --here deny our-own-blacklist.txt\n" +
+			"  risknet list import --kind phone --only-here deny --sync our-own-blacklist.txt\n" +
 			"  risknet list import --format un-xml --expires 90d --sync consolidated.xml\n" +
 			"  risknet list import --format ofac-sdn --expires 90d --sync sdn.csv alt.csv",
 		Args: validateImportArgs,
@@ -87,6 +89,7 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	flags.BoolVar(&o.acceptsRecentPayees, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
 	flags.BoolVar(&o.Sync, "sync", false,
 		"also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
+	flags.StringVar(&o.onlyHere, "only-here", "", "report nothing, and only make your own nodes give at least this `advice`; needs no signing key, and works at every stage")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		flags.String(f.Name, f.Value, f.Usage)
@@ -116,7 +119,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	if err != nil {
 		return err
 	}
-	ownExceptions, err := parseOwnAdvice(o.OwnAdvice)
+	ownExceptions, err := o.adviceHere(cmd)
 	if err != nil {
 		return err
 	}
@@ -159,6 +162,10 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		Own:          ownExceptions,
 		AskCodeTable: cli.NewCodeTablePrompt(cmd),
 	}
+	if o.onlyHere != "" {
+		own := ownListImport{&o, cmd, im, rejects, m}
+		return cli.WithNode(cmd, func(c *client.Client) error { return own.run(c, path, lines, in) })
+	}
 	c, comparison, err := o.connect(cmd, path, im, lines, in)
 	if err != nil {
 		return err
@@ -178,7 +185,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	}
 	if err := errors.Join(err, rejects.Close()); err != nil {
 		noteUnfinished(cmd, result, rejects)
-		return err
+		return suggestOnlyHere(err)
 	}
 	noteEarlierRuns(cmd, c, im.Reporter, result)
 	out := shared.NewImportJSON(result, rejects, time.Since(start))

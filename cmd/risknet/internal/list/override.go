@@ -287,6 +287,7 @@ func newOverrideListCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
+				noteOwnLists(cmd, c)
 				return emitOverrides(cmd, c, list, "")
 			})
 		},

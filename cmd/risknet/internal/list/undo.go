@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
@@ -46,6 +47,7 @@ required number of hub keys (usually two). In an emergency, the hub can add --su
 only one key and suspends the listings at once. The suspension ends with --resume and the same range,
 or when the import is undone.`,
 		Example: "  risknet list undo 51-57\n" +
+			"  risknet list undo here-3fa2c4d1\n" +
 			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
 			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
 		Args: cobra.MaximumNArgs(1),
@@ -118,6 +120,9 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 }
 
 func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
+	if len(args) == 1 && strings.HasPrefix(args[0], apiv1.OwnListPrefix) {
+		return cli.WithNode(cmd, func(c *client.Client) error { return undoOwnList(cmd, c, o, args[0]) })
+	}
 	undoRange, err := o.parseRange(cmd, args)
 	if err != nil {
 		return err

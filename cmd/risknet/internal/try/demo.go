@@ -32,8 +32,8 @@ func NewDemoCommand() *cobra.Command {
 running until you press Ctrl-C: it checks simulated payments, lists a merchant from time to
 time, and lets a node fail and recover.
 
-The demo prints links to the web consoles of an acquirer, the hub and the auditor. Open them in
-your browser.
+The demo prints links to the web consoles of an acquirer, the hub and the auditor, and to a
+desk for a team. Open them in your browser.
 
 The demo's files are temporary, and are removed when it exits. With 3 nodes, they use less than
 500 MB of disk space.`,

@@ -1,0 +1,59 @@
+package check
+
+import (
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+)
+
+// ownLists has the entries that an institution has imported only for itself.
+type ownLists struct {
+	// byAdvice has a set for each advice in use, so that no entry can replace a stricter or longer one.
+	byAdvice []*Exceptions
+	texts    map[string][2]string // of each import, in English and Chinese
+}
+
+// SetOwnLists replaces the entries of the institution's own lists. They add their advice to an answer, and
+// hide nothing. The Comment of an entry is the id of its import.
+func (c *Checker) SetOwnLists(entries []ExceptionChange) {
+	lists := &ownLists{texts: map[string][2]string{}}
+	byAdvice := map[risk.Advice][]ExceptionChange{}
+	for _, e := range entries {
+		if _, hasTexts := lists.texts[e.Comment]; !hasTexts {
+			english, chinese := i18n.Both("on an own list of this institution (%s)", e.Comment)
+			lists.texts[e.Comment] = [2]string{english, chinese}
+		}
+		e.Keep = e.Expires
+		byAdvice[e.Advice] = append(byAdvice[e.Advice], e)
+	}
+	for advice := risk.Deny; advice > risk.Allow; advice-- {
+		if set, _ := c.EmptyExceptions().With(0, byAdvice[advice]); set.Len() > 0 {
+			lists.byAdvice = append(lists.byAdvice, set)
+		}
+	}
+	if len(entries) == 0 {
+		lists = nil
+	}
+	c.updateView(func(v *View) bool {
+		v.ownLists = lists
+		return true
+	})
+}
+
+// addOwnLists adds a reason for each advice that the own lists have about a subject.
+func (w *workspace) addOwnLists(q *Query, subject int) {
+	lists := w.view.ownLists
+	if !w.checker.exceptionsApplyTo(q) {
+		return
+	}
+	asked := q.Subjects[subject].Asked
+	for _, set := range lists.byAdvice {
+		for i := range asked {
+			fingerprint := w.checker.hasher.fingerprintOf(asked[i].Kind, &asked[i].Token)
+			if e, isInForce := set.find(fingerprint, Key{asked[i].Kind, asked[i].Token}, w.now); isInForce {
+				texts := lists.texts[e.Comment]
+				w.addReason(risk.Reason{Rule: risk.ReasonOverride, Advice: e.Advice, Text: texts[0], TextZH: texts[1], Subject: subject, Expires: e.Expires})
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package client
+
+import (
+	"context"
+	"crypto/ed25519"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+)
+
+// OwnRules returns the history of the institution's own rule sets, with the text of the given set. An
+// empty set means the one in force.
+func (c *Client) OwnRules(ctx context.Context, set string) (*apiv1.OwnRulesStatus, error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
+		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{Set: set})
+	})
+	if status.Code(err) == codes.Unimplemented {
+		return nil, problem.Errorf("endpoint: your node runs an earlier version, which has no own rules; upgrade it first")
+	}
+	return out, err
+}
+
+// ChangeOwnRules signs a call with the profile's key, and sends it. The caller sets Change, and After
+// from [apiv1.OwnRulesStatus.InForce].
+func (c *Client) ChangeOwnRules(ctx context.Context, call *apiv1.OwnRulesCall) (*apiv1.OwnRulesStatus, error) {
+	_, keys, err := c.Profile().Signers()
+	if err != nil {
+		return nil, err
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	call.NetworkId, call.TimeMs = network.NetworkId, wallclock.Now().UnixMilli()
+	data, err := call.MarshalVT()
+	if err != nil {
+		return nil, err
+	}
+	request := &apiv1.ChangeOwnRulesRequest{
+		Call:      data,
+		Key:       publicKey(keys[0].Public().(ed25519.PublicKey)).ID().String(),
+		Signature: ed25519.Sign(keys[0], append([]byte(apiv1.OwnRulesDomain), data...)),
+	}
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
+		return apiv1.NewOwnRulesClient(conn).ChangeOwnRules(ctx, request)
+	})
+}
+
+// OwnLists returns the imports that only the institution's own nodes have, the oldest first.
+func (c *Client) OwnLists(ctx context.Context) ([]*apiv1.OwnList, error) {
+	_, lists, err := c.findOwnLists(ctx)
+	return lists, err
+}
+
+// findOwnLists also returns the node that has answered. A change goes to that node, once.
+func (c *Client) findOwnLists(ctx context.Context) (node apiv1.OwnListsClient, lists []*apiv1.OwnList, err error) {
+	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		node = apiv1.NewOwnListsClient(conn)
+		response, err := node.ListOwnLists(ctx, &apiv1.ListOwnListsRequest{})
+		lists = response.GetLists()
+		return err
+	})
+	if status.Code(err) == codes.Unimplemented {
+		err = problem.Errorf("endpoint: your node runs an earlier version, which has no own lists; upgrade it first")
+	}
+	return node, lists, err
+}
+
+// ImportOwnList puts all parts of a list in force at the institution's nodes, or none.
+func (c *Client) ImportOwnList(ctx context.Context, list *apiv1.OwnList, parts []*apiv1.OwnListPart) (*apiv1.OwnListsResponse, error) {
+	node, _, err := c.findOwnLists(ctx)
+	if err != nil {
+		return nil, err
+	}
+	stream, err := node.ImportOwnList(ctx)
+	if err != nil {
+		return ownListsResult(nil, err)
+	}
+	for _, part := range parts {
+		if stream.Send(&apiv1.OwnListPart{List: list, Groups: part.Groups}) != nil {
+			break // CloseAndRecv says why
+		}
+		list = nil
+	}
+	return ownListsResult(stream.CloseAndRecv())
+}
+
+// UndoOwnList takes an import back. The imports that it has replaced return.
+func (c *Client) UndoOwnList(ctx context.Context, id string) (*apiv1.OwnListsResponse, error) {
+	node, _, err := c.findOwnLists(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return ownListsResult(node.UndoOwnList(ctx, &apiv1.UndoOwnListRequest{Id: id}))
+}
+
+func ownListsResult(response *apiv1.OwnListsResponse, err error) (*apiv1.OwnListsResponse, error) {
+	if err != nil {
+		return nil, &CallError{Status: status.Convert(err)}
+	}
+	return response, nil
+}

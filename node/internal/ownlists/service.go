@@ -1,0 +1,169 @@
+package ownlists
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
+)
+
+func (k *Keeper) ListOwnLists(ctx context.Context, _ *apiv1.ListOwnListsRequest) (*apiv1.OwnListsResponse, error) {
+	k.records.Refresh(ctx)
+	return &apiv1.OwnListsResponse{Lists: k.inForce()}, nil
+}
+
+// upload is an import that is being received.
+type upload struct {
+	list  *apiv1.OwnList
+	parts []string
+	bytes int
+}
+
+var errFull = rpcerror.Errorf(problem.TooMuch, "only-here: your own lists would have more than about four million entries; replace earlier imports with --sync, or undo some that risknet override list shows")
+
+func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
+	if u.list == nil {
+		given := part.List
+		u.list = &apiv1.OwnList{Source: given.GetSource(), Advice: given.GetAdvice(), Entries: given.GetEntries(), Epoch: given.GetEpoch(), Sync: given.GetSync()}
+	}
+	part.List = nil
+	value, err := part.MarshalVT()
+	if err == nil {
+		_, err = decodePart(u.list, value)
+	}
+	if err = cmp.Or(err, wire.KnownFieldsOnly(part)); err != nil {
+		return rpcerror.From(err, problem.Invalid)
+	}
+	for _, group := range part.Groups {
+		u.list.ExpiresAtMs = max(u.list.ExpiresAtMs, group.ExpiresAtMs)
+	}
+	u.parts, u.bytes = append(u.parts, string(value)), u.bytes+len(value)+tokenBytes
+	switch {
+	case u.list.Advice == risk.Allow.String() || len(u.list.Source) > risk.MaxNameBytes:
+		return rpcerror.Errorf(problem.Invalid, "only-here: needs an advice stricter than allow, and a source of at most %d bytes", risk.MaxNameBytes)
+	case u.list.ExpiresAtMs > now+risk.MaxListingMillis:
+		return rpcerror.Errorf(problem.Invalid, "expires: the expiry time is more than five years away; no listing may last that long")
+	case u.bytes > maxBytes:
+		return errFull
+	}
+	return nil
+}
+
+func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPart, apiv1.OwnListsResponse]) error {
+	ctx, now, u := stream.Context(), k.Now().UnixMilli(), &upload{}
+	if err := loop.Receive(stream, func(part *apiv1.OwnListPart) error { return u.add(part, now) }); err != nil {
+		return err
+	}
+	if u.list.GetExpiresAtMs() <= now {
+		return rpcerror.Errorf(problem.Invalid, "only-here: the list has no entry that would be in force; check the file and its dates")
+	}
+	list := u.list
+	list.Id, list.AtMs = fmt.Sprintf("%s%08x", apiv1.OwnListPrefix, rand.Uint32()), now
+	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
+	k.records.Refresh(ctx)
+	err := k.records.Change(func() ([]shared.Record, error) { return k.read().recordsFor(u) })
+	if status.Code(err) == codes.ResourceExhausted && k.read().bytes()+u.bytes > maxBytes {
+		return errFull
+	}
+	if err != nil {
+		return err
+	}
+	k.Log.Info("an own list was imported", "import", list.Id, "entries", list.Entries, "advice", list.Advice, "by", list.By)
+	return stream.SendAndClose(k.confirm(ctx, list, true))
+}
+
+func (s stored) bytes() (total int) {
+	for _, parts := range s.parts {
+		for _, part := range parts {
+			total += len(part)
+		}
+	}
+	return total
+}
+
+// recordsFor keeps the imports that a sync replaces, for an undo. It removes those that these had replaced.
+func (s stored) recordsFor(u *upload) (records []shared.Record, err error) {
+	list, endsAt := u.list, u.list.ExpiresAtMs
+	for _, old := range s.lists {
+		switch {
+		case !list.Sync || old.Source != list.Source:
+		case s.replacerOf(old.Id) != nil:
+			records = append(records, removalsOf(old)...)
+		default:
+			list.Replaces = append(list.Replaces, old.Id)
+			endsAt = max(endsAt, s.ends[old.Id]) // or the old one would return
+		}
+	}
+	for i, part := range u.parts {
+		records = append(records, shared.Record{ID: partID(list.Id, uint32(i)), Value: part, EndsAt: endsAt})
+	}
+	head, err := list.MarshalVT()
+	return append(records, shared.Record{ID: list.Id, Value: string(head), EndsAt: endsAt}), err
+}
+
+func removalsOf(list *apiv1.OwnList) []shared.Record {
+	records := []shared.Record{{ID: list.Id, IsRemoved: true}}
+	for i := range list.Parts {
+		records = append(records, shared.Record{ID: partID(list.Id, i), IsRemoved: true})
+	}
+	return records
+}
+
+func (k *Keeper) UndoOwnList(ctx context.Context, req *apiv1.UndoOwnListRequest) (*apiv1.OwnListsResponse, error) {
+	k.records.Refresh(ctx)
+	var list *apiv1.OwnList
+	err := k.records.Change(func() ([]shared.Record, error) {
+		lists := k.read().unreplaced()
+		i := slices.IndexFunc(lists, func(l *apiv1.OwnList) bool { return l.Id == req.Id })
+		if i < 0 {
+			return nil, rpcerror.Errorf(problem.NotFound, "import: %.40q is not in force; see your own lists with risknet override list", req.Id)
+		}
+		list = lists[i]
+		return removalsOf(list), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	k.Log.Info("the import of an own list was undone", "import", list.Id, "by", k.Caller(ctx).Name)
+	return k.confirm(ctx, list, false), nil
+}
+
+const siblingTimeout = 10 * time.Second
+
+// confirm waits until the other nodes have a change, and names those that have not confirmed it.
+func (k *Keeper) confirm(ctx context.Context, list *apiv1.OwnList, isInForce bool) *apiv1.OwnListsResponse {
+	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
+	defer cancel()
+	siblings, _ := k.Siblings() // the change is made in any case
+	hasIt, _ := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (bool, error) {
+		for {
+			theirs, err := apiv1.NewOwnListsClient(conn).ListOwnLists(ctx, &apiv1.ListOwnListsRequest{})
+			if err != nil || slices.ContainsFunc(theirs.Lists, func(l *apiv1.OwnList) bool { return l.Id == list.Id }) == isInForce {
+				return err == nil, err
+			}
+			env.Pause(ctx, siblingTimeout/50)
+		}
+	})
+	response := &apiv1.OwnListsResponse{Lists: k.inForce(), Changed: list}
+	for i, sibling := range siblings {
+		if !hasIt[i] {
+			response.LaggingNodes = append(response.LaggingNodes, sibling.Name)
+		}
+	}
+	return response
+}

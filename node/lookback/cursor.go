@@ -1,0 +1,67 @@
+package lookback
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/node/wire"
+)
+
+// A program has one cursor for all its nodes, such as "3fa2c4d1:17,9b0e7a55:4". Each node reads and
+// changes only the part that begins with its id.
+
+var cursorPart = regexp.MustCompile(`^([0-9a-f]{8}):(\d{1,19})$`)
+
+// splitCursor returns the position of a node, and the parts of the others.
+func splitCursor(cursor, node string) (after uint64, others []string, err error) {
+	for part := range strings.FieldsFuncSeq(strings.TrimSpace(cursor), func(r rune) bool { return r == ',' }) {
+		switch match := cursorPart.FindStringSubmatch(part); {
+		case match == nil:
+			return 0, nil, rpcerror.Errorf(problem.Invalid, "cursor: is not one that a node has given; pass it on unchanged, or an empty one to begin anew")
+		case match[1] == node:
+			after, _ = strconv.ParseUint(match[2], 10, 64) // 19 digits fit
+		default:
+			others = append(others, part)
+		}
+	}
+	return after, others, nil
+}
+
+// ListAlerts returns a page of this node's alerts.
+func (s *Service) ListAlerts(_ context.Context, req *apiv1.ListAlertsRequest) (*apiv1.ListAlertsResponse, error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
+		return nil, rpcerror.From(err, problem.Invalid)
+	}
+	if s.keeper == nil {
+		return nil, errNoJournal
+	}
+	node := s.keeper.ID.String()[:8]
+	after, parts, err := splitCursor(req.Cursor, node)
+	if err != nil {
+		return nil, err
+	}
+	response := &apiv1.ListAlertsResponse{Node: s.keeper.Config.Name}
+	if response.Alerts, response.More, err = s.alertsAfter(after); err != nil {
+		return nil, err
+	}
+	for _, alert := range response.Alerts {
+		after = alert.Cursor
+	}
+	parts = append(parts, fmt.Sprint(node, ":", after))
+	slices.Sort(parts)
+	response.Cursor = strings.Join(parts, ",")
+	siblings, err := s.keeper.Siblings()
+	for _, sibling := range siblings {
+		if sibling.HTTP != "" {
+			response.OtherNodes = append(response.OtherNodes, &apiv1.AlertNode{Name: sibling.Name, Http: sibling.HTTP})
+		}
+	}
+	return response, err
+}
