@@ -3,6 +3,7 @@
 package examples
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ const (
 	listedMerchant = "0102/4712"
 
 	allowVerdict    = "allow, response code 00, decision [0-9a-f]{32}"
+	ownVerdict      = "your own system decides"
 	noAnswerVerdict = "step_up, because no node has answered.*"
 )
 
@@ -21,13 +23,7 @@ func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 	n := startNetwork(t)
 	n.addRelays() // the programs reach the nodes through TCP relays
 	n.report("merchant", listedMerchant)
-	programs := runningPrograms{t: t}
-	for _, e := range examples {
-		t.Run("start "+e.name, func(t *testing.T) {
-			requireInstalled(t, e.requirements...)
-			programs.programs = append(programs.programs, n.start(t, e))
-		})
-	}
+	programs := n.startExamples()
 	programs.wantVerdict("a good merchant", goodMerchant, allowVerdict)
 	programs.wantVerdict("a blacklisted merchant", listedMerchant, "step_up, response code 01, decision [0-9a-f]{32}")
 	programs.forEach("a merchant without an acquirer code", func(t *testing.T, p *program) {
@@ -42,11 +38,60 @@ func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 		n.run("testnet", "cut", "--dir", "net", "--node", node)
 	}
 	programs.wantVerdict("nodes without a connection to the others", goodMerchant, "step_up, response code 01, .*; the node has lost touch with the others")
-	for _, node := range []string{"n2", "n3"} {
-		n.run("testnet", "heal", "--dir", "net", "--node", node)
-	}
+	n.testnet("heal", "n3")
+	programs.wantVerdict("a stale node before a fresh one", goodMerchant, allowVerdict)
+	n.testnet("heal", "n2")
 	n.run("institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-	programs.wantVerdict("a suspended institution", goodMerchant, "allow, response code 00, .*; your institution is not in production yet or is suspended: ignore this answer")
+	programs.wantVerdict("a suspended institution", goodMerchant, ownVerdict)
+}
+
+func (n *network) startExamples(environment ...string) runningPrograms {
+	t := n.t
+	programs := runningPrograms{t: t}
+	for _, e := range examples {
+		e.environment = environment
+		t.Run("start "+e.name, func(t *testing.T) {
+			requireInstalled(t, e.requirements...)
+			programs.programs = append(programs.programs, n.start(t, e))
+		})
+	}
+	return programs
+}
+
+func TestProgramsStopNoPaymentInShadow(t *testing.T) {
+	n := startNetwork(t)
+	n.testnet("kill", "n2", "n3")
+	n.startExamples("RISKNET_MODE=shadow").forEach("no node", func(t *testing.T, p *program) {
+		if lines := p.sendPayment(t, goodMerchant); lines[len(lines)-1] != ownVerdict {
+			t.Errorf("got %q", lines)
+		}
+	})
+}
+
+func TestProgramsStepUpOnAnUnknownAdvice(t *testing.T) {
+	n := startNetwork(t)
+	address := n.startMock("nodes/n2", unknownAdvice())
+	n.nodes[1] = node{API: address, HTTP: address}
+	n.nodes[2] = n.nodes[1]
+	n.startExamples().wantVerdict("a later version", goodMerchant, "step_up, response code 05, decision d1")
+}
+
+// Two payments that fail at the same time must not put the dead node first again.
+func TestNodeJSPassesOverADeadNode(t *testing.T) {
+	e := examples[2]
+	requireInstalled(t, e.requirements...)
+	n := startNetworkStaleAfter(t, "30s")
+	p := n.start(t, e)
+	n.testnet("kill", "n2")
+	_, _ = fmt.Fprintf(p.stdin, "A 1 %[1]s\nB 1 %[1]s\n", goodMerchant)
+	for verdicts := 0; verdicts < 2; {
+		if !strings.HasPrefix(<-p.lines, "127.") {
+			verdicts++
+		}
+	}
+	if lines := p.sendPayment(t, goodMerchant); len(lines) != 1 {
+		t.Errorf("got %q, want a verdict without a failure", lines)
+	}
 }
 
 func testNodeFailures(n *network, programs runningPrograms) {

@@ -10,15 +10,17 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // network consists of one node of the institution "hub" and two nodes of "member-1". Each node is a
 // separate process. The tests control the network through the command line, as a user would.
 type network struct {
-	t           *testing.T
-	dir         string // directory of this test; the network is in net/
-	nodes       []node
-	disconnects []func() // one per relay; drops its open connections
+	t          *testing.T
+	dir        string // directory of this test; the network is in net/
+	nodes      []node
+	relays     []*relay // of n2's API and HTTP, then of n3's
+	staleAfter string
 }
 
 // binDir holds the compiled risknet binary and the compiled Go example.
@@ -29,12 +31,15 @@ func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "examples")
 	if err == nil {
 		binDir = dir
-		build := exec.Command("go", "build", "-o", binDir, "./cmd/risknet")
+		build := exec.Command("go", "build", "-o", binDir, "./cmd/risknet", "./examples/testdata/driver")
 		build.Dir, build.Stdout, build.Stderr = "..", os.Stdout, os.Stderr
 		err = build.Run()
 	}
 	if err == nil {
 		err = buildGo(filepath.Join(dir, "go"))
+	}
+	if err == nil {
+		err = findLibraries()
 	}
 	if err == nil {
 		code = m.Run()
@@ -47,9 +52,15 @@ func TestMain(m *testing.M) {
 
 type node struct{ Name, API, HTTP, Resp string }
 
+// startNetwork makes an isolated node report stale data after two seconds instead of thirty.
 func startNetwork(t *testing.T) *network {
 	t.Helper()
-	n := &network{t: t, dir: t.TempDir()}
+	return startNetworkStaleAfter(t, "2s")
+}
+
+func startNetworkStaleAfter(t *testing.T, age string) *network {
+	t.Helper()
+	n := &network{t: t, dir: t.TempDir(), staleAfter: age}
 	t.Cleanup(func() {
 		if _, err := os.Stat(n.path("net", "testnet.json")); err == nil {
 			down := exec.Command(filepath.Join(binDir, "risknet"), "testnet", "down", "--dir", "net") // t.Context is already cancelled
@@ -77,15 +88,29 @@ func (n *network) addRelays() {
 	for i := range n.nodes[1:] {
 		for _, address := range []*string{&n.nodes[1+i].API, &n.nodes[1+i].HTTP} {
 			r, relayAddress := startRelay(n.t, *address)
-			*address, n.disconnects = relayAddress, append(n.disconnects, r.drop)
+			*address, n.relays = relayAddress, append(n.relays, r)
 		}
 	}
 }
 
 // dropConnections silently drops all relayed connections, like a router that restarts.
 func (n *network) dropConnections() {
-	for _, disconnect := range n.disconnects {
-		disconnect()
+	for _, r := range n.relays {
+		r.drop()
+	}
+}
+
+// delay holds back each answer of n2 (0) or n3 (1).
+func (n *network) delay(node int, d time.Duration) {
+	n.relays[2*node].delay.Store(int64(d))
+	n.relays[2*node+1].delay.Store(int64(d))
+}
+
+// testnet runs a command such as "testnet kill" for each of the nodes.
+func (n *network) testnet(command string, nodes ...string) {
+	n.t.Helper()
+	for _, node := range nodes {
+		n.run("testnet", command, "--dir", "net", "--node", node)
 	}
 }
 
@@ -103,8 +128,7 @@ func (n *network) runAs(profile string, args ...string) string {
 	n.t.Helper()
 	cmd := exec.CommandContext(n.t.Context(), filepath.Join(binDir, "risknet"), args...)
 	cmd.Dir = n.dir
-	// Make an isolated node report stale data after two seconds instead of thirty.
-	cmd.Env = append(os.Environ(), "RISKNET_PROFILE="+n.path("net", "profiles", profile+".yaml"), "RISKNET_NODE_STALE_MAX_AGE=2s")
+	cmd.Env = append(os.Environ(), "RISKNET_PROFILE="+n.path("net", "profiles", profile+".yaml"), "RISKNET_NODE_STALE_MAX_AGE="+n.staleAfter)
 	return n.output(cmd)
 }
 

@@ -23,16 +23,15 @@ type example struct {
 	command      []string // interpreter and script, without the script's arguments
 	grpc         bool     // the example calls the node over gRPC, not HTTP
 	requirements []string // required executables and files
-	nodes        int      // number of nodes to query; zero means two
+	environment  []string
+	nodes        int // number of nodes to query; zero means two
 }
-
-const gson = "/usr/share/java/gson.jar"
 
 var examples = []example{
 	{name: "go", command: []string{"go"}},
 	{name: "python", command: []string{"python3", "check.py"}, requirements: []string{"python3"}},
 	{name: "node", command: []string{"node", "check.mjs"}, grpc: true, requirements: []string{"node", "node/node_modules/@grpc/grpc-js"}},
-	{name: "java", command: []string{"java", "-cp", gson, "Check.java"}, requirements: []string{"javac", gson}},
+	{name: "java", command: []string{"java", "Check.java"}, requirements: []string{"javac", javaJars}},
 	{name: "curl", command: []string{"bash", "check.sh"}, requirements: []string{"bash", "curl", "jq"}},
 }
 
@@ -86,10 +85,15 @@ type program struct {
 func (n *network) start(t *testing.T, e example) *program {
 	t.Helper()
 	n.issueCertificate(e.name)
-	args := e.commandLine(t, n)
+	return n.launch(t, e, e.commandLine(t, n))
+}
+
+// launch starts a program, which runs until the network's test ends.
+func (n *network) launch(t *testing.T, e example, args []string) *program {
+	t.Helper()
 	cmd := exec.Command(args[0], args[1:]...) // the program ends when its input is closed
 	cmd.Dir = n.dir
-	cmd.Env = environmentWithBadProxy()
+	cmd.Env = append(environmentWithBadProxy(), e.environment...)
 	outputReader, outputWriter := io.Pipe()
 	cmd.Stdout, cmd.Stderr = outputWriter, outputWriter
 	stdin, err := cmd.StdinPipe()
@@ -99,7 +103,7 @@ func (n *network) start(t *testing.T, e example) *program {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, exited := &program{example: e, stdin: stdin, lines: make(chan string)}, make(chan error, 1)
+	p, exited := &program{example: e, stdin: stdin, lines: make(chan string, 1000)}, make(chan error, 1)
 	go func() {
 		exited <- cmd.Wait()
 		_ = outputWriter.Close()

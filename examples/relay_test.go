@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // relay is a TCP proxy between the example programs and a node. After a call to drop, it discards
@@ -14,6 +15,7 @@ import (
 // still work.
 type relay struct {
 	node    string
+	delay   atomic.Int64                // of the node's data, in nanoseconds
 	dropped atomic.Pointer[atomic.Bool] // flag shared by all connections opened since the last drop
 
 	mu   sync.Mutex
@@ -62,11 +64,11 @@ func (r *relay) connect(clientConn net.Conn) {
 	r.mu.Lock()
 	r.open = append(r.open, clientConn, nodeConn)
 	r.mu.Unlock()
-	go forward(nodeConn, clientConn, isDropped)
-	go forward(clientConn, nodeConn, isDropped)
+	go forward(nodeConn, clientConn, isDropped, new(atomic.Int64))
+	go forward(clientConn, nodeConn, isDropped, &r.delay)
 }
 
-func forward(to, from net.Conn, isDropped *atomic.Bool) {
+func forward(to, from net.Conn, isDropped *atomic.Bool, delay *atomic.Int64) {
 	buffer := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buffer)
@@ -77,6 +79,7 @@ func forward(to, from net.Conn, isDropped *atomic.Bool) {
 			continue
 		}
 		if n > 0 {
+			time.Sleep(time.Duration(delay.Load())) // a slow link
 			_, _ = to.Write(buffer[:n])
 		}
 		if err != nil {

@@ -4,23 +4,19 @@
 //
 // TLS is a directory that contains ca.pem, tls.pem and tls.key. NODE is the listen.http address of
 // one of your institution's nodes. Each input line is a payment: transaction id, amount in fen
-// (0.01 CNY), merchant. See docs/integrate/ for the other fields and for how to handle each
-// answer.
+// (0.01 CNY), merchant. With RISKNET_MODE=shadow, your own system decides. See docs/integrate/go.md.
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/risknet/risknet/ask"
 )
-
-// deadline is the total time an authorization may wait for an answer, across all nodes.
-const deadline = time.Second
 
 func main() {
 	if len(os.Args) < 3 {
@@ -28,6 +24,8 @@ func main() {
 	}
 	tlsDir := os.Args[1]
 	node, err := ask.New(ask.Config{
+		Mode:        ask.Mode(cmp.Or(os.Getenv("RISKNET_MODE"), "enforce")),
+		OnResult:    logAdvice,
 		Nodes:       os.Args[2:],
 		CA:          filepath.Join(tlsDir, "ca.pem"),
 		Certificate: filepath.Join(tlsDir, "tls.pem"),
@@ -43,32 +41,37 @@ func main() {
 		if _, err := fmt.Scanln(&transaction, &amountFen, &merchant); err != nil {
 			return
 		}
-		fmt.Printf("%s: %s\n", transaction, check(node, transaction, amountFen, merchant))
+		result := node.Decide(context.Background(), ask.Payment{
+			TransactionID: transaction, Amount: amountFen, Currency: "CNY",
+			Subjects: []ask.Subject{ask.Payee("merchant", merchant)},
+		})
+		fmt.Printf("%s: %s\n", transaction, describe(result))
 	}
 }
 
-func check(node *ask.Client, transaction string, amountFen int64, merchant string) string {
-	ctx, cancel := context.WithTimeout(context.Background(), deadline)
-	defer cancel()
-	answer, err := node.Check(ctx, ask.Payment{
-		TransactionID: transaction, Amount: amountFen, Currency: "CNY",
-		Subjects: []ask.Subject{ask.Payee("merchant", merchant)},
-	})
-	if err != nil { // never treat a failed check as "allow"; step_up means to verify the payer again
-		return fmt.Sprintf("step_up, because %v", err)
+func logAdvice(payment ask.Payment, result ask.Result) {
+	if result.Action == ask.OwnSystemDecides {
+		fmt.Printf("%s would get %s\n", payment.TransactionID, result.Advice)
 	}
-	text := fmt.Sprintf("%s, response code %s, decision %s", answer.Advice, answer.ResponseCode, answer.DecisionID)
-	if answer.Settlement != "" { // may be set regardless of answer.Advice
-		text += "; the payee's money: " + string(answer.Settlement)
+}
+
+func describe(result ask.Result) string {
+	if result.Action == ask.OwnSystemDecides {
+		return "your own system decides"
+	}
+	if result.Err != nil {
+		return fmt.Sprintf("%s, because %v", result.Action, result.Err)
+	}
+	answer := result.Answer
+	text := fmt.Sprintf("%s, response code %s, decision %s", result.Action, answer.ResponseCode, answer.DecisionID)
+	if result.Settlement != "" { // even beside allow
+		text += "; the payee's money: " + string(result.Settlement)
 	}
 	if answer.PayerWarning != "" {
 		text += "; tell the payer: " + answer.PayerWarning
 	}
 	if answer.Stale {
 		text += "; the node has lost touch with the others"
-	}
-	if answer.AdvisoryOnly {
-		text += "; your institution is not in production yet or is suspended: ignore this answer"
 	}
 	return text
 }

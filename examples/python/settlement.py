@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""Answers the holds that other institutions ask for, as a settlement system. It needs Python 3.9 or later,
-check.py beside it, and nothing else.
+"""Answers the holds that other institutions ask for, as a settlement system. It needs the library in sdk/python.
 
     python3 settlement.py TLS ORDERS NODE [NODE]
 
@@ -8,12 +7,11 @@ TLS and NODE are as for check.py. ORDERS is a CSV file that stands for your book
 institution whose customer paid), amount (fen), state (open or settled). docs/integrate/settlement.md has the steps.
 """
 import csv
-import http.client
 import os
 import sys
 import time
 
-from check import Node, explain
+from risknet import Client, RisknetError
 
 PAUSE = 1  # seconds between two looks at a node that has nothing new
 
@@ -45,19 +43,20 @@ def answer(hold, books, held):
 
 def settle(node, cursor, file):
     """Answers what has changed behind a cursor, and gives the next one."""
-    node.connect()
-    changed = node.request("POST", "/risknet.v1.Holds/ListHolds", {"toDo": True, "after": cursor}).get("holds", [])
+    changed = node.call("Holds/ListHolds", {"toDo": True, "after": cursor}).get("holds", [])
     with open(file, encoding="utf-8-sig", newline="") as orders:
         books = {order["order"]: order for order in csv.DictReader(orders)}
     for hold in changed:
         try:
-            others = node.request("POST", "/risknet.v1.Holds/ListHolds", {"order": hold["order"], "direction": "received", "states": ["held", "partly_held"]})
+            others = node.call("Holds/ListHolds", {"order": hold["order"], "direction": "received", "states": ["held", "partly_held"]})
             held = sum(int(other["held"]) for other in others.get("holds", []) if other["id"] != hold["id"])
             said = answer(hold, books, held)
             if said:
-                node.request("POST", "/risknet.v1.Holds/AnswerHold", {"id": hold["id"], **said})
+                node.call("Holds/AnswerHold", {"id": hold["id"], **said})
                 print(hold["order"], said["answer"], said.get("reason", ""), flush=True)
-        except ValueError as fault:  # in the books; or it has lapsed, or somebody else has answered
+        except (ValueError, RisknetError) as fault:  # in the books; or it has lapsed, or somebody else has answered
+            if isinstance(fault, RisknetError) and not fault.is_refusal:
+                raise
             # Release here what you have just held.
             print(f"order {hold['order']}: {fault}; no further money is withheld", flush=True)
         cursor = hold["cursor"]
@@ -71,14 +70,13 @@ def main():
     for needed in (f"{tls}/ca.pem", f"{tls}/tls.pem", f"{tls}/tls.key", file):
         if not os.path.exists(needed):
             sys.exit(f"{needed}: is missing")
-    nodes = [Node(address, tls) for address in addresses]
+    nodes = Client(mode="enforce", tls=tls, nodes=addresses)
     cursor = 0
     while True:
         try:
-            cursor = settle(nodes[0], cursor, file)
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            print(f"{nodes[0].address}: {explain(error, tls)}", flush=True)
-            nodes.append(nodes.pop(0))  # which begins anew: the cursor is not its own
+            cursor = settle(nodes, cursor, file)  # another node begins anew: the cursor is not its own
+        except (OSError, ValueError, RisknetError) as error:
+            print(error, flush=True)
         time.sleep(PAUSE)
 
 

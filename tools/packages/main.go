@@ -8,7 +8,7 @@
 //
 //	go -C tools run ./packages -tag v1.2.0
 //
-// This builds a release from the checked-out tag: the packages for all architectures, their
+// This builds a release from the checked-out tag: the packages for all architectures, the libraries, their
 // checksums, and the release notes. With the same tag and the same version of Go, the files are the
 // same on every machine.
 package main
@@ -76,6 +76,9 @@ func run(ctx context.Context, tag, out string, archs []string) error {
 		if r.changes, err = checkTag(source, tag, out); err != nil {
 			return err
 		}
+		if err := checkLibraryVersions(source, tag); err != nil {
+			return err
+		}
 	}
 	if r.workDir, err = os.MkdirTemp("", "risknet-packages-"); err != nil {
 		return err
@@ -123,6 +126,11 @@ func (r *release) tasks(archs []string, outDir string) (stages [][]task) {
 		packages = append(packages,
 			task{"image for " + arch, func() error { return r.writeImage(arch, outDir) }},
 			task{"tarball for " + arch, func() error { return r.writeTarball(arch, outDir) }})
+	}
+	if r.tag != "" {
+		packages = append(packages,
+			task{"jars", func() error { return r.writeJars(outDir) }},
+			task{"wheel", func() error { return r.writeWheel(outDir) }})
 	}
 	stages = [][]task{programs, {{"manual, completion and licences", r.collectSupportFiles}}, packages}
 	if r.tag != "" {

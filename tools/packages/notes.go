@@ -34,6 +34,8 @@ var fileKinds = []struct{ extension, system string }{
 	{".rpm", "Fedora, RHEL, openEuler and derivatives"},
 	{".oci.tar", "containers"},
 	{".tar.gz", "other Linux systems"},
+	{".jar", "Java and Spring Boot"},
+	{".whl", "Python"},
 }
 
 // writeNotes writes the release notes. They are not covered by a checksum, because the maintainer

@@ -1,0 +1,191 @@
+//go:build examples
+
+package examples
+
+import (
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// These tests hold the three libraries to docs/integrate/libraries.md.
+
+const (
+	allowed    = "allow allow answered false"
+	steppedUp  = "step_up step_up answered false"
+	unanswered = "step_up step_up no_answer"
+)
+
+func startSuite(t *testing.T, staleAfter string) *network {
+	n := startNetworkStaleAfter(t, staleAfter)
+	n.addRelays()
+	n.issueCertificates()
+	return n
+}
+
+func TestLibrariesLoseNoPaymentToOneNode(t *testing.T) {
+	for name, fault := range map[string]func(*network){
+		"killed": func(n *network) { n.testnet("kill", "n2") },
+		"paused": func(n *network) { n.testnet("pause", "n2") },
+		"slow":   func(n *network) { n.delay(0, 3*deadline/4) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := startSuite(t, "30s")
+			all := n.startDrivers("enforce", n.ownNodes())
+			all.wantAllowedDuring(t, func() { fault(n) })
+			all.forEach(t, "it is passed over", func(t *testing.T, d *driver) {
+				if waited := min(d.burst(t, goodMerchant, allowed), d.burst(t, goodMerchant, allowed)); waited >= deadline/4 {
+					t.Errorf("the callers still wait %s", waited)
+				}
+			})
+		})
+	}
+}
+
+func TestLibrariesSayWhyThereIsNoAnswer(t *testing.T) {
+	n := startSuite(t, "30s")
+	all := n.startDrivers("enforce", n.ownNodes())
+	const malformed = "898440358120123"
+	all.forEach(t, "refused", func(t *testing.T, d *driver) { d.burst(t, malformed, "step_up step_up refused") })
+	n.testnet("pause", "n2", "n3")
+	all.forEach(t, "all nodes hang", func(t *testing.T, d *driver) {
+		if waited := d.burst(t, "0102/"+malformed, unanswered); waited > deadline*3/2 {
+			t.Errorf("the callers have waited %s", waited)
+		}
+		if strings.Contains(d.printed(), malformed) {
+			t.Errorf("an identifier was printed:\n%s", d.printed())
+		}
+	})
+	n.testnet("resume", "n2", "n3")
+	all.forEach(t, "they are back", func(t *testing.T, d *driver) { d.settle(t, goodMerchant, allowed) })
+	n.run("institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
+	all.forEach(t, "unenforced", func(t *testing.T, d *driver) { d.settle(t, goodMerchant, "own_system_decides allow answered") })
+}
+
+func TestLibrariesWaitForAFreshAnswer(t *testing.T) {
+	n := startSuite(t, "6s")
+	const stale = "step_up step_up answered true"
+	all, atFirstNode := n.startDrivers("enforce", n.ownNodes()), n.startDrivers("enforce", n.ownNodes()[:1])
+	n.testnet("cut", "n2")
+	atFirstNode[0].settle(t, goodMerchant, stale)
+	n.delay(1, deadline/32) // the libraries have yet to open their connections, each in several round trips
+	all.forEach(t, "a stale node beside a slow fresh one", func(t *testing.T, d *driver) { d.burst(t, goodMerchant, allowed) })
+	n.delay(1, deadline/2)
+	all.forEach(t, "the stale answer comes first", func(t *testing.T, d *driver) { d.want(t, "check", goodMerchant, allowed) })
+	n.testnet("kill", "n3")
+	all.forEach(t, "no fresh node", func(t *testing.T, d *driver) { d.burst(t, goodMerchant, stale) })
+}
+
+func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
+	n := startSuite(t, "30s")
+	all := n.startDrivers("enforce", n.ownNodes())
+	all.wantAllowedDuring(t, func() {})
+	n.delay(0, deadline/2)
+	var payments []string
+	for _, d := range all {
+		payments = append(payments, d.want(t, "check", listedMerchant, allowed))
+	}
+	n.delay(0, 0)
+	for i, d := range all {
+		d.want(t, "outcome", payments[i], "recorded")
+		eventually(t, func() (string, bool) {
+			stored := n.runAs("member-1", "decision", "list", "--outcome", "charged_back")
+			return stored, strings.Count(stored, payments[i]) == 2
+		})
+	}
+	n.report("merchant", listedMerchant)
+	for _, node := range n.nodes[1:] {
+		eventually(t, func() (string, bool) {
+			alerts := n.runAs("member-1", "--endpoint", node.API, "alerts", "tail")
+			return alerts, strings.Count(alerts, "-call-") >= len(payments)
+		})
+	}
+	slices.Sort(payments)
+	all[:2].forEach(t, "one alert", func(t *testing.T, d *driver) {
+		_, reply := d.call(t, "alerts", "-")
+		cursor, alerts, _ := strings.Cut(reply, " ")
+		if !slices.Equal(slices.Sorted(strings.FieldsSeq(alerts)), payments) {
+			t.Errorf("got %q, want one alert for each of %s", reply, payments)
+		}
+		if _, reply := d.call(t, "alerts", cursor); reply != cursor {
+			t.Errorf("after the cursor %s: %q", cursor, reply)
+		}
+	})
+}
+
+func TestLibrariesTakeANewCertificate(t *testing.T) {
+	n := startSuite(t, "30s")
+	n.startDrivers("enforce", n.ownNodes()).wantAllowedDuring(t, func() {
+		for _, language := range languages {
+			old := n.certificate(language)
+			n.issueCertificate(language)
+			n.revoke(old)
+		}
+	})
+}
+
+func TestLibrariesStopNoPaymentInShadow(t *testing.T) {
+	n := startSuite(t, "30s")
+	n.report("merchant", listedMerchant)
+	const queued = "own_system_decides step_up queued"
+	for _, language := range languages {
+		must(t, os.WriteFile(n.path(language, "tls.pem"), []byte("cut off"), 0o600))
+	}
+	all := n.startDrivers("shadow", n.ownNodes())
+	wantTold := func(step, merchant, told string) {
+		all.forEach(t, step, func(t *testing.T, d *driver) {
+			if waited := d.burst(t, merchant, queued); waited >= deadline/2 {
+				t.Errorf("the callers have waited %s", waited)
+			}
+			eventually(t, func() (string, bool) {
+				reply := d.await(t, d.want(t, "check", merchant, queued)+"/told")
+				return reply, strings.HasPrefix(reply, "own_system_decides "+told)
+			})
+		})
+	}
+	wantTold("a bad certificate", goodMerchant, "step_up no_answer")
+	n.issueCertificates()
+	wantTold("a good merchant", goodMerchant, "allow answered")
+	wantTold("a listed merchant", listedMerchant, "step_up answered")
+	n.testnet("pause", "n2")
+	n.testnet("kill", "n3")
+	wantTold("all nodes are down", goodMerchant, "step_up no_answer")
+	all[:2].forEach(t, "an outcome throws nothing", func(t *testing.T, d *driver) { d.want(t, "outcome", "T-1", "recorded") })
+}
+
+func TestLibrariesDistrustServers(t *testing.T) {
+	n := startSuite(t, "30s")
+	n.issueServerCertificate()
+	forbidden := func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the wrong server got %s", r.URL) }
+	redirect := http.RedirectHandler("https://"+n.startMock("nodes/n3", forbidden), http.StatusTemporaryRedirect)
+	servers := []string{n.startMock("nodes/n1", forbidden), n.startMock("server", forbidden), n.startMock("nodes/n2", redirect.ServeHTTP)}
+	n.startDrivers("enforce", servers).forEach(t, "another institution, no node, a redirect", func(t *testing.T, d *driver) {
+		d.burst(t, goodMerchant, unanswered)
+	})
+	host := []string{n.startMock("nodes/n1", unknownAdvice())}
+	n.startDrivers("enforce", host, "RISKNET_HOST=hub").forEach(t, "an unknown advice from a guest's host", func(t *testing.T, d *driver) {
+		d.burst(t, goodMerchant, steppedUp)
+	})
+}
+
+func TestLibrariesTraceIdentifyAndReport(t *testing.T) {
+	n := startSuite(t, "30s")
+	n.report("ip", "203.0.113.7")
+	all := n.startDrivers("enforce", n.ownNodes(), "RISKNET_DESK="+n.startDesk())
+	all.forEach(t, "trace", func(t *testing.T, d *driver) {
+		_, reply := d.call(t, "check", goodMerchant)
+		if shown := n.runAs("member-1", "decision", "show", strings.Fields(reply)[4]); !strings.Contains(shown, traceID) {
+			t.Errorf("no trace id in\n%s", shown)
+		}
+	})
+	all[:2].forEach(t, "identity check", func(t *testing.T, d *driver) { d.want(t, "identify", "203.0.113.7", "step_up allow") })
+	all[:2].forEach(t, "report", func(t *testing.T, d *driver) {
+		merchant := "0102/" + d.name + "77"
+		key := d.want(t, "report", merchant, "created active")
+		d.settle(t, merchant, steppedUp)
+		d.want(t, "lift", key, "withdrawn")
+		d.settle(t, merchant, allowed)
+	})
+}

@@ -1,0 +1,84 @@
+import io.github.risknet.Alert;
+import io.github.risknet.AlertPage;
+import io.github.risknet.Mode;
+import io.github.risknet.Outcome;
+import io.github.risknet.Payment;
+import io.github.risknet.Report;
+import io.github.risknet.ReportStatus;
+import io.github.risknet.Result;
+import io.github.risknet.Risknet;
+import java.nio.file.Paths;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Scanner;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/** Lets the suite call the library for Java; see driver_test.go. */
+class Driver {
+  static Risknet risknet;
+
+  public static void main(String[] args) {
+    risknet = Risknet.settings(Mode.valueOf(args[0].toUpperCase(Locale.ROOT)))
+        .tls(Paths.get(args[1]))
+        .nodes(Arrays.copyOfRange(args, 2, args.length))
+        .deadline(Duration.ofSeconds(2))
+        .host(System.getenv("RISKNET_HOST"))
+        .desk(System.getenv("RISKNET_DESK"), null)
+        .open();
+    if (risknet.mode() == Mode.SHADOW) {
+      risknet.addListener((p, result) -> say(p.transactionId() + "/told " + describe(p, result)));
+    }
+    say("open Java " + System.getProperty("java.version"));
+    ExecutorService callers = Executors.newFixedThreadPool(50);
+    for (Scanner lines = new Scanner(System.in); lines.hasNextLine(); ) {
+      String[] words = lines.nextLine().split(" ");
+      callers.execute(() -> {
+        try {
+          say(words[0] + " " + run(words[0], words[1], words[2]));
+        } catch (RuntimeException e) {
+          say(words[0] + " thrown " + e);
+        }
+      });
+    }
+    callers.shutdown();
+    risknet.close();
+  }
+
+  static void say(String line) {
+    System.out.print(line + "\n"); // in one piece, because the log shares the pipe
+  }
+
+  static String run(String id, String verb, String argument) {
+    Payment payment = Payment.of(id).amount(9900, "CNY").traceparent(System.getenv("TRACEPARENT"));
+    switch (verb) {
+      case "outcome":
+        risknet.recordOutcome(Payment.of(argument), Outcome.CHARGED_BACK);
+        return "recorded";
+      case "alerts":
+        AlertPage page = risknet.alerts(argument.equals("-") ? "" : argument);
+        return page.alerts().stream()
+            .map(Alert::transactionId)
+            .reduce(page.cursor(), (a, b) -> a + " " + b);
+      case "report":
+        ReportStatus created = risknet.report(Report.of(id, 12).subject("merchant", argument));
+        return created.outcome() + " " + risknet.reportStatus(id).state();
+      case "lift":
+        return risknet.lift(argument, "withdrawn").state();
+      case "identify":
+        payment = payment.payer("phone", "13800138000").payer("device", id).payer("ip", argument);
+        Result asked = risknet.checkAsync(payment).join();
+        risknet.recordIdentityCheck(payment, asked, true);
+        return (asked.action() + " " + risknet.check(payment).action()).toLowerCase(Locale.ROOT);
+      default:
+        payment = payment.payee("merchant", argument);
+        return describe(payment, risknet.check(payment));
+    }
+  }
+
+  static String describe(Payment payment, Result r) {
+    return String.format("%s %s %s %s %s %s %s", r.action(), r.advice(), r.status(), r.isStale(),
+        r.decisionId(), r, payment).toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,57 @@
+"""Lets the suite call the library for Python; see driver_test.go."""
+
+import os
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from risknet import Client, Payment, Report, Subject, payee, payer
+
+
+def say(line):
+    os.write(1, f"{line}\n".encode())
+
+
+def describe(payment, r):
+    return f"{r.action} {r.advice} {r.status} {r.stale} {r.decision_id} {r} {payment}".lower()
+
+
+def tell(payment, result):
+    say(f"{payment.transaction_id}/told {describe(payment, result)}")
+
+
+def run(key, verb, argument):
+    if verb == "outcome":
+        client.record_outcome(Payment(argument), "charged_back")
+        return "recorded"
+    if verb == "alerts":
+        page = client.alerts("" if argument == "-" else argument)
+        return " ".join([page.cursor, *(alert.transaction_id for alert in page.alerts)])
+    if verb == "report":
+        created = client.report(Report(key, 12, [Subject("merchant", argument)]))
+        return f"{created.outcome} {client.report_status(key).state}"
+    if verb == "lift":
+        return client.lift(argument, "withdrawn").state
+    if verb == "identify":
+        subjects = [payer("phone", "13800138000"), payer("device", key), payer("ip", argument)]
+        payment = Payment(key, 9900, "CNY", subjects)
+        asked = client.check_async(payment).result()
+        client.record_identity_check(payment, asked, passed=True)
+        return f"{asked.action} {client.check(payment).action}"
+    payment = Payment(key, 9900, "CNY", [payee("merchant", argument)], traceparent=os.getenv("TRACEPARENT"))
+    return describe(payment, client.check(payment))
+
+
+def answer(key, verb, argument):
+    try:
+        say(f"{key} {run(key, verb, argument)}")
+    except Exception as error:
+        say(f"{key} thrown {error!r}")
+
+
+mode, tls, *nodes = sys.argv[1:]
+options = {"desk": os.getenv("RISKNET_DESK"), "host": os.getenv("RISKNET_HOST"), "deadline": 2}
+client = Client(mode=mode, tls=tls, nodes=nodes, on_result=tell if mode == "shadow" else None, **options)
+with client, ThreadPoolExecutor(50) as callers:
+    say("open")
+    for line in sys.stdin:
+        callers.submit(answer, *line.split())

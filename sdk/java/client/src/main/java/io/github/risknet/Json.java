@@ -1,0 +1,59 @@
+package io.github.risknet;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
+
+/** Reads the API's JSON, which leaves out empty fields and has large numbers as texts. */
+final class Json {
+  private Json() {}
+
+  static String text(JsonObject object, String field) {
+    JsonElement value = object.get(field);
+    return value != null && value.isJsonPrimitive() ? value.getAsString() : "";
+  }
+
+  static long number(JsonObject object, String field) {
+    return object.has(field) ? object.get(field).getAsLong() : 0;
+  }
+
+  static OptionalLong optionalNumber(JsonObject object, String field) {
+    return object.has(field) ? OptionalLong.of(number(object, field)) : OptionalLong.empty();
+  }
+
+  static boolean flag(JsonObject object, String field) {
+    return text(object, field).equals("true");
+  }
+
+  static List<JsonObject> objects(JsonObject object, String field) {
+    List<JsonObject> list = new ArrayList<>();
+    if (object.has(field)) {
+      object.getAsJsonArray(field).forEach(element -> list.add(element.getAsJsonObject()));
+    }
+    return list;
+  }
+
+  /** Makes an object from names and values in turn. */
+  static JsonObject of(String... pairs) {
+    JsonObject object = new JsonObject();
+    for (int i = 0; i < pairs.length; i += 2) {
+      object.addProperty(pairs[i], pairs[i + 1]);
+    }
+    return object;
+  }
+
+  static void append(JsonObject object, String field, JsonObject element) {
+    if (!object.has(field)) {
+      object.add(field, new JsonArray());
+    }
+    object.getAsJsonArray(field).add(element);
+  }
+
+  static String word(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+}

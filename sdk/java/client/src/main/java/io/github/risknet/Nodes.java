@@ -1,0 +1,91 @@
+package io.github.risknet;
+
+import com.google.gson.JsonObject;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The configured nodes, and what all checks share. */
+final class Nodes {
+  static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+  /** A check at a second node costs as much as twenty answers earn. */
+  static final int HEDGE = 20;
+  private static final int MAX_BUDGET = 32 * HEDGE;
+
+  final List<Node> all = new ArrayList<>();
+  final long deadlineNanos;
+  /** How long a check waits for one node alone. */
+  final long slowNanos;
+  final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(1, Threads.named("timer"));
+  private final AtomicInteger budget = new AtomicInteger(MAX_BUDGET);
+  private final CompletableFuture<Void> contacted = new CompletableFuture<>();
+
+  Nodes(Settings settings, Tls tls) {
+    deadlineNanos = settings.deadline.toNanos();
+    slowNanos = deadlineNanos / 4;
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setKeepAliveTime(5, TimeUnit.SECONDS);
+    timer.allowCoreThreadTimeOut(true); // it is never shut down, so each check gets its end
+    for (String address : settings.nodes) {
+      all.add(new Node(new Pool(address, tls), slowNanos));
+    }
+    AtomicInteger unknown = new AtomicInteger(all.size());
+    for (Node node : all) {
+      node.start().thenAccept(state -> {
+        if (unknown.decrementAndGet() == 0 || state == NodeState.READY) {
+          contacted.complete(null);
+        }
+      });
+    }
+  }
+
+  /** Waits for the first probes, because a JVM's first handshake takes longer than a check may. */
+  void awaitFirstContact() {
+    contacted.join();
+  }
+
+  Deque<Node> inOrder() {
+    NodeState[] states = all.stream().map(Node::state).toArray(NodeState[]::new);
+    Deque<Node> order = new ArrayDeque<>();
+    for (NodeState wanted : NodeState.values()) {
+      for (int i = 0; i < states.length; i++) {
+        if (states[i] == wanted) {
+          order.add(all.get(i));
+        }
+      }
+    }
+    return order;
+  }
+
+  void earn(int amount) {
+    budget.updateAndGet(left -> Math.min(MAX_BUDGET, left + amount));
+  }
+
+  boolean spendHedge() {
+    return budget.getAndUpdate(left -> left >= HEDGE ? left - HEDGE : left) >= HEDGE;
+  }
+
+  /** Sends a call other than a check to one node after the other. */
+  JsonObject call(Request request) {
+    List<String> problems = new ArrayList<>();
+    for (Node node : inOrder()) {
+      try {
+        return node.pool.call(request, CALL_TIMEOUT);
+      } catch (RisknetException e) {
+        if (e.isRefusal()) {
+          throw e;
+        }
+        node.demote(NodeState.SLOW);
+        problems.add(e.getMessage());
+      }
+    }
+    throw RisknetException.unavailable("no node has answered: " + String.join("; ", problems));
+  }
+}

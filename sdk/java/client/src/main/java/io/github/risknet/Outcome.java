@@ -1,0 +1,10 @@
+package io.github.risknet;
+
+/** How a payment has ended. */
+public enum Outcome {
+  APPROVED,
+  DECLINED,
+  CHARGED_BACK,
+  CONFIRMED_FRAUD,
+  CONFIRMED_GOOD
+}

@@ -1,0 +1,162 @@
+package io.github.risknet;
+
+import com.google.gson.JsonObject;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/**
+ * A payment to check. It is immutable: each method returns a copy. Nothing here throws, because the
+ * node judges the values; see docs/integrate/check.md.
+ */
+public final class Payment {
+  private final JsonObject request;
+  private final String traceparent;
+
+  private Payment(JsonObject request, String traceparent) {
+    this.request = request;
+    this.traceparent = traceparent;
+  }
+
+  /** Begins a payment. Use the same id for each check of it. */
+  public static Payment of(String transactionId) {
+    JsonObject request = new JsonObject();
+    request.add("payment", Json.of("transactionId", transactionId));
+    return new Payment(request, null);
+  }
+
+  /** Sets the amount in minor units: 1 yuan is 100. The currency is a code such as CNY. */
+  public Payment amount(long minorUnits, String currency) {
+    return field("amount", Long.toString(minorUnits)).field("currency", currency);
+  }
+
+  /** Adds an identifier of the payer, such as a card. A null value counts as unreadable. */
+  public Payment payer(String kind, String value) {
+    return subject("payer", kind, value);
+  }
+
+  /** Adds an identifier of the payee, such as the merchant 0102/4711. */
+  public Payment payee(String kind, String value) {
+    return subject("payee", kind, value);
+  }
+
+  /** Adds an identifier that belongs to neither party. */
+  public Payment other(String kind, String value) {
+    return subject("other", kind, value);
+  }
+
+  /** Confirms that the payment has no identifiers. */
+  public Payment noSubjects() {
+    return changed(copy -> copy.addProperty("noSubjects", true));
+  }
+
+  /** Sets the merchant category code. */
+  public Payment mcc(String mcc) {
+    return field("mcc", mcc);
+  }
+
+  /** Sets how the payer pays, such as app, pos or qr_static. */
+  public Payment channel(String channel) {
+    return field("channel", channel);
+  }
+
+  /** Sets domestic, inbound or outbound. */
+  public Payment scene(String scene) {
+    return field("scene", scene);
+  }
+
+  /** Sets where the payment is accepted, such as CN. */
+  public Payment country(String country) {
+    return field("country", country);
+  }
+
+  /** Sets where the payer's account is held. */
+  public Payment payerCountry(String country) {
+    return field("payerCountry", country);
+  }
+
+  /** Sets pre (the default), in or post. */
+  public Payment phase(String phase) {
+    return field("phase", phase);
+  }
+
+  /** Sets transaction_screening (the default), onboarding, aml or investigation. */
+  public Payment purpose(String purpose) {
+    return field("purpose", purpose);
+  }
+
+  /** Sets when the payment was made. Leave it out during the authorization. */
+  public Payment time(Instant time) {
+    return field("timeMs", time == null ? null : Long.toString(time.toEpochMilli()));
+  }
+
+  /** Adds a whole number, a word or a boolean for your own rules. Null is a missing fact. */
+  public Payment fact(String name, Object value) {
+    return changed(copy -> {
+      if (!copy.has("facts")) {
+        copy.add("facts", new JsonObject());
+      }
+      String text = Objects.toString(value, null);
+      copy.getAsJsonObject("facts").addProperty(String.valueOf(name), text);
+    });
+  }
+
+  /** Sets the W3C header whose trace id the node stores. A malformed one is left out. */
+  public Payment traceparent(String header) {
+    return new Payment(request, header);
+  }
+
+  /** Returns the id with which the payment was begun. */
+  public String transactionId() {
+    return Json.text(request.getAsJsonObject("payment"), "transactionId");
+  }
+
+  @Override
+  public String toString() {
+    return "Payment[" + Json.objects(request, "subjects").size() + " subjects]";
+  }
+
+  private Payment changed(Consumer<JsonObject> change) {
+    JsonObject copy = request.deepCopy();
+    change.accept(copy);
+    return new Payment(copy, traceparent);
+  }
+
+  private Payment field(String name, String value) {
+    return changed(copy -> copy.getAsJsonObject("payment").addProperty(name, value));
+  }
+
+  private Payment subject(String role, String kind, String value) {
+    JsonObject subject = Json.of("role", role, "kind", kind, "value", value);
+    return changed(copy -> Json.append(copy, "subjects", subject));
+  }
+
+  /** Returns the check. A guest's facts must not reach its host. */
+  Request toCheck(boolean isGuest) {
+    JsonObject body = isGuest ? changed(copy -> copy.remove("facts")).request : request;
+    return new Request("Checks/Check", body, request, traceparent);
+  }
+
+  Request toOutcome(Outcome outcome) {
+    JsonObject one = Json.of("transactionId", transactionId(), "result", Json.word(outcome));
+    for (JsonObject subject : Json.objects(request, "subjects")) {
+      if (Json.text(subject, "role").equals("payee")) { // ids are unique only for one payee
+        Json.append(one, "subjects", subject);
+      }
+    }
+    JsonObject body = new JsonObject();
+    Json.append(body, "outcomes", one);
+    return new Request("Decisions/ReportOutcomes", body, request, traceparent);
+  }
+
+  Request toIdentityCheck(long ledgerSize, boolean hasPassed) {
+    JsonObject body = Json.of("result", hasPassed ? "passed" : "failed");
+    body.addProperty("size", ledgerSize);
+    body.add("subjects", request.get("subjects"));
+    for (String field : Arrays.asList("transactionId", "amount", "currency")) {
+      body.add(field, request.getAsJsonObject("payment").get(field));
+    }
+    return new Request("Attestations/AddIdentityCheck", body, request, traceparent);
+  }
+}

@@ -1,0 +1,213 @@
+package io.github.risknet;
+
+import com.google.gson.JsonObject;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
+
+/**
+ * The connections to one server. Each has a thread that takes calls from one queue. So no call
+ * waits for a handshake while another connection is free, and no caller blocks on a socket.
+ */
+final class Pool {
+  private static final int MAX_CONNECTIONS = 64; // a node allows 512 for each certificate
+  private static final int MAX_HANDSHAKES = 8;
+  private static final int MAX_WAITING = 10_000;
+  private static final long IDLE_MILLIS = 30_000;
+  /** A late answer is still read, because a new connection would cost more. */
+  private static final long MIN_READ_MILLIS = 2000;
+
+  private static final class Call extends CompletableFuture<JsonObject> {
+    Request request;
+    long deadline;
+    boolean isRepeated;
+  }
+
+  final String address;
+  private final Tls tls;
+  private final Deque<Call> waiting = new ArrayDeque<>();
+  private int threads;
+  private int connecting;
+  private int idle;
+  /** A broken connection ends its generation, because the others are probably broken too. */
+  private int generation;
+  private boolean isClosed;
+
+  Pool(String address, Tls tls) {
+    this.address = address;
+    this.tls = tls;
+  }
+
+  /** Queues a call. The caller keeps its own time, and cancels the future when it gives up. */
+  synchronized CompletableFuture<JsonObject> send(Request request, long deadline) {
+    Call call = new Call();
+    call.request = request;
+    call.deadline = deadline;
+    dropCancelled();
+    if (isClosed || waiting.size() >= MAX_WAITING) {
+      String why = isClosed ? ": the client is closed" : ": too many calls are waiting";
+      call.completeExceptionally(RisknetException.unavailable(address + why));
+    } else {
+      waiting.add(call);
+      notify();
+      grow();
+    }
+    return call;
+  }
+
+  JsonObject call(Request request, Duration timeout) {
+    Future<JsonObject> answer = send(request, System.nanoTime() + timeout.toNanos());
+    try {
+      return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      RisknetException cause = (RisknetException) e.getCause();
+      throw new RisknetException(cause.code(), cause.getMessage()); // with the caller's stack
+    } catch (TimeoutException e) {
+      throw RisknetException.unavailable(address + ": no answer in time");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw RisknetException.unavailable(address + ": the call was interrupted");
+    } finally {
+      answer.cancel(false);
+    }
+  }
+
+  synchronized void close() {
+    isClosed = true;
+    notifyAll();
+  }
+
+  private void dropCancelled() {
+    while (!waiting.isEmpty() && waiting.peek().isDone()) {
+      waiting.remove();
+    }
+  }
+
+  private void grow() {
+    dropCancelled();
+    boolean hasRoom = threads < MAX_CONNECTIONS && connecting < MAX_HANDSHAKES;
+    if (hasRoom && waiting.size() > idle + connecting) {
+      Threads.named(address).newThread(this::run).start();
+      threads++;
+      connecting++;
+    }
+  }
+
+  private void run() {
+    RisknetException failure = null;
+    try (Connection connection = new Connection(address)) {
+      failure = open(connection);
+      if (failure == null) {
+        serve(connection, opened());
+      }
+    } catch (IOException | InterruptedException expected) {
+      // The connection has ended in any case.
+    } finally {
+      for (Call call : ended(failure != null)) {
+        call.completeExceptionally(failure);
+      }
+    }
+  }
+
+  private RisknetException open(Connection connection) {
+    try {
+      connection.open(tls);
+      // In TLS 1.3, only the first answer shows whether the server accepts the certificate.
+      connection.exchange(Request.PROBE, (int) MIN_READ_MILLIS);
+      return null;
+    } catch (IOException | CertificateException | RuntimeException e) {
+      return explain(e);
+    }
+  }
+
+  private synchronized int opened() {
+    connecting--;
+    return generation;
+  }
+
+  /** Returns the calls that fail, because there is no connection and none could be opened. */
+  private synchronized List<Call> ended(boolean hasFailedToOpen) {
+    threads--;
+    List<Call> failed = new ArrayList<>();
+    if (!hasFailedToOpen) {
+      grow();
+      return failed;
+    }
+    connecting--;
+    if (threads == connecting) {
+      failed.addAll(waiting);
+      waiting.clear();
+    }
+    return failed;
+  }
+
+  private void serve(Connection connection, int born) throws InterruptedException {
+    for (Call call = take(born); call != null; call = take(born)) {
+      long millisLeft = TimeUnit.NANOSECONDS.toMillis(call.deadline - System.nanoTime());
+      int timeout = (int) Math.max(millisLeft, MIN_READ_MILLIS);
+      try {
+        call.complete(connection.exchange(call.request, timeout));
+      } catch (RisknetException e) {
+        call.completeExceptionally(e);
+      } catch (IOException | RuntimeException e) {
+        if (!repeatAfterBreak(call, born)) {
+          call.completeExceptionally(explain(e));
+        }
+        return;
+      }
+    }
+  }
+
+  /** Returns null if the connection should end. */
+  private synchronized Call take(int born) throws InterruptedException {
+    long idleUntil = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(IDLE_MILLIS);
+    while (born == generation) {
+      dropCancelled();
+      if (!waiting.isEmpty()) {
+        Call call = waiting.remove();
+        grow();
+        return call;
+      }
+      if (isClosed || System.nanoTime() - idleUntil >= 0) {
+        break;
+      }
+      idle++;
+      try {
+        TimeUnit.NANOSECONDS.timedWait(this, idleUntil - System.nanoTime());
+      } finally {
+        idle--;
+      }
+    }
+    return null;
+  }
+
+  /** A call gets one more try, because a server that restarts closes idle connections. */
+  private synchronized boolean repeatAfterBreak(Call call, int born) {
+    generation = Math.max(generation, born + 1);
+    notifyAll();
+    if (call.isRepeated) {
+      return false;
+    }
+    call.isRepeated = true;
+    waiting.addFirst(call);
+    return true;
+  }
+
+  private RisknetException explain(Exception e) {
+    String text = address + ": " + e.getMessage();
+    if (e instanceof SSLException) {
+      text += "; check the CA, the address, and that " + tls.certificate + " is still valid";
+    }
+    return RisknetException.unavailable(text);
+  }
+}

@@ -1,0 +1,23 @@
+package io.github.risknet.spring;
+
+import io.github.risknet.Risknet;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
+
+/** The health indicator for Spring Boot 2.7 and 3. */
+@AutoConfiguration
+@ConditionalOnClass(HealthIndicator.class)
+@ConditionalOnProperty(name = "management.health.risknet.enabled", matchIfMissing = true)
+public class Boot3Health {
+  @Bean
+  HealthIndicator risknetHealthIndicator(Risknet risknet) {
+    return () -> (risknet.isHealthy() ? Health.up() : Health.down())
+        .withDetail("mode", risknet.mode())
+        .withDetail("nodes", risknet.nodeStates())
+        .build();
+  }
+}

@@ -1,0 +1,29 @@
+"""Asks your institution's risknet nodes whether a payment may go on; see docs/integrate/python.md."""
+
+from ._alerts import Alert, AlertPage
+from ._client import Client
+from ._nodes import NodeState
+from ._payment import Outcome, Payment, Subject, payee, payer
+from ._report import Report, ReportStatus
+from ._request import RisknetError
+from ._result import Action, Mode, Reason, Result, Status
+
+__all__ = [
+    "Action",
+    "Alert",
+    "AlertPage",
+    "Client",
+    "Mode",
+    "NodeState",
+    "Outcome",
+    "Payment",
+    "Reason",
+    "Report",
+    "ReportStatus",
+    "Result",
+    "RisknetError",
+    "Status",
+    "Subject",
+    "payee",
+    "payer",
+]

@@ -1,0 +1,216 @@
+"""The calls that a program makes."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path
+from typing import Literal
+
+from ._alerts import AlertPage, AlertReader
+from ._nodes import Nodes, NodeState
+from ._payment import Outcome, Payment, check_request, identity_request, outcome_request
+from ._pool import Pool
+from ._race import Race
+from ._report import Report, ReportStatus, report_request
+from ._request import Json, Request, RisknetError, log
+from ._result import Mode, Result, Status, without_answer
+from ._shadow import ShadowQueue
+from ._tls import Tls
+
+_DESK_SECONDS = 25
+
+
+def _validate(mode: Mode, nodes: Sequence[str], desk: str | None, deadline: float) -> None:
+    if mode not in ("shadow", "enforce"):
+        raise ValueError('mode: choose "shadow" or "enforce"')
+    if not nodes or isinstance(nodes, str):
+        raise ValueError("nodes: must be a list with the addresses listen.http of your nodes")
+    for name, addresses in ("nodes", nodes), ("desk", [desk] if desk else []):
+        for address in addresses:
+            match = re.fullmatch(r"(\[[^]]+\]|[^\s:/,]+):(\d{1,5})", address)
+            if not match or int(match[2]) > 65535:
+                raise ValueError(f"{name}: {address} is not host:port")
+    if not 0.01 <= deadline <= 60:
+        raise ValueError("deadline: must be from 0.01 to 60 seconds")
+
+
+class _Running:
+    """The threads and connections of a client in one process."""
+
+    def __init__(self, mode: Mode, nodes: Nodes, tls: Tls, desk: Pool | None) -> None:
+        self.nodes = nodes
+        self.desk = desk
+        self.alerts = AlertReader(nodes, tls)
+        self.shadow = ShadowQueue(mode == "shadow")
+        self.futures = ThreadPoolExecutor(64, "risknet-future")
+
+    def close(self) -> None:
+        self.shadow.close()
+        self.futures.shutdown(wait=False)
+        self.nodes.close()
+        self.alerts.close()
+        if self.desk:
+            self.desk.close()
+
+
+class Client:
+    """Open one for the whole program. All threads can share it, and it works after a fork.
+
+    The settings are in docs/integrate/libraries.md. The names of files are relative to the folder tls, and
+    the deadline is in seconds. on_result gets each check that was sent; in shadow, the advice arrives there.
+    In enforce, unusable PEM files raise RisknetError.
+    """
+
+    def __init__(
+        self,
+        *,
+        mode: Mode,
+        nodes: Sequence[str],
+        tls: str | Path,
+        deadline: float = 0.5,
+        on_result: Callable[[Payment, Result], object] | None = None,
+        ca: str | Path = "ca.pem",
+        certificate: str | Path = "tls.pem",
+        key: str | Path = "tls.key",
+        institution: str | None = None,
+        host: str | None = None,
+        desk: str | None = None,
+        desk_ca: str | Path | None = None,
+    ) -> None:
+        _validate(mode, nodes, desk, deadline)
+        folder = Path(tls).absolute()
+        for_nodes = Tls(folder / ca, folder / certificate, folder / key, institution, host)
+        for_desk = Tls(
+            folder / (desk_ca or ca), folder / certificate, folder / key, institution, is_for_desk=True
+        )
+        self._mode = mode
+        self._is_guest = bool(host)
+        self._on_result = on_result
+        self._start: Callable[[], _Running] = lambda: _Running(
+            mode, Nodes(nodes, for_nodes, deadline), for_nodes, Pool(desk, for_desk) if desk else None
+        )
+        if mode == "enforce":
+            for_nodes.load()
+        self._by_process = {os.getpid(): self._start()}
+        if mode == "enforce":
+            self._running.nodes.contacted.wait()
+
+    @property
+    def _running(self) -> _Running:
+        """A child process has none of its parent's threads, and must not use its connections."""
+        if os.getpid() not in self._by_process:
+            started = self._start()
+            if self._by_process.setdefault(os.getpid(), started) is not started:  # another thread was first
+                started.close()
+        return self._by_process[os.getpid()]
+
+    def check(self, payment: Payment) -> Result:
+        """Checks a payment within the deadline, or in shadow at once. It raises nothing."""
+        return self._begin(payment)()
+
+    def check_async(self, payment: Payment) -> Future[Result]:
+        """Is like check. For asyncio, pass the future to asyncio.wrap_future."""
+        finish = self._begin(payment)
+        with suppress(RuntimeError):  # the client is closed
+            return self._running.futures.submit(finish)
+        future: Future[Result] = Future()
+        future.set_result(finish())
+        return future
+
+    def _begin(self, payment: Payment) -> Callable[[], Result]:
+        try:
+            request = check_request(payment, self._is_guest)
+        except Exception as error:  # its text may have an identifier
+            problem = f"payment: a field has the wrong type ({type(error).__name__}); see the class Payment"
+            return lambda: self._tell(payment, without_answer(self._mode, Status.REFUSED, problem))
+        if self._mode == "enforce":
+            race = Race(self._running.nodes, self._mode, request)
+            return lambda: self._tell(payment, race.run())
+        is_queued = self._running.shadow.offer(payment, lambda: self._check_in_shadow(payment, request))
+        return lambda: without_answer(self._mode, Status.QUEUED if is_queued else Status.DROPPED)
+
+    def _check_in_shadow(self, payment: Payment, request: Request) -> None:
+        self._running.nodes.contacted.wait()
+        self._tell(payment, Race(self._running.nodes, self._mode, request).run())
+
+    def _tell(self, payment: Payment, result: Result) -> Result:
+        if self._mode == "shadow" and result.status != Status.ANSWERED:
+            self._running.shadow.count_loss(result.problem)
+        try:
+            if self._on_result:
+                self._on_result(payment, result)
+        except Exception as error:  # its text may have an identifier
+            log.warning("on_result has raised %s", type(error).__name__)
+        return result
+
+    def record_outcome(self, payment: Payment, outcome: Outcome) -> None:
+        """Needs only the payment's id, and its payee if ids repeat. In shadow the call is queued."""
+        self._record(payment, lambda: self._send_outcome(outcome_request(payment, outcome)))
+
+    def _send_outcome(self, request: Request) -> None:
+        for result in self._running.nodes.call(request)["results"]:
+            if not result.get("decisions"):
+                raise RisknetError(request.without_identifiers(result.get("error", "")), "not_recorded")
+
+    def record_identity_check(self, payment: Payment, asked: Result, *, passed: bool) -> None:
+        """Records the identity check for which a result has asked. In shadow the call is queued."""
+        self._record(
+            payment, lambda: self._running.nodes.call(identity_request(payment, asked.ledger_size, passed))
+        )
+
+    def _record(self, payment: Payment, call: Callable[[], object]) -> None:
+        if self._mode == "shadow":
+            self._running.shadow.offer(payment, call)
+        else:
+            call()
+
+    def alerts(self, cursor: str = "") -> AlertPage:
+        """Returns the alerts after a cursor. Nodes that are down raise nothing."""
+        return self._running.alerts.read(cursor)
+
+    def report(self, report: Report) -> ReportStatus:
+        """Reports a fraud at the desk. After a RisknetError that is no refusal, send the report again."""
+        return self._call_desk(report_request(report))
+
+    def report_status(self, key: str) -> ReportStatus:
+        return self._call_desk(Request("Desk/GetReport", {"key": key}))
+
+    def lift(self, key: str, reason: Literal["withdrawn", "error"]) -> ReportStatus:
+        return self._call_desk(Request("Desk/Lift", {"key": key, "reason": reason}))
+
+    def _call_desk(self, request: Request) -> ReportStatus:
+        desk = self._running.desk
+        if desk is None:
+            raise ValueError("desk: is not set; name the desk's port for programs")
+        answer = desk.call(request, _DESK_SECONDS)
+        return ReportStatus(answer["outcome"], answer.get("listing", ""), answer.get("state", ""))
+
+    def call(self, method: str, body: Json) -> Json:
+        """Sends any other method of a node's /openapi.json, such as Holds/ListHolds. It may arrive twice."""
+        return self._running.nodes.call(Request(method, body, body.get("subjects", ())))
+
+    def node_states(self) -> dict[str, NodeState]:
+        """Returns the state of each node, by its address. It asks nobody."""
+        return {node.pool.address: node.state for node in self._running.nodes.all}
+
+    def is_healthy(self) -> bool:
+        """Payments can go on: always in shadow, and else while a node is fresh."""
+        return self._mode == "shadow" or self._running.nodes.best_state() < NodeState.STALE
+
+    def lost_in_shadow(self) -> int:
+        """Returns how many calls of shadow were dropped, refused or not answered."""
+        return self._running.shadow.lost
+
+    def close(self) -> None:
+        """Waits up to five seconds for the queue of shadow, and closes the connections."""
+        self._running.close()
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()

@@ -1,0 +1,88 @@
+"""A payment, and the requests about it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Literal
+
+from ._request import Json, Request
+
+Outcome = Literal["approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"]
+
+
+@dataclass(frozen=True, repr=False)
+class Subject:
+    """An identifier of a kind, such as the merchant 0102/4711."""
+
+    kind: str
+    value: str
+    role: Literal["payer", "payee", "other"] = "other"
+
+    def __repr__(self) -> str:
+        return f"Subject({self.role})"
+
+
+def payer(kind: str, value: str) -> Subject:
+    return Subject(kind, value, "payer")
+
+
+def payee(kind: str, value: str) -> Subject:
+    return Subject(kind, value, "payee")
+
+
+@dataclass(frozen=True, repr=False)
+class Payment:
+    """A payment to check. The node judges the values; see docs/integrate/check.md."""
+
+    transaction_id: str
+    amount: int | None = None  # in minor units: 1 yuan is 100
+    currency: str | None = None
+    subjects: Sequence[Subject] = ()
+    no_subjects: bool = False  # confirms that the payment has no identifiers
+    mcc: str | None = None
+    channel: str | None = None
+    scene: str | None = None
+    country: str | None = None
+    payer_country: str | None = None
+    phase: Literal["pre", "in", "post"] | None = None
+    purpose: str | None = None
+    time: datetime | None = None  # leave it out during the authorization
+    facts: Mapping[str, int | str | bool | None] = field(default_factory=dict)  # for your own rules
+    traceparent: str | None = None  # the node stores its trace id
+
+    def __repr__(self) -> str:
+        return f"Payment({len(self.subjects)} subjects)"
+
+
+def _subjects(payment: Payment) -> list[Json]:
+    return [{"kind": s.kind, "value": s.value, "role": s.role} for s in payment.subjects]
+
+
+def _essentials(payment: Payment) -> Json:
+    return {"transactionId": payment.transaction_id, "amount": payment.amount, "currency": payment.currency}
+
+
+def check_request(payment: Payment, is_guest: bool) -> Request:
+    fields = _essentials(payment)
+    for name in ("mcc", "channel", "scene", "country", "payer_country", "phase", "purpose"):
+        fields[name] = getattr(payment, name)
+    if payment.time is not None:
+        fields["timeMs"] = round(payment.time.timestamp() * 1000)
+    body: Json = {"payment": fields, "subjects": _subjects(payment), "noSubjects": payment.no_subjects}
+    if payment.facts and not is_guest:  # a guest's facts must not reach its host
+        body["facts"] = dict(payment.facts)
+    return Request("Checks/Check", body, body["subjects"], payment.traceparent)
+
+
+def outcome_request(payment: Payment, outcome: Outcome) -> Request:
+    payees = [s for s in _subjects(payment) if s["role"] == "payee"]  # ids are unique only for one payee
+    one = {"transactionId": payment.transaction_id, "result": outcome, "subjects": payees}
+    return Request("Decisions/ReportOutcomes", {"outcomes": [one]}, payees, payment.traceparent)
+
+
+def identity_request(payment: Payment, ledger_size: int, passed: bool) -> Request:
+    body = _essentials(payment)
+    body.update(result="passed" if passed else "failed", size=ledger_size, subjects=_subjects(payment))
+    return Request("Attestations/AddIdentityCheck", body, body["subjects"], payment.traceparent)

@@ -1,0 +1,63 @@
+"""Runs the calls of shadow in the background. Those about one payment keep their order."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from queue import SimpleQueue
+
+from ._payment import Payment
+from ._request import RisknetError, log
+
+_LANES = 16
+_CAPACITY = 10_000
+_CLOSE_SECONDS = 5
+
+
+class ShadowQueue:
+    def __init__(self, is_used: bool) -> None:
+        self.lost = 0
+        self._lanes: list[SimpleQueue[Callable[[], object] | None]] = [SimpleQueue() for _ in range(_LANES)]
+        self._lock = threading.Condition()
+        self._unfinished = 0
+        self._is_closed = False
+        self._is_abandoned = False
+        for lane in self._lanes if is_used else ():
+            threading.Thread(target=self._run, args=[lane], name="risknet-shadow", daemon=True).start()
+
+    def offer(self, payment: Payment, call: Callable[[], object]) -> bool:
+        with self._lock:
+            if not self._is_closed and self._unfinished < _CAPACITY:
+                self._unfinished += 1
+                self._lanes[hash(str(payment.transaction_id or id(call))) % _LANES].put(call)
+                return True
+        self.count_loss("the queue is full or closed")
+        return False
+
+    def count_loss(self, why: str) -> None:
+        """Logs the first, second, fourth loss and so on, so that an outage cannot flood the log."""
+        with self._lock:
+            self.lost += 1
+            count = self.lost
+        if count & (count - 1) == 0:
+            log.warning("calls lost in shadow: %d; the last because %s", count, why)
+
+    def close(self) -> None:
+        with self._lock:
+            self._is_closed = True
+            for lane in self._lanes:
+                lane.put(None)
+            self._lock.wait_for(lambda: self._unfinished == 0, _CLOSE_SECONDS)
+            self._is_abandoned = True
+
+    def _run(self, lane: SimpleQueue[Callable[[], object] | None]) -> None:
+        while call := lane.get():
+            try:
+                if self._is_abandoned:
+                    raise RisknetError("the client is closed")
+                call()
+            except Exception as error:
+                self.count_loss(str(error) if isinstance(error, RisknetError) else type(error).__name__)
+            with self._lock:
+                self._unfinished -= 1
+                self._lock.notify_all()
