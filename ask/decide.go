@@ -75,7 +75,7 @@ func (c *Client) decide(ctx context.Context, p Payment) Result {
 			r.Settlement = knownOr(answer.Settlement, DelaySettlement)
 		}
 	}
-	if err != nil {
+	if r.Status == Refused {
 		r.Err = p.withoutIdentifiers(err)
 	}
 	c.tell(p, r)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -136,14 +137,15 @@ func (p *Payment) header() http.Header {
 // withoutIdentifiers hides the identifiers in a node's error, also one that was passed as a kind by mistake.
 func (p *Payment) withoutIdentifiers(err error) error {
 	const shortest = 4
-	text := err.Error()
-	for _, s := range p.Subjects {
-		identifier := s.Value
-		if strings.Trim(s.Kind, "abcdefghijklmnopqrstuvwxyz_") != "" {
-			identifier = s.Kind
+	text := quotedText.ReplaceAllStringFunc(err.Error(), func(quoted string) string {
+		if strings.Trim(quoted, `"abcdefghijklmnopqrstuvwxyz_`) == "" { // such as a field's name
+			return quoted
 		}
-		if len(identifier) >= shortest {
-			text = strings.ReplaceAll(text, identifier, "***")
+		return "***"
+	})
+	for _, s := range p.Subjects {
+		if len(s.Value) >= shortest {
+			text = strings.ReplaceAll(text, s.Value, "***")
 		}
 	}
 	if text == err.Error() {
@@ -151,3 +153,5 @@ func (p *Payment) withoutIdentifiers(err error) error {
 	}
 	return errors.New(text)
 }
+
+var quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"strings"
+
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
@@ -56,4 +58,10 @@ func (w *workspace) addOwnLists(q *Query, subject int) {
 			}
 		}
 	}
+}
+
+// isOwnHold reports whether an own list holds or delays the money. Such an advice lets a payment go on, so it
+// must not replace one that stops it.
+func isOwnHold(r *risk.Reason) bool {
+	return r.Advice.IsAboutMoney() && r.Rule == risk.ReasonOverride && strings.HasPrefix(r.Text, "on an own list")
 }

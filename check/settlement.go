@@ -95,7 +95,7 @@ func (w *workspace) setSettlement() risk.Advice {
 			prepayments.Delays, prepayments.Until = true, max(prepayments.Until, end)
 		}
 	}
-	var measures risk.Measures
+	var measures, withoutOwnHolds risk.Measures
 	for i := range v.Weights {
 		measures.AddPrepayments(v.Weights[i].Prepayments)
 	}
@@ -105,9 +105,15 @@ func (w *workspace) setSettlement() risk.Advice {
 			r.AppliesToPayer = w.appliesToPayer(r)
 		}
 		measures.AddReason(r.Advice, r.AppliesToPayer)
+		if !isOwnHold(r) {
+			withoutOwnHolds.AddReason(r.Advice, r.AppliesToPayer)
+		}
 	}
 	v.Settlement, v.SettlementUntil = measures.Settlement()
 	v.WarnsPayer = measures.WarnsPayer()
+	if stop := withoutOwnHolds.Advice(); stop == risk.StepUp || stop == risk.Limit {
+		return stop
+	}
 	return measures.Advice()
 }
 

@@ -154,7 +154,8 @@ class Client:
     def _send_outcome(self, request: Request) -> None:
         for result in self._running.nodes.call(request)["results"]:
             if not result.get("decisions"):
-                raise RisknetError(request.without_identifiers(result.get("error", "")), "not_recorded")
+                why = request.without_identifiers(result.get("error", ""))
+                raise RisknetError(why, "unavailable" if "cannot be reached" in why else "not_recorded")
 
     def record_identity_check(self, payment: Payment, asked: Result, *, passed: bool) -> None:
         """Records the identity check for which a result has asked. In shadow the call is queued."""

@@ -64,6 +64,11 @@ def _essentials(payment: Payment) -> Json:
     return {"transactionId": payment.transaction_id, "amount": payment.amount, "currency": payment.currency}
 
 
+def _fact(value: object) -> object:
+    """No value may make a check fail, and JSON has no NaN."""
+    return value if value is None or isinstance(value, (int, str)) else str(value)
+
+
 def check_request(payment: Payment, is_guest: bool) -> Request:
     fields = _essentials(payment)
     for name in ("mcc", "channel", "scene", "country", "payer_country", "phase", "purpose"):
@@ -72,7 +77,7 @@ def check_request(payment: Payment, is_guest: bool) -> Request:
         fields["timeMs"] = round(payment.time.timestamp() * 1000)
     body: Json = {"payment": fields, "subjects": _subjects(payment), "noSubjects": payment.no_subjects}
     if payment.facts and not is_guest:  # a guest's facts must not reach its host
-        body["facts"] = dict(payment.facts)
+        body["facts"] = {name: _fact(value) for name, value in payment.facts.items()}
     return Request("Checks/Check", body, body["subjects"], payment.traceparent)
 
 

@@ -12,7 +12,14 @@ Json = dict[str, Any]
 
 log = logging.getLogger("risknet")
 
-_REFUSALS = ("invalid_argument", "permission_denied", "failed_precondition", "not_found", "already_exists")
+_REFUSALS = (
+    "invalid_argument",
+    "permission_denied",
+    "failed_precondition",
+    "not_found",
+    "already_exists",
+    "not_recorded",
+)
 _SHORTEST_IDENTIFIER = 4
 
 
@@ -34,17 +41,21 @@ class Request:
         self, method: str, body: Json | None, subjects: Sequence[Json] = (), traceparent: str | None = None
     ) -> None:
         self.path = f"/risknet.v1.{method}" if method else "/readyz"
-        self.body = None if body is None else json.dumps(body, default=str).encode()
+        self.body = (
+            None
+            if body is None
+            else json.dumps(body, default=str, ensure_ascii=False).encode(errors="replace")
+        )
         self.headers = {"Content-Type": "application/json"}
         if isinstance(traceparent, str) and re.fullmatch("[0-9a-f-]{55}", traceparent):
             self.headers["traceparent"] = traceparent
         self._subjects = subjects
 
     def without_identifiers(self, text: str) -> str:
-        """Hides the identifiers in a server's text, also one that was passed as a kind by mistake."""
+        """Hides the identifiers in a server's text, and quoted values other than words."""
+        text = re.sub(r'(^| )"(?![a-z_]*")(?:[^"\\]|\\.)*"', r"\1***", text)
         for subject in self._subjects:
-            kind = str(subject.get("kind"))
-            identifier = str(subject.get("value")) if re.fullmatch("[a-z_]*", kind) else kind
+            identifier = str(subject.get("value"))
             if len(identifier) >= _SHORTEST_IDENTIFIER:
                 text = text.replace(identifier, "***")
         return text

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,6 +26,7 @@ type ownList struct {
 	groups map[ownGroup]*apiv1.OwnListGroup // of the last part
 	tokens int
 	epoch  uint32
+	kinds  []string
 }
 
 type ownGroup struct {
@@ -55,6 +58,9 @@ func (l *ownList) add(_ context.Context, entries []*apiv1.Override) (added int, 
 		l.groups[key].Tokens = append(l.groups[key].Tokens, e.Tokens[0].Token...)
 		l.epoch = e.Tokens[0].Epoch
 		l.tokens++
+		if !slices.Contains(l.kinds, e.Kind) {
+			l.kinds = append(l.kinds, e.Kind)
+		}
 	}
 	return len(entries), nil
 }
@@ -69,6 +75,9 @@ type ownListImport struct {
 }
 
 func (o ownListImport) run(c *client.Client, path string, rows *client.RowReader, in io.Reader) error {
+	if o.Sync && o.SourceOf(path) == "" {
+		return cli.Usagef("source: --sync needs the name of the list that it replaces; add --source NAME")
+	}
 	began, list := time.Now(), &ownList{}
 	before, err := c.OwnLists(o.cmd.Context())
 	if err != nil {
@@ -80,11 +89,17 @@ func (o ownListImport) run(c *client.Client, path string, rows *client.RowReader
 	}
 	noteInterpretation(o.cmd, path, o.importer, result)
 	noteSkippedRecordsAndAliases(o.cmd, rows, result)
-	head := &apiv1.OwnList{Source: o.SourceOf(path), Advice: o.onlyHere, Entries: uint32(result.Own), Epoch: list.epoch, Sync: o.Sync}
-	if err := cmp.Or(allRejectedError(result, o.rejects), o.refuseShrinking(before, head)); err != nil {
+	slices.Sort(list.kinds) // they are part of the name, so that a sync of phones replaces no merchants
+	source := cmp.Or(o.SourceOf(path), "-") + ": " + strings.Join(list.kinds, ", ")
+	head := &apiv1.OwnList{Source: source, Advice: o.onlyHere, Entries: uint32(result.Own), Epoch: list.epoch, Sync: o.Sync}
+	counts := client.ImportResult{Read: result.Read, Accepted: result.Accepted, Unchanged: result.Unchanged, Rejected: result.Rejected, Ended: result.Ended}
+	if err := allRejectedError(result, o.rejects); err != nil {
+		shared.PrintImport(o.cmd.ErrOrStderr(), counts, o.rejects, o.DryRun)
 		return err
 	}
-	counts := client.ImportResult{Read: result.Read, Accepted: result.Accepted, Unchanged: result.Unchanged, Rejected: result.Rejected, Ended: result.Ended}
+	if err := o.refuseShrinking(before, head); err != nil {
+		return err
+	}
 	out := shared.NewImportJSON(counts, o.rejects, time.Since(began))
 	out.Here = result.Own
 	if !o.DryRun {
@@ -99,6 +114,9 @@ func (o ownListImport) run(c *client.Client, path string, rows *client.RowReader
 		shared.PrintImport(w, counts, o.rejects, o.DryRun)
 		if !o.DryRun {
 			printOwnList(w, head)
+			for _, replaced := range head.Replaces {
+				cli.Printf(w, "it replaces the import %s\n", replaced)
+			}
 			cli.Printf(w, "nothing was sent to the network; to take this back: risknet list undo %s\n", head.Id)
 		}
 	})
@@ -119,10 +137,14 @@ func (o ownListImport) read(c *client.Client, list *ownList, rows *client.RowRea
 }
 
 func (o ownListImport) refuseShrinking(before []*apiv1.OwnList, next *apiv1.OwnList) error {
+	var replaced uint32
 	for _, old := range before {
-		if next.Sync && !o.Yes && old.Source == next.Source && next.Entries*2 < old.Entries {
-			return problem.Errorf("sync: the file has %d entries and would replace %d, so nothing was changed; check the file, or add --yes", next.Entries, old.Entries)
+		if old.Source == next.Source {
+			replaced += old.Entries
 		}
+	}
+	if next.Sync && !o.Yes && next.Entries*2 < replaced {
+		return problem.Errorf("sync: the file has %d entries and would replace %d, so nothing was changed; check the file, or add --yes", next.Entries, replaced)
 	}
 	return nil
 }
@@ -136,6 +158,11 @@ func (o *importOptions) adviceHere(cmd *cobra.Command) (*client.OwnExceptions, e
 	own, err := parseOwnAdvice(o.onlyHere)
 	if own == nil || err != nil || o.OwnAdvice != "" || cli.WritesDraft(cmd) {
 		return nil, cli.Usagef("only-here: takes one of observe, step_up, limit, delay_settlement, hold_funds and deny, and neither --here nor --draft")
+	}
+	for _, name := range []string{"effective", "purposes", "phases", "role"} {
+		if cmd.Flags().Changed(name) {
+			return nil, cli.Usagef("%s: an own list applies at once and to every check; leave this flag out", name)
+		}
 	}
 	o.onlyHere = own.Advice.String()
 	return own, nil

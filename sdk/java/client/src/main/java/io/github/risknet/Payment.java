@@ -1,6 +1,7 @@
 package io.github.risknet;
 
 import com.google.gson.JsonObject;
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
@@ -97,7 +98,9 @@ public final class Payment {
       if (!copy.has("facts")) {
         copy.add("facts", new JsonObject());
       }
-      String text = Objects.toString(value, null);
+      String text = value instanceof BigDecimal
+          ? ((BigDecimal) value).stripTrailingZeros().toPlainString()
+          : Objects.toString(value, null);
       copy.getAsJsonObject("facts").addProperty(String.valueOf(name), text);
     });
   }

@@ -9,6 +9,8 @@ final class Request {
   static final Request PROBE = new Request(null, null, new JsonObject(), null);
 
   private static final Pattern TRACEPARENT = Pattern.compile("[0-9a-f-]{55}");
+  /** Matches a quoted text, unless it is a word such as a field's name. */
+  private static final String QUOTED_VALUE = "(^| )\"(?![a-z_]*\")(?:[^\"\\\\]++|\\\\.)*+\"";
   private static final int SHORTEST_IDENTIFIER = 4;
 
   final String path;
@@ -28,11 +30,11 @@ final class Request {
     this.traceparent = isWellFormed ? traceparent : null;
   }
 
-  /** Hides the identifiers in a server's text, also one that was passed as a kind by mistake. */
+  /** Hides the identifiers in a server's text, and other values that it quotes. */
   String withoutIdentifiers(String text) {
+    text = text.replaceAll(QUOTED_VALUE, "$1***");
     for (JsonObject subject : Json.objects(withSubjects, "subjects")) {
-      String kind = Json.text(subject, "kind");
-      String identifier = kind.matches("[a-z_]*") ? Json.text(subject, "value") : kind;
+      String identifier = Json.text(subject, "value");
       if (identifier.length() >= SHORTEST_IDENTIFIER) {
         text = text.replace(identifier, "***");
       }

@@ -110,7 +110,8 @@ public final class Risknet implements AutoCloseable {
       for (JsonObject result : Json.objects(nodes.call(request), "results")) {
         if (Json.number(result, "decisions") == 0) {
           String why = request.withoutIdentifiers(Json.text(result, "error"));
-          throw new RisknetException("not_recorded", why);
+          boolean isNodeMissing = why.contains("cannot be reached");
+          throw new RisknetException(isNodeMissing ? "unavailable" : "not_recorded", why);
         }
       }
     });

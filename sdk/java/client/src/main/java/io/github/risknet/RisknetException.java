@@ -8,7 +8,7 @@ public final class RisknetException extends RuntimeException {
   private static final long serialVersionUID = 1;
   private static final List<String> REFUSALS = Arrays.asList(
       "invalid_argument", "permission_denied", "failed_precondition", "not_found",
-      "already_exists");
+      "already_exists", "not_recorded");
 
   private final String code;
 
