@@ -62,7 +62,7 @@ func (o *CreateNetworkOptions) validate() error {
 		return err
 	}
 	err := verifyDirAbsent(o.Dir)
-	if _, occupied := errors.AsType[*dirExistsError](err); occupied {
+	if _, occupied := errors.AsType[*dirExistsError](err); occupied || isEmptyDir(o.Dir) { // only a new directory appears atomically
 		return problem.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
 	}
 	return err
@@ -107,7 +107,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 		f.keys = append(f.keys, key)
 	}
 	client.SortKeys(f.keys) // the first Threshold keys are used, and the rest are spares
-	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub} {
+	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub, f.writeSigners} {
 		if err := write(); err != nil {
 			return nil, err
 		}
@@ -237,11 +237,7 @@ func (f *networkWriter) writeHub() error {
 	if err := f.writeAll(f.Institution, files); err != nil {
 		return err
 	}
-	profile := map[string]any{
-		"endpoint": f.API, "http": f.HTTP, "ca": "ca.pem", "certificate": f.Institution + "/tls.pem", "key": f.Institution + "/tls.key",
-		"signing_key": signingKeyPaths[0], "outbox": f.Institution + "/outbox.ndjson", "institution": f.Institution, "reporter": f.hubID.String(),
-		"network": f.network.String(), "log_key": node.LogVerifier(f.ledgerName(), f.checkpointKey),
-	}
+	profile := f.profile(f.Institution+"/", signingKeyPaths[0])
 	if f.Threshold > 1 {
 		profile["cosigning_keys"] = signingKeyPaths[1:f.Threshold]
 	}
@@ -252,7 +248,45 @@ func (f *networkWriter) writeHub() error {
 	// The ledger knows institutions only by id. Each line of openings.txt gives the name for one id,
 	// and the salt needed to verify that name.
 	return f.writeAll(".", map[string][]byte{f.Institution + ".yaml": text,
-		"openings.txt": fmt.Appendf(nil, "%s %x %s\n", f.hubID, f.salt, f.Institution)})
+		"openings.txt": f.openings()})
+}
+
+func (f *networkWriter) openings() []byte {
+	return fmt.Appendf(nil, "%s %x %s\n", f.hubID, f.salt, f.Institution)
+}
+
+func (f *networkWriter) profile(prefix, signingKey string) map[string]any {
+	return map[string]any{
+		"endpoint": f.API, "http": f.HTTP, "ca": "ca.pem", "certificate": prefix + "tls.pem", "key": prefix + "tls.key",
+		"signing_key": signingKey, "outbox": prefix + "outbox.ndjson", "institution": f.Institution, "reporter": f.hubID.String(),
+		"network": f.network.String(), "log_key": node.LogVerifier(f.ledgerName(), f.checkpointKey),
+	}
+}
+
+// writeSigners writes a folder for the holder of each key. The founder moves the key into it, so that no key
+// exists twice.
+func (f *networkWriter) writeSigners() error {
+	profile, err := yaml.Marshal(f.profile("", "signing.key"))
+	if err != nil {
+		return err
+	}
+	outbox, err := client.OutboxOf(f.foundingCommands)
+	if err != nil {
+		return err
+	}
+	for i := range f.keys {
+		name := fmt.Sprintf("signer-%d", i+1)
+		cert, key, err := f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: node.RoleHub, Name: name}, nil, f.Now)
+		if err != nil {
+			return err
+		}
+		err = f.writeAll(name, map[string][]byte{"profile.yaml": profile, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key,
+			"openings.txt": f.openings(), "outbox.ndjson": outbox})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func publicKey(key ed25519.PrivateKey) risk.PublicKey {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
@@ -18,10 +20,13 @@ const (
 	caKeyFile  = "ca.key"
 )
 
-// verifyDirAbsent returns an error if dir exists, so that a node's keys are never overwritten.
+// verifyDirAbsent returns an error if dir exists and is not empty, so that a node's keys are never overwritten.
 func verifyDirAbsent(dir string) error {
 	if dir == "" {
 		return problem.Errorf("dir: is missing; specify a directory that does not exist yet")
+	}
+	if isEmptyDir(dir) {
+		return nil
 	}
 	if _, err := os.Lstat(dir); err == nil {
 		return &dirExistsError{dir}
@@ -29,6 +34,16 @@ func verifyDirAbsent(dir string) error {
 		return fmt.Errorf("dir: %w", err)
 	}
 	return nil
+}
+
+const stagingMark = ".joining-"
+
+// isEmptyDir ignores what a new volume has, and what an interrupted run has left.
+func isEmptyDir(dir string) bool {
+	entries, err := os.ReadDir(dir)
+	return err == nil && !slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		return entry.Name() != "lost+found" && !strings.Contains(entry.Name(), stagingMark)
+	})
 }
 
 // dirExistsError means that the directory exists already.
@@ -52,19 +67,24 @@ func (e *dirExistsError) text() i18n.Text {
 type stagedDir struct {
 	finalPath string
 	tempPath  string
+	isInside  bool // tempPath is in finalPath, which is empty and may be a mount point
 }
 
 // newStagedDir creates the temporary directory. MkdirTemp makes it private (mode 0700).
 func newStagedDir(path string) (*stagedDir, error) {
 	parent := filepath.Dir(filepath.Clean(path))
+	isInside := isEmptyDir(path)
+	if isInside {
+		parent = path
+	}
 	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return nil, fmt.Errorf("dir: %w", err)
 	}
-	temp, err := os.MkdirTemp(parent, "."+filepath.Base(path)+".joining-*")
+	temp, err := os.MkdirTemp(parent, "."+filepath.Base(path)+stagingMark)
 	if err != nil {
 		return nil, problem.Errorf("dir: %w; specify a location that you can write to", err)
 	}
-	return &stagedDir{finalPath: path, tempPath: temp}, nil
+	return &stagedDir{finalPath: path, tempPath: temp, isInside: isInside}, nil
 }
 
 func (d *stagedDir) discard() { _ = os.RemoveAll(d.tempPath) }
@@ -97,10 +117,26 @@ func (d *stagedDir) complete(files map[string][]byte) (string, error) {
 	if err := verifyDirAbsent(d.finalPath); err != nil {
 		return "", err
 	}
+	if d.isInside {
+		return filepath.Join(d.finalPath, configFile), d.moveUp()
+	}
 	if err := os.Rename(d.tempPath, d.finalPath); err != nil {
 		return "", fmt.Errorf("dir: %w", err)
 	}
 	return filepath.Join(d.finalPath, configFile), syncDir(filepath.Dir(filepath.Clean(d.finalPath)))
+}
+
+// moveUp moves the node's settings last, so that no node starts from half of its files.
+func (d *stagedDir) moveUp() error {
+	entries, err := os.ReadDir(d.tempPath)
+	for _, isConfig := range []bool{false, true} {
+		for _, entry := range entries {
+			if name := entry.Name(); err == nil && isConfig == (name == configFile) {
+				err = os.Rename(filepath.Join(d.tempPath, name), filepath.Join(d.finalPath, name))
+			}
+		}
+	}
+	return errors.Join(err, syncDir(d.finalPath))
 }
 
 func syncDir(path string) error {

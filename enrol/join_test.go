@@ -318,7 +318,7 @@ func TestInvalidJoinRequestIsRefused(t *testing.T) {
 func TestExistingDirectoryIsRefusedBeforeTheTokenIsUsed(t *testing.T) {
 	hub := openInvitation(t, nil)
 	o := hub.joinOptions()
-	if err := os.Mkdir(o.Dir, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(o.Dir, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), o.Dir+" exists") {

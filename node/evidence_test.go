@@ -31,6 +31,7 @@ import (
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/backups"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/ownlists"
 	"github.com/risknet/risknet/node/internal/ownrules"
 	"github.com/risknet/risknet/node/permits"
 	"github.com/risknet/risknet/node/registry"
@@ -134,6 +135,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodeIDPrefixOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
 		exceptions: &exceptions.Keeper{}, identityChecks: &exceptions.IdentityChecks{}}
 	n.features.backups, n.features.losses = &backups.Service{}, &losses.Keeper{}
+	n.features.ownLists = &ownlists.Keeper{}
 	n.rules.brake, n.rules.own = &brake.Keeper{}, &ownrules.Keeper{}
 	n.features.checkService = sync.OnceValue(n.newChecks)
 	return n

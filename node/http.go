@@ -175,7 +175,7 @@ func describeAPI(w http.ResponseWriter, _ *http.Request) {
 	_, _ = w.Write(apiv1.OpenAPI)
 }
 
-// probes serves liveness and readiness probes for programs on this machine. The probes require no
+// probes serves liveness and readiness probes. The probes require no
 // certificate, so the responses do not reveal why a node is not ready. The server also runs while
 // the node is opening or reopening. Otherwise a service manager would kill a process that is still
 // loading its data.

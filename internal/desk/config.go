@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/internal/desk/programs"
 	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/paths"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/settings"
 )
@@ -90,12 +91,11 @@ func LoadConfig(path string) (Config, error) {
 		return c, fmt.Errorf("%s: %w", path, err)
 	}
 	oidc := &c.People.OIDC
-	for _, file := range []*string{&c.Profile, &c.Data, &c.TLS.Certificate, &c.TLS.Key, &oidc.ClientSecretFile, &oidc.CA, &c.Programs.CA} {
-		if *file != "" && !filepath.IsAbs(*file) {
-			*file = filepath.Join(filepath.Dir(path), *file)
-		}
-	}
-	return c, nil
+	err = paths.Resolve(filepath.Dir(path), map[string]*string{
+		"profile": &c.Profile, "data": &c.Data, "tls.certificate": &c.TLS.Certificate, "tls.key": &c.TLS.Key,
+		"people.oidc.client_secret_file": &oidc.ClientSecretFile, "people.oidc.ca": &oidc.CA, "programs.ca": &c.Programs.CA,
+	})
+	return c, err
 }
 
 func required(key, value string) error {

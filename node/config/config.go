@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -124,7 +125,7 @@ type Listen struct {
 	HTTP string `yaml:"http"`
 	// Address for Redis clients (RESP). If it is empty, the port is not opened.
 	Redis string `yaml:"redis"`
-	// Loopback address that serves only `/livez` and `/readyz`, over HTTP without a certificate. If
+	// Address that serves only `/livez` and `/readyz`, over HTTP without a certificate. If
 	// it is empty, the port is not opened.
 	Probe string `yaml:"probe"`
 }
@@ -276,6 +277,9 @@ func Default() Config {
 
 const envPrefix = "RISKNET_NODE_"
 
+// serviceLink matches the variables that Kubernetes sets for a service such as risknet-node-2.
+var serviceLink = regexp.MustCompile(`^\w+_(SERVICE_HOST=|SERVICE_PORT(_\w+)?=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?=)`)
+
 // Load reads a configuration file, and applies the environment variables.
 func Load(path string) (Config, error) {
 	data, err := settings.ReadFile(path, settings.MaxBytes)
@@ -289,7 +293,7 @@ func Load(path string) (Config, error) {
 	return cfg, cfg.makeDirectories()
 }
 
-// parse decodes and validates a configuration file. It does not use the disk.
+// parse decodes and validates a configuration file. It writes nothing.
 func parse(path string, data []byte, environment []string) (Config, error) {
 	cfg := Default()
 	if err := settings.Decode(keepLastReporter(data), &cfg); err != nil {
@@ -301,7 +305,7 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 	})
 	for _, variable := range environment {
 		name, value, _ := strings.Cut(variable, "=")
-		if !strings.HasPrefix(name, envPrefix) {
+		if !strings.HasPrefix(name, envPrefix) || serviceLink.MatchString(variable) {
 			continue
 		}
 		key, ok := keyByVariable[name]
@@ -313,7 +317,9 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 		}
 	}
 	cfg.Raft.setDefaults()
-	cfg.resolvePaths(filepath.Dir(path))
+	if err := cfg.resolvePaths(filepath.Dir(path)); err != nil {
+		return cfg, fmt.Errorf("config: %w", err)
+	}
 	return cfg, cfg.validate()
 }
 

@@ -70,8 +70,8 @@ listen:
   http: n1.example:7003
   # Address for Redis clients (RESP). If it is empty, the port is not opened.
   #redis: 127.0.0.1:7004
-  # Loopback address that serves only /livez and /readyz, over HTTP without a certificate.
-  # If it is empty, the port is not opened.
+  # Address that serves only /livez and /readyz, over HTTP without a certificate. If it is
+  # empty, the port is not opened.
   #probe: 127.0.0.1:7005
 
 # PEM files. The node reads them again when they change.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/paths"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -28,12 +29,12 @@ const maxPayments = 1 << 30
 // remembers. It corresponds to 5.9 GB of memory.
 const maxHabits = 1 << 27
 
-func (c *Config) resolvePaths(dir string) {
-	for _, path := range []*string{&c.Data, &c.Anchor, &c.Backup.Dir, &c.TokenKeys, &c.LogKey, &c.FaultControl, &c.Founding, &c.TLS.CA, &c.TLS.Certificate, &c.TLS.Key, &c.TLS.Programs} {
-		if *path != "" && !filepath.IsAbs(*path) {
-			*path = filepath.Join(dir, *path)
-		}
-	}
+func (c *Config) resolvePaths(dir string) error {
+	return paths.Resolve(dir, map[string]*string{
+		"data": &c.Data, "anchor": &c.Anchor, "backup.dir": &c.Backup.Dir, "token_keys": &c.TokenKeys, "log_key": &c.LogKey,
+		"fault_control": &c.FaultControl, "founding": &c.Founding,
+		"tls.ca": &c.TLS.CA, "tls.certificate": &c.TLS.Certificate, "tls.key": &c.TLS.Key, "tls.programs": &c.TLS.Programs,
+	})
 }
 
 // validate returns an error for the first invalid setting.
@@ -90,9 +91,6 @@ func (c *Config) validateListen() error {
 	// A listener without TLS must be reachable only from this machine.
 	if host, ok := isLoopback(c.Listen.Redis); c.Redis.Plain && !ok {
 		return problem.Errorf("redis.plain: %s is not a loopback address; set listen.redis to an address such as 127.0.0.1:6379, or remove redis.plain to use TLS", host)
-	}
-	if host, ok := isLoopback(c.Listen.Probe); !ok {
-		return problem.Errorf("listen.probe: %q is not a loopback address, which is required because probes are unauthenticated; use an address such as 127.0.0.1, or query listen.http with a certificate", host)
 	}
 	return nil
 }

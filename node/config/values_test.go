@@ -79,14 +79,12 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 		"too many streams":                        {extraText: "limits: {streams: 4294967297}", wantErr: "limits.streams: "},
 		"a message too large for gRPC":            {extraText: "limits: {message: 4294967296}", wantErr: "limits.message: "},
 		// The error says that YAML reads the word true as a boolean.
-		"an address that is a boolean":         {extraText: "listen: {redis: true}", wantErr: "listen.redis: true is a boolean in YAML"},
-		"a probe address that is not loopback": {env: "LISTEN_PROBE=0.0.0.0:7005", wantErr: `listen.probe: "0.0.0.0" is not a loopback address, which is required because probes are unauthenticated; use an address such as 127.0.0.1`},
-		"a probe address without a host":       {env: "LISTEN_PROBE=:7005", wantErr: `listen.probe: "" is not a loopback address`},
-		"a probe address without a port":       {env: "LISTEN_PROBE=127.0.0.1", wantErr: `listen.probe: "127.0.0.1" is not host:port`},
-		"a list instead of text":               {extraText: "founding: [a, b]", wantErr: "founding: expected a single value, not a list"},
-		"a key with a dot":                     {extraText: "limits.submit_wait: 5s", wantErr: "limits.submit_wait: keys cannot contain dots"},
-		"a repeated key":                       {extraText: "name: n2", wantErr: "name: this key is set twice"},
-		"a second document":                    {extraText: "---\nname: n2", wantErr: "found a second YAML document"},
+		"an address that is a boolean":   {extraText: "listen: {redis: true}", wantErr: "listen.redis: true is a boolean in YAML"},
+		"a probe address without a port": {env: "LISTEN_PROBE=127.0.0.1", wantErr: `listen.probe: "127.0.0.1" is not host:port`},
+		"a list instead of text":         {extraText: "founding: [a, b]", wantErr: "founding: expected a single value, not a list"},
+		"a key with a dot":               {extraText: "limits.submit_wait: 5s", wantErr: "limits.submit_wait: keys cannot contain dots"},
+		"a repeated key":                 {extraText: "name: n2", wantErr: "name: this key is set twice"},
+		"a second document":              {extraText: "---\nname: n2", wantErr: "found a second YAML document"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := validConfig + c.extraText
