@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/savednodes"
 )
 
 // Config specifies the nodes to query and the client's credentials.
@@ -115,7 +116,8 @@ func New(config Config) (*Client, error) {
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.nodes.Store(&[]*node{})
-	c.setNodes(slices.Concat(config.Nodes, readSavedAddresses(config.nodesFile)))
+	saved := savednodes.Read(config.nodesFile)
+	c.setNodes(slices.Concat(config.Nodes, saved[:min(len(saved), maxNodes-1)]))
 	if len(config.Nodes) == 1 {
 		c.startGoroutine(c.discoverNodes)
 	}
@@ -231,7 +233,7 @@ func (c *Client) discoverNodes() {
 				addresses = slices.DeleteFunc(addresses, func(address string) bool { return address == first })
 				addresses = addresses[:min(len(addresses), maxNodes-1)]
 				c.setNodes(append([]string{first}, addresses...))
-				saveAddresses(c.config.nodesFile, addresses)
+				savednodes.Save(c.config.nodesFile, addresses)
 				return
 			}
 			_, isNodeErr := errors.AsType[*nodeError](err)

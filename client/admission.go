@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -108,8 +109,8 @@ func (a *Application) Cosign(key ed25519.PrivateKey, expected Admission) error {
 			return problem.Errorf("keys: the application also contains the key %s; if that key is yours, pass its file with --reporter-key; otherwise do not sign", k.ID())
 		}
 	}
-	a.Signature = ed25519.Sign(key, risk.SigningBytes(a.Header))
-	return nil
+	a.Signature, err = keyfile.Sign(key, risk.SigningBytes(a.Header))
+	return err
 }
 
 // Network returns the id of the network that the applicant wants to join.
@@ -140,9 +141,9 @@ func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt,
 		return nil, problem.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft",
 			joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
 	}
-	signed := &risk.Signed{Header: a.Header}
-	for _, key := range author.Keys {
-		signed.Signatures = append(signed.Signatures, ed25519.Sign(key, risk.SigningBytes(a.Header)))
+	signed, err := author.signHeader(a.Header, nil)
+	if err != nil {
+		return nil, err
 	}
 	signed.Signatures = append(signed.Signatures, a.Signature)
 	return author.Send(ctx, signed)

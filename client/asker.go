@@ -415,6 +415,8 @@ func (c *Client) trustedNodes(otherAddresses []string) []*Client {
 	nodes := []*Client{c.configuredNodeClient()}
 	if c.pinned {
 		otherAddresses = []string{c.Endpoint()}
+	} else if len(otherAddresses) == 0 {
+		otherAddresses = c.saved
 	}
 	for _, address := range otherAddresses {
 		if c.institution() != "" && address != c.profile.Endpoint {

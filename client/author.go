@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -113,7 +114,23 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 	if a.draftWriter != nil {
 		return a.signDraft(c, bodies)
 	}
-	return risk.Sign(c, bodies, a.Keys...)
+	header, err := c.Encode()
+	if err != nil {
+		return nil, err
+	}
+	return a.signHeader(header, bodies)
+}
+
+func (a *Author) signHeader(header []byte, bodies []risk.Body) (*risk.Signed, error) {
+	signed := &risk.Signed{Header: header, Bodies: bodies}
+	for _, key := range a.Keys {
+		signature, err := keyfile.Sign(key, risk.SigningBytes(header))
+		if err != nil {
+			return nil, err
+		}
+		signed.Signatures = append(signed.Signatures, signature)
+	}
+	return signed, nil
 }
 
 // Send sends a signed command, and resends the same bytes until a node returns the outcome or
@@ -207,8 +224,12 @@ func createPEMFile(path string, block *pem.Block, mode os.FileMode) error {
 
 // PublicKeyFromPEMFile returns the public key from a PEM file, which may contain either a private or a public key.
 func PublicKeyFromPEMFile(path string) (risk.PublicKey, error) {
-	if key, err := LoadSigningKey(path); err == nil {
-		return publicKey(key.Public().(ed25519.PublicKey)), nil
+	public, err := keyfile.Public(path)
+	if key, ok := public.(ed25519.PublicKey); ok {
+		return publicKey(key), nil
+	}
+	if err != nil && !errors.Is(err, keyfile.ErrNoKey) {
+		return risk.PublicKey{}, err
 	}
 	return LoadPublicKey(path)
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -15,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/savednodes"
 )
 
 // Client calls the nodes of one network with one profile.
@@ -30,6 +33,10 @@ type Client struct {
 	reach   Reach
 	address string // of the node that is asked first
 	pinned  bool   // the caller specified an endpoint, so queries do not fail over
+	// savedPath and saved are set by RememberNodes.
+	savedPath string
+	saved     []string
+	hasSaved  atomic.Bool
 
 	mu           sync.Mutex
 	openedOutbox *Outbox // opened lazily by the outbox method
@@ -66,6 +73,7 @@ func DialVia(reach Reach, p *Profile, endpoint string) (*Client, error) {
 
 // Close closes all connections.
 func (c *Client) Close() {
+	c.learnNodes()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, conn := range c.conns {
@@ -106,7 +114,11 @@ func (c *Client) Conn(address string) (*grpc.ClientConn, error) {
 	if conn := c.conns[address]; conn != nil {
 		return conn, nil
 	}
-	conn, err := c.dialNode(address, c.tls)
+	config := c.tls
+	if slices.Contains(c.saved, address) { // the address may be somebody else's by now
+		config = acceptInstitutions(config, []string{c.institution()})
+	}
+	conn, err := c.dialNode(address, config)
 	if err == nil {
 		c.conns[address] = conn
 	}
@@ -155,6 +167,7 @@ func (c *Client) Network(ctx context.Context) (*apiv1.NetworkResponse, error) {
 		return nil, err
 	}
 	c.addNodes(network)
+	c.saveNodes(network)
 	return network, nil
 }
 
@@ -167,6 +180,43 @@ func (c *Client) addNodes(network *apiv1.NetworkResponse) {
 	institutions := c.ownInstitutions(network)
 	c.own.add(recordedAddresses(network, institutions, false))
 	c.all.add(recordedAddresses(network, institutions, includeOthers))
+}
+
+// RememberNodes keeps the addresses of the institution's other nodes in a file. So a later client works even if
+// the profile's node is down from its start. Call it right after [Dial].
+func (c *Client) RememberNodes(path string) {
+	c.savedPath = path
+	c.useSavedNodes(savednodes.Read(path))
+}
+
+func (c *Client) useSavedNodes(addresses []string) {
+	c.saved = slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return address == c.address })
+	c.own.add(c.saved)
+	c.all.add(c.saved)
+}
+
+func (c *Client) saveNodes(network *apiv1.NetworkResponse) {
+	if c.savedPath == "" || len(network.GetNodes()) == 0 || c.hasSaved.Swap(true) {
+		return
+	}
+	addresses := recordedAddresses(network, []string{c.institution()}, false)
+	savednodes.Save(c.savedPath, slices.DeleteFunc(addresses, func(address string) bool { return address == c.address }))
+}
+
+// learnTimeout is all that a command waits for addresses that it did not need itself.
+const learnTimeout = 200 * time.Millisecond
+
+func (c *Client) learnNodes() {
+	if c.savedPath == "" || c.hasSaved.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), learnTimeout)
+	defer cancel()
+	_, _ = c.attempt(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		network, err := apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{})
+		c.saveNodes(network)
+		return err
+	})
 }
 
 // Submit sends a signed command to one node, once.

@@ -108,7 +108,9 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 			if err := drafted.Draft.Verify(a.Network, hub.AuthorKeys, time.Now()); err == nil {
 				t.Error("a draft with an auditor's key is accepted although only the hub's keys are known")
 			}
-			drafted.Draft.sign(auditorKey)
+			if err := drafted.Draft.sign(auditorKey); err != nil {
+				t.Fatal(err)
+			}
 			if signed, _ := drafted.Draft.Signers(); c.isAccepted && len(signed) != 2 {
 				t.Errorf("got %d signatures, want 2", len(signed))
 			}

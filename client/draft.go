@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -315,17 +316,24 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 
 // sign adds signatures for the given keys, skipping keys that are not signers or have already
 // signed.
-func (d *CommandDraft) sign(keys ...ed25519.PrivateKey) {
+func (d *CommandDraft) sign(keys ...ed25519.PrivateKey) (err error) {
 	for _, key := range keys {
 		id := publicKey(key.Public().(ed25519.PublicKey)).ID()
 		index := slices.IndexFunc(d.commands[0].Signers, func(s risk.Signer) bool { return s.Key == id })
 		if index < 0 || d.hasSigned(0, index) {
 			continue
 		}
-		for _, command := range d.signed {
-			command.Signatures[index] = ed25519.Sign(key, risk.SigningBytes(command.Header))
+		signatures := make([][]byte, len(d.signed)) // a key signs all commands or none
+		for i, command := range d.signed {
+			if signatures[i], err = keyfile.Sign(key, risk.SigningBytes(command.Header)); err != nil {
+				return err
+			}
+		}
+		for i, command := range d.signed {
+			command.Signatures[index] = signatures[i]
 		}
 	}
+	return nil
 }
 
 func joinIDs(ids []risk.ID) string {
@@ -436,9 +444,9 @@ func (a *Author) signDraft(c *risk.Command, bodies []risk.Body) (*risk.Signed, e
 	if err != nil {
 		return nil, err
 	}
-	signed := &risk.Signed{Header: header, Bodies: bodies}
-	for _, key := range a.Keys {
-		signed.Signatures = append(signed.Signatures, ed25519.Sign(key, risk.SigningBytes(header)))
+	signed, err := a.signHeader(header, bodies)
+	if err != nil {
+		return nil, err
 	}
 	for range a.draftWriter.cosigners {
 		signed.Signatures = append(signed.Signatures, emptySignature[:])
@@ -510,8 +518,7 @@ func (a *Author) Cosign(d *CommandDraft) error {
 			return err
 		}
 	}
-	d.sign(a.Keys...)
-	return nil
+	return d.sign(a.Keys...)
 }
 
 // SentBeforeError means that the draft was already sent.
@@ -644,11 +651,15 @@ func (s *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.K
 	if err != nil {
 		return nil, err
 	}
+	signature, err := keyfile.Sign(s.key, append([]byte(draftsDomain), data...))
+	if err != nil {
+		return nil, err
+	}
 	in := &apiv1.KeepDraftsRequest{Call: data, Key: publicKey(s.key.Public().(ed25519.PublicKey)).ID().String(),
-		Signature: ed25519.Sign(s.key, append([]byte(draftsDomain), data...))}
+		Signature: signature}
 	node := s.client
-	if !node.pinned { // drafts are not replicated, so do not fail over
-		node = node.configuredNodeClient()
+	if !node.pinned { // only the hub's own nodes share drafts
+		node = node.ownNodesClient()
 		defer node.Close()
 	}
 	return query(ctx, node, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.KeepDraftsResponse, error) {

@@ -88,11 +88,23 @@ func (c *Client) configuredNodeClient() *Client {
 	return nodeClient
 }
 
+// ownNodesClient is like configuredNodeClient, but fails over to the nodes of [Client.RememberNodes].
+func (c *Client) ownNodesClient() *Client {
+	nodeClient := c.configuredNodeClient()
+	nodeClient.useSavedNodes(c.saved)
+	nodeClient.pinned = len(c.saved) == 0
+	return nodeClient
+}
+
 // FreshKeyring fetches the keyring again, after a new scope or token key has come into use.
 func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	var keys *Keyring
 	var err error
-	for _, node := range slices.Backward(c.trustedNodes(nil)) { // in reverse, so that a node the caller selected is tried first
+	nodes := []*Client{c.ownNodesClient()}
+	if c.pinned {
+		nodes = c.trustedNodes(nil)
+	}
+	for _, node := range slices.Backward(nodes) { // in reverse, so that a node the caller selected is tried first
 		if keys, err = node.fetchKeyringAndClose(ctx); err == nil {
 			break
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
@@ -41,10 +42,14 @@ func (c *Client) ChangeOwnRules(ctx context.Context, call *apiv1.OwnRulesCall) (
 	if err != nil {
 		return nil, err
 	}
+	signature, err := keyfile.Sign(keys[0], append([]byte(apiv1.OwnRulesDomain), data...))
+	if err != nil {
+		return nil, err
+	}
 	request := &apiv1.ChangeOwnRulesRequest{
 		Call:      data,
 		Key:       publicKey(keys[0].Public().(ed25519.PublicKey)).ID().String(),
-		Signature: ed25519.Sign(keys[0], append([]byte(apiv1.OwnRulesDomain), data...)),
+		Signature: signature,
 	}
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
 		return apiv1.NewOwnRulesClient(conn).ChangeOwnRules(ctx, request)

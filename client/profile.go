@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
@@ -196,8 +197,15 @@ func (p *Profile) Role() string {
 	return id.Role
 }
 
-// LoadSigningKey reads an Ed25519 private key, PEM PKCS#8.
-func LoadSigningKey(path string) (ed25519.PrivateKey, error) { return identity.LoadSigningKey(path) }
+// LoadSigningKey reads an Ed25519 private key, in PEM PKCS#8 or the format of OpenSSH. A file with a public key
+// stands for that key in the ssh-agent. Only this package can sign with a key from an agent.
+func LoadSigningKey(path string) (ed25519.PrivateKey, error) {
+	key, err := keyfile.OpenEd25519(path)
+	if errors.Is(err, keyfile.ErrNoKey) {
+		return identity.LoadSigningKey(path) // says what is wrong with the file
+	}
+	return key, err
+}
 
 // LoadPublicKey reads an Ed25519 public key in PEM PKIX format, as written by `openssl pkey
 // -pubout`.

@@ -129,6 +129,11 @@ func filterByReporter(reporter string, each func(*apiv1.Listing) error) func(*ap
 }
 
 func (c *Client) export(ctx context.Context, in *apiv1.ExportListingsRequest, each func(*apiv1.Listing) error) error {
+	if len(c.saved) > 0 { // a stream cannot be repeated, so first find a node that answers
+		if _, err := c.Institutions(ctx); err != nil {
+			return err
+		}
+	}
 	address, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		stream, err := apiv1.NewRegistryClient(conn).ExportListings(ctx, in)
 		for err == nil {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -74,8 +75,12 @@ func (c *Client) askMembers(
 	if err != nil {
 		return nil, err
 	}
+	signature, err := keyfile.Sign(key, append([]byte(trialsDomain), data...))
+	if err != nil {
+		return nil, err
+	}
 	question := &apiv1.HubQuestion{Call: data, Key: publicKey(key.Public().(ed25519.PublicKey)).ID().String(),
-		Signature: ed25519.Sign(key, append([]byte(trialsDomain), data...))}
+		Signature: signature}
 	return callTrial(ctx, c, seconds, func(ctx context.Context, node apiv1.TrialsClient) (*apiv1.MembersAnswer, error) {
 		return node.AskMembers(ctx, question)
 	})

@@ -25,7 +25,7 @@ import (
 // needs it again only to issue certificates.
 type Authority struct {
 	cert *x509.Certificate
-	key  *ecdsa.PrivateKey
+	key  crypto.Signer
 }
 
 // NewAuthority makes a CA for a network.
@@ -129,12 +129,29 @@ func LoadAuthority(certPEM, keyPEM []byte) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("CA key: %w", err)
 	}
-	signer, ok := key.(*ecdsa.PrivateKey)
+	signer, ok := key.(crypto.Signer)
+	if !ok {
+		return nil, problem.Errorf("CA key: not an ECDSA key")
+	}
+	return matchAuthority(certs, signer)
+}
+
+// AuthorityOf is like LoadAuthority, for a key that may be a [crypto.MessageSigner].
+func AuthorityOf(certPEM []byte, signer crypto.Signer) (*Authority, error) {
+	certs, err := parseCertificates(certPEM)
+	if err != nil {
+		return nil, fmt.Errorf("CA certificate: %w", err)
+	}
+	return matchAuthority(certs, signer)
+}
+
+func matchAuthority(certs []*x509.Certificate, signer crypto.Signer) (*Authority, error) {
+	public, ok := signer.Public().(*ecdsa.PublicKey)
 	if !ok {
 		return nil, problem.Errorf("CA key: not an ECDSA key")
 	}
 	for _, cert := range certs {
-		if signer.PublicKey.Equal(cert.PublicKey) {
+		if public.Equal(cert.PublicKey) {
 			return &Authority{cert: cert, key: signer}, nil
 		}
 	}

@@ -1,4 +1,5 @@
-package ask
+// Package savednodes keeps the addresses of an institution's other nodes in a file beside a profile.
+package savednodes
 
 import (
 	"net"
@@ -9,25 +10,24 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// readSavedAddresses returns the addresses written by saveAddresses, or nil if the file is
+// Read returns the addresses written by Save, or nil if the file is
 // unreadable. A tampered file cannot leak identifiers, because each node is authenticated before it
 // receives a request.
-func readSavedAddresses(path string) []string {
+func Read(path string) []string {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {
 		return nil
 	}
-	addresses := slices.DeleteFunc(strings.Fields(string(text)), func(address string) bool {
+	return slices.DeleteFunc(strings.Fields(string(text)), func(address string) bool {
 		_, _, err := net.SplitHostPort(address)
 		return err != nil
 	})
-	return addresses[:min(len(addresses), maxNodes-1)]
 }
 
-// saveAddresses caches the addresses for the next start, one per line. Write errors are ignored,
+// Save caches the addresses for the next start, one per line. Write errors are ignored,
 // since the configured address still works.
-func saveAddresses(path string, addresses []string) {
-	if path != "" && !slices.Equal(addresses, readSavedAddresses(path)) {
+func Save(path string, addresses []string) {
+	if path != "" && !slices.Equal(addresses, Read(path)) {
 		_ = durable.ReplaceFile(path, []byte(strings.Join(addresses, "\n")+"\n"))
 	}
 }
