@@ -22,12 +22,15 @@ const pageScripts = "testdata/pages"
 // TestOperatorPages runs each script, and compares what the pages show with what was printed.
 func TestOperatorPages(t *testing.T) {
 	t.Parallel()
-	names := []string{"repair", "keys", "majority", "upgrade", "found", "members", "followers", "rules", "signing", "month"}
+	names := []string{"repair", "keys", "majority", "upgrade", "found", "members", "followers", "rules", "signing", "month", "joining", "agents"}
 	for i, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // the scripts mostly wait for leader elections
-			// Test networks choose their ports from 15000 up, and hub/admit.md uses 14001 to 14003.
-			env := []string{"PORTS=" + strconv.Itoa(4000+1000*i)}
+			// Test networks choose their ports from 15000 up, and members.sh uses 14001 to 14003.
+			env := []string{"PORTS=" + strconv.Itoa(2000+1000*i)}
+			if _, err := exec.LookPath("softhsm2-util"); name == "agents" && err != nil {
+				t.Skip("SoftHSM is missing; .ci/languages installs it")
+			}
 			if name == "upgrade" {
 				env = append(env, "OLDER="+releasedBinary(t))
 			}

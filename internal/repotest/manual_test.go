@@ -92,8 +92,6 @@ func TestPagesThatProgramsNameExist(t *testing.T) {
 var (
 	// translatedPattern matches the pages that need a Chinese version.
 	translatedPattern = regexp.MustCompile(`^(README|docs/(README|how-it-works|limits|mistakes|trust/data-protection|(start|integrate|desk|hub|deploy)/.*))\.md$`)
-	// notTranslatedYet are the exceptions.
-	notTranslatedYet = []string{"docs/hub/admit.md", "docs/deploy/join.md"}
 
 	fencedBlock  = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
 	headingMarks = regexp.MustCompile(`(?m)^#+ `)
@@ -131,7 +129,7 @@ func TestBothLanguagesHaveTheSameHeadingsAndCommands(t *testing.T) {
 			continue
 		}
 		if !exists(chinesePath(page)) {
-			if translatedPattern.MatchString(page) && !slices.Contains(notTranslatedYet, page) {
+			if translatedPattern.MatchString(page) {
 				t.Errorf("%s has no Chinese page", page)
 			}
 			continue

@@ -22,7 +22,12 @@ func Dial(cmd *cobra.Command) (*client.Client, error) {
 		return nil, err
 	}
 	endpoint, _ := cmd.Flags().GetString("endpoint")
-	return client.Dial(profile, endpoint)
+	c, err := client.Dial(profile, endpoint)
+	if err == nil && endpoint == "" {
+		path, _ := cmd.Flags().GetString("profile")
+		c.RememberNodes(path + ".endpoints")
+	}
+	return c, err
 }
 
 // DialWithSigner returns a client and a signer (client.Author) that uses the profile's keys.

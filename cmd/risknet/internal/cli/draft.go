@@ -100,7 +100,7 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draf
 			return err
 		}
 		file = NodeDraftName(draft.ID().String())
-	} else if err := writeDraft(file, draft); err != nil {
+	} else if err := writeDraft(cmd, file, draft); err != nil {
 		return err
 	}
 	_, missingKeys := draft.Signers()
@@ -142,7 +142,8 @@ func IDTexts(ids []risk.ID) []string {
 	return idStrings
 }
 
-func writeDraft(file string, draft *client.CommandDraft) error {
+func writeDraft(cmd *cobra.Command, file string, draft *client.CommandDraft) error {
+	attachOpening(cmd, draft)
 	text, err := draft.Encode()
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package institution
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -22,13 +23,16 @@ import (
 func NewInstitutionCommand() *cobra.Command {
 	return cli.NewCommandGroup("institution", "See the institutions of the network, and admit new ones",
 		newInstitutionListCommand(),
-		newInstitutionApplyCommand(),
+		newInstitutionRequestCommand(),
+		newInstitutionApproveCommand(),
+		newInstitutionJoinCommand(),
 		cli.WithDraftFlag(newInstitutionAdvanceCommand()),
 		cli.WithDraftFlag(newInstitutionSuspendCommand()),
 		cli.WithDraftFlag(newInstitutionPurposesCommand()),
 		cli.WithDraftFlag(newInstitutionStrikeCommand()),
 		newInstitutionConformanceCommand(),
 		cli.WithDraftFlag(newInstitutionAdmitCommand()),
+		newInstitutionApplyCommand(),
 		newInstitutionNamesCommand(),
 		newInstitutionCodeCommand(),
 	)
@@ -146,7 +150,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 		}
 		admission := client.Admission{Name: *name, Role: role}
 		for _, path := range *files {
-			key, err := client.LoadPublicKey(path)
+			key, err := client.PublicKeyFromPEMFile(path)
 			if err != nil {
 				return problem.Errorf("reporter-key: %w", err)
 			}
@@ -154,6 +158,9 @@ JSON: {"name","role","reporter","salt","size"}.`,
 		}
 		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			reporterAndSalt, receipt, err := client.Admit(cmd.Context(), signer, admission)
+			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err == nil || isDraft {
+				cli.SaveOpening(cmd, client.NamedCommitmentOpening{Opening: reporterAndSalt, Name: *name})
+			}
 			if err != nil {
 				return cli.NewAdmissionDraftError(err, reporterAndSalt)
 			}

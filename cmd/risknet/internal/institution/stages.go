@@ -26,23 +26,21 @@ type stageJSON struct {
 
 type advanceOptions struct {
 	reporter, to, comment, proof string
+	name                         string // if --reporter was no id
 	node, salt                   string
 	purposes                     []string
 }
 
 func newInstitutionAdvanceCommand() *cobra.Command {
 	var o advanceOptions
-	cmd := &cobra.Command{Use: "advance --reporter ID --to STAGE", Short: "Move an institution to another stage",
+	cmd := &cobra.Command{Use: "advance --reporter NAME --to STAGE", Short: "Move an institution to another stage",
 		Long: `Moves an institution to another stage. Only the hub can do this. A new institution goes through
 these stages in order: applied, vetted (机构准入), sandbox (联调测试), shadow (生产验证),
 signed (协议签约), live.
 
-Two of these steps need more flags:
-
-  --to shadow  needs --node, --salt and --proof. The institution's node must first pass the test
-               "risknet institution conformance". The proof is the report of that test.
-  --to signed  needs --node, --salt and --purposes. The command first verifies that the
-               institution's node has the same ledger as the hub's node.
+With the institution's name, the command does what the stage needs. For sandbox, it lists the test
+identifiers. For shadow, it tests the institution's node. For signed, it compares that node's ledger
+with yours, and needs --purposes.
 
 To stop a live institution from reporting new listings, move it to "quarantined". You can move it
 back to "live" later. To remove an institution from the network, move it to "suspended" and then to
@@ -52,22 +50,24 @@ A move to "signed", "live", "suspended" or "exited" must be signed with the requ
 keys (usually two). For the other stages, one key is enough.
 
 JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after the change.`,
-		Example: "  risknet --profile hub.yaml institution advance --reporter 1cf7… --to vetted --comment 'file 2026/17'\n" +
-			"  risknet --profile hub.yaml institution advance --reporter 1cf7… --to shadow --node n4 --salt 5f0c… --proof conformance.json\n" +
-			"  risknet --profile hub.yaml institution advance --reporter 1cf7… --to signed --node n4 --salt 5f0c… --purposes transaction_screening",
+		Example: "  risknet institution advance --reporter acme --to shadow\n" +
+			"  risknet institution advance --reporter acme --to signed --purposes transaction_screening --draft signed.draft",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
+	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
 	flags.StringVar(&o.to, "to", "", "the `stage` to move the institution to, such as vetted (required)")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	flags.StringVar(&o.proof, "proof", "",
-		"report `file` written by \"risknet institution conformance\"; needed with --to shadow")
-	flags.StringVar(&o.node, "node", "", "`name` of the institution's own node; needed with --to shadow and --to signed")
-	flags.StringVar(&o.salt, "salt", "", "the salt (32 `hex` digits) printed by \"risknet institution apply --send\", used to verify that the node belongs to the institution; needed with --to shadow and --to signed")
+		"report `file` written by \"risknet institution conformance\"; not needed with the institution's name")
+	flags.StringVar(&o.node, "node", "", "`name` of the institution's own node; not needed with the institution's name")
+	flags.StringVar(&o.salt, "salt", "", "the salt (32 `hex` digits) printed by \"risknet institution apply --send\", used to verify that the node belongs to the institution; not needed with the institution's name")
 	flags.StringSliceVar(&o.purposes, "purposes", nil, "purposes for which the institution may use the shared data: onboarding, transaction_screening, aml, investigation; needed with --to signed")
 	_ = cmd.MarkFlagRequired("reporter")
 	_ = cmd.MarkFlagRequired("to")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := o.resolveName(cmd); err != nil {
+			return err
+		}
 		if o.to == risk.StageExited.String() && o.proof == "" && o.node == "" && len(o.purposes) == 0 {
 			return o.removeInstitution(cmd)
 		}
@@ -104,6 +104,11 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 		return cli.Usagef("purposes: %v", err)
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		if o.name != "" {
+			if err := o.prepareStage(cmd, c, signer, params.To); err != nil {
+				return err
+			}
+		}
 		if o.proof != "" || o.node != "" {
 			if err := o.inspectNode(cmd, c, params); err != nil {
 				return err
@@ -115,7 +120,7 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 		}
 		out := stageJSON{o.reporter, params.To.String(), receipt.Leaf + 1}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "{institution}%s is %s now\n", out.Reporter, cli.GlossedStages.Text(out.Stage))
+			cli.Printf(w, "{institution}%s is %s now\n", cmp.Or(o.name, out.Reporter), cli.GlossedStages.Text(out.Stage))
 		})
 	})
 }

@@ -36,7 +36,7 @@ func newInstitutionSuspendCommand() *cobra.Command {
 	var o advanceOptions
 	var forGood, yes, revoke bool
 	cmd := &cobra.Command{
-		Use:   "suspend --reporter ID",
+		Use:   "suspend --reporter NAME",
 		Short: "Suspend an institution",
 		Long: `Suspends an institution. The network then refuses all its reports and other commands, and its nodes
 mark their answers as "unenforced", which tells its systems not to act on them. Only the hub can
@@ -58,17 +58,20 @@ The command also lists the institution's remaining permits for payment products 
 permit"). Pass --revoke-products to revoke these permits.
 
 JSON: {"reporter","stage","size"}.`,
-		Example: "  risknet --profile hub.yaml institution suspend --reporter 1cf7… --comment 'licence withdrawn'\n" +
-			"  risknet --profile hub.yaml institution suspend --reporter 1cf7… --for-good --yes",
+		Example: "  risknet --profile hub.yaml institution suspend --reporter acme --comment 'licence withdrawn'\n" +
+			"  risknet --profile hub.yaml institution suspend --reporter acme --for-good --yes",
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
+	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
 	cmd.Flags().StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend the institution even if the suspension cannot be undone")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the institution's permits for payment products")
 	_ = cmd.MarkFlagRequired("reporter")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := o.resolveName(cmd); err != nil {
+			return err
+		}
 		if revoke && cli.WritesDraft(cmd) {
 			return cli.Usagef("revoke-products: does not work with --draft; use risknet permit revoke, which needs no second signature")
 		}

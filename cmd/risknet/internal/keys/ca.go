@@ -22,6 +22,7 @@ import (
 
 func NewCACommand() *cobra.Command {
 	return cli.NewCommandGroup("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
+		newCASignCommand(),
 		newCAIssueCommand(),
 		newCARequestCommand(),
 		newCARevokeCommand(),

@@ -24,6 +24,7 @@ func NewKeyCommand() *cobra.Command {
 	return cli.NewCommandGroup("key", "Make, add and retire an institution's signing keys",
 		newKeyNewCommand(),
 		newKeyShowCommand(),
+		newKeyProtectCommand(),
 		cli.WithDraftFlag(newKeyAddCommand()),
 		cli.WithDraftFlag(newKeyRetireCommand()),
 		newKeyListCommand(),

@@ -272,6 +272,7 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 	if err := opened.save(cmd); err != nil {
 		return err
 	}
+	cli.SaveOpenings(cmd, opened.client, opened.draft)
 	signed, missing := opened.draft.Signers()
 	opened.out.SignedBy = cli.IDTexts(signed)
 	opened.out.ToSign = cli.IDTexts(missing)

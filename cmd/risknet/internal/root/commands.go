@@ -132,9 +132,9 @@ func commandMap() []commandGroup {
 			{
 				institution.NewInstitutionCommand,
 				map[string]string{
-					hub:                          "apply admit advance suspend purposes strike",
+					hub:                          "approve apply admit advance suspend purposes strike",
 					hub + " " + node.RoleAuditor: "names",
-					allRoles:                     "list code conformance",
+					allRoles:                     "list request join code conformance",
 				},
 			},
 			{
@@ -162,8 +162,8 @@ func commandMap() []commandGroup {
 				map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"},
 			},
 			{console.NewDeskCommand, map[string]string{member + " " + node.RoleOperator: "run backup"}},
-			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal"}},
-			{keys.NewCACommand, map[string]string{hub: "new issue revoke", allRoles: "request"}},
+			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal protect"}},
+			{keys.NewCACommand, map[string]string{hub: "new sign issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},
 		}},
 		{"Try and measure", []commandEntry{

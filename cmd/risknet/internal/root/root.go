@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -101,6 +102,7 @@ func Run(args []string) int {
 	stderr := &cli.EscapingWriter{Out: os.Stderr}
 	defer stdout.Close()
 	defer stderr.Close()
+	keyfile.Ask = func(prompt i18n.Text) ([]byte, error) { return cli.AskPassphrase(ctx, prompt) }
 	root := NewCommand()
 	cli.OutputFlag = root.PersistentFlags().Lookup("output")
 	root.SetArgs(args)

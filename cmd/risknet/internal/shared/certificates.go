@@ -17,6 +17,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -28,11 +30,14 @@ func ReadAuthority(ca, caKey string) (*node.Authority, error) {
 	if err != nil {
 		return nil, problem.Errorf("ca: %w; specify the network's CA certificate", err)
 	}
-	key, err := os.ReadFile(caKey)
-	if err != nil {
+	if _, err := os.Stat(caKey); err != nil {
 		return nil, problem.Errorf("ca-key: %w; specify the CA's private key, which the network's founder holds", err)
 	}
-	authority, err := node.LoadAuthority(cert, key)
+	key, err := keyfile.Open(caKey)
+	if err != nil {
+		return nil, fmt.Errorf("ca-key: %w", err)
+	}
+	authority, err := identity.AuthorityOf(cert, key)
 	if err != nil {
 		return nil, problem.Errorf("%w (--ca %s, --ca-key %s); specify the network's CA certificate and its matching private key", err, ca, caKey)
 	}

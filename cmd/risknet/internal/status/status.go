@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/node"
 )
 
@@ -31,6 +32,8 @@ type statusJSON struct {
 	NodeCount int        `json:"network_nodes"`
 	NodesUp   int        `json:"network_nodes_up"`
 	Leaders   []string   `json:"leaders"`
+
+	Admissions []admissionJSON `json:"admissions,omitempty"`
 
 	// Inbox and Drafts are null if the role has none, or if they could not be read.
 	Inbox  []waitingJSON `json:"inbox"`
@@ -71,7 +74,7 @@ of its inbox, with the earliest deadline first. The hub also sees the number of 
 For details, run "risknet cluster status" or "risknet inbox tail".
 
 JSON: {"institution","role","stage","network","endpoint","nodes","network_nodes",
-"network_nodes_up","leaders","inbox","drafts"}. "inbox" and "drafts" are null if your role has
+"network_nodes_up","leaders","admissions","inbox","drafts"}. "inbox" and "drafts" are null if your role has
 none, or if they could not be read.`,
 		Example: "  risknet status\n  risknet status -o json",
 		Args:    cobra.NoArgs,
@@ -100,7 +103,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	}
 	ownRows := out.addNodes(nodes.Rows)
 	// If a part cannot be read, the state of the nodes may explain why, so it is still printed.
-	readErr := cmp.Or(out.readStage(ctx, c), out.readInbox(ctx, c), out.readDrafts(ctx, c))
+	readErr := cmp.Or(out.readStage(ctx, c), out.readAdmissions(cmd, c, nodes.Rows), out.readInbox(ctx, c), out.readDrafts(ctx, c))
 	if err := cli.Emit(cmd, out, out.print); err != nil {
 		return err
 	}
@@ -184,7 +187,7 @@ func countEntry(groups []waitingJSON, entry *apiv1.InboxEntry) []waitingJSON {
 }
 
 func (s *statusJSON) readDrafts(ctx context.Context, c *client.Client) error {
-	if s.Role != node.RoleHub || c.Profile().SigningKey == "" { // only a hub key can read drafts
+	if s.Role != node.RoleHub || c.Profile().SigningKey == "" || keyfile.IsLocked(c.Profile().SigningKey) { // only a hub key can read drafts
 		return nil
 	}
 	drafts, err := c.Drafts(ctx)
@@ -200,6 +203,9 @@ func (s *statusJSON) print(w io.Writer) {
 	cli.Printf(w, "you are %s, with the role %s, in the network %s\n", cli.OneLine(s.Institution), role, cli.OneLine(s.Network))
 	if s.Stage != "" {
 		cli.Printf(w, "your institution's stage is %s\n", cli.GlossedStages.InLocale(s.Stage))
+	}
+	for _, admission := range s.Admissions {
+		admission.print(w)
 	}
 	fmt.Fprintln(w)
 	s.printNodes(w)
@@ -240,7 +246,7 @@ func (s *statusJSON) printWaiting(w io.Writer) {
 	}
 	fmt.Fprintln(w)
 	hasDrafts := s.Drafts != nil && *s.Drafts > 0
-	if len(s.Inbox) == 0 && !hasDrafts {
+	if len(s.Inbox) == 0 && !hasDrafts && len(s.Admissions) == 0 {
 		fmt.Fprintln(w, cli.Tr("nothing waits for you"))
 	}
 	if len(s.Inbox) > 0 {

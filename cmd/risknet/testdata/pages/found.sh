@@ -31,8 +31,10 @@ else
   eventually prints n3.example:7003 promtool query instant http://127.0.0.1:9090 'risknet_ready == 1'
 fi
 
-invite page deploy/join#let-a-node-in 1
-page deploy/join#let-a-node-in 2 < "$work/token"
+# An empty volume is as good as a new folder.
+runuser -u risknet -- mkdir -p "$nodes/n4/lost+found"
+invite page hub/found#add-two-voters 1 n2=n4 'hub --voter=member-3'
+page hub/found#add-two-voters 2 n2=n4 < "$work/token"
 joined
 risknet cluster wait
 risknet --endpoint "$(here n4.example:7002)" check --subject ip=203.0.113.7 -o json | grep '"listed":true'
@@ -64,4 +66,5 @@ for who in hub small; do
 done
 as small risknet report close --none "$(date -d '2 days ago' +%F)"
 
-all_typed hub/found operate/monitor deploy/join deploy/hosted
+skip hub/found#hand-out-the-keys 1 # joining.sh types it
+all_typed hub/found operate/monitor deploy/hosted

@@ -4,12 +4,49 @@ test_network
 report member-1 203.0.113.7 203.0.113.8
 acme() { risknet --profile acme/teller.yaml "$@"; }
 
-page hub/admit#admit-an-institution 1
-page hub/admit#admit-an-institution 2
-says '"enforced":false'
-tail -n 1 "$said" | grep '"listed":true' | grep -v '"enforced":false'
-page hub/admit#admit-an-institution 3
-page hub/admit#purposes 1
+# Scripts of earlier releases admit it with these commands. joining.sh has the manual's way.
+risknet node invite --ca net/ca.pem --ca-key net/ca.key --name acme-1 --institution acme --yes > token &
+until [ -s token ]; do sleep 0.1; done
+risknet node join --token - --dir acme --raft 127.0.0.1:14001 --api 127.0.0.1:14002 --http 127.0.0.1:14003 -o json < token > joined.json
+wait
+risknet key new --out acme/reports.key
+risknet ca request --institution acme --name teller --out acme/teller
+risknet ca issue --ca net/ca.pem --ca-key net/ca.key --request acme/teller/request.pem --out acme/teller --yes
+risknet institution apply --name acme --reporter-key acme/reports.key.pub --draft acme.json
+risknet institution apply --cosign acme.json --name acme --signing-key acme/reports.key
+risknet institution apply --send acme.json -o json > admitted.json
+reporter=$(jq -r .reporter admitted.json)
+salt=$(jq -r .salt admitted.json)
+echo "$reporter $salt acme" >> net/profiles/openings.txt
+risknet institution advance --reporter $reporter --to vetted --comment 'licence seen'
+risknet institution advance --reporter $reporter --to sandbox
+risknet institution conformance --publish
+echo "reporter: $reporter" >> acme/node.yaml
+risknet node run --config acme/node.yaml 2> acme/node.log &
+acme=$!
+risknet cluster wait --node acme-1
+cat > acme/teller.yaml <<END
+endpoint: 127.0.0.1:14002
+http: 127.0.0.1:14003
+log_key: $(jq -r .log_key joined.json)
+network: $(sed -n 's/^network: //p' net/profiles/hub.yaml)
+outbox: outbox.ndjson
+ca: ca.pem
+certificate: teller/tls.pem
+key: teller/tls.key
+institution: acme
+reporter: $reporter
+signing_key: reports.key
+END
+risknet --profile acme/teller.yaml institution conformance --report acme/conformance.json
+risknet --endpoint 127.0.0.1:14002 institution conformance --report conformance.json
+risknet institution advance --reporter $reporter --to shadow --node acme-1 --salt $salt --proof conformance.json
+risknet --profile acme/teller.yaml check --subject ip=203.0.113.7 -o json | grep '"enforced":false'
+risknet institution advance --reporter $reporter --to signed --node acme-1 --salt $salt --purposes transaction_screening
+risknet institution advance --reporter $reporter --to live
+risknet --profile acme/teller.yaml audit monitor --once
+echo 203.0.113.99 | risknet --profile acme/teller.yaml list import --kind ip -
+risknet --profile acme/teller.yaml check --subject ip=203.0.113.99 -o json | grep '"listed":true' | grep -v '"enforced":false'
 
 listing=$(risknet list get --kind ip 203.0.113.99 -o json | jq -r '.listings[0].id')
 risknet cluster wait
@@ -37,14 +74,14 @@ jq -e '.[0] | .what == "listed" and .transaction_id == "T-1" and .advice_then ==
 risknet list lift --kind phone 13800138000
 alert_after "$(jq '.[0].cursor' alerts.json)" | grep 'lifted  T-1'
 
-page hub/leave#suspend-it 1 REPORTER="$reporter"
+page hub/leave#suspend-it 1
 risknet institution advance --reporter "$reporter" --to live
 risknet institution advance --reporter "$reporter" --to quarantined --comment 'licence withdrawn'
-page hub/leave#suspend-it 1 REPORTER="$reporter"
+page hub/leave#suspend-it 1
 risknet cluster wait --node acme-1
 acme check --subject ip=203.0.113.99 -o json | grep '"enforced":false'
-page hub/leave#close-its-access 1 REPORTER="$reporter"
+page hub/leave#close-its-access 1
 risknet cluster status -o json | jq -e 'all(.name != "acme-1")'
 prints 'acme .* has left. Still to do: replace the token key' risknet cluster status
 
-all_typed hub/admit hub/listings hub/leave
+all_typed hub/listings hub/leave

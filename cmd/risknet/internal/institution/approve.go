@@ -1,0 +1,116 @@
+package institution
+
+import (
+	"cmp"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/risk"
+)
+
+type approveOptions struct {
+	vetted, out string
+	voter, yes  bool
+}
+
+func newInstitutionApproveCommand() *cobra.Command {
+	var o approveOptions
+	cmd := &cobra.Command{
+		Use:   "approve SIGNED --out FILE",
+		Short: "Answer a request that the CA has signed",
+		Long: `Says what the file of "risknet ca sign" hands out, asks, and writes an answer that only the applicant
+can open. It needs one hub key. Vet a new institution first (机构准入), because it gets the token key
+and every listing.
+
+The answer to a new institution lasts 24 hours. Run the command again for a new one.`,
+		Example: "  risknet institution approve signed.txt --vetted 'licence seen, file 2026/17' --out answer.txt",
+		Args:    cobra.ExactArgs(1),
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&o.vetted, "vetted", "", "how a new institution was vetted; openings.txt gets the `text`, and the ledger its hash")
+	flags.BoolVar(&o.voter, "voter", false, "give a new node a vote")
+	flags.StringVar(&o.out, "out", "", "write this `file` (required)")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	cli.AddFingerprintFlag(cmd)
+	cli.RequireFlags(cmd, "out")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := shared.VerifyReplaceable(o.out, joining.ReadAnswer); err != nil {
+			return err
+		}
+		r, err := shared.ReadRequest(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return cli.WithAuthor(cmd, func(c *client.Client, author *client.Author) error { return o.approve(cmd, c, author, r) })
+	}
+	return cmd
+}
+
+func (o *approveOptions) approve(cmd *cobra.Command, c *client.Client, author *client.Author, r *joining.Request) error {
+	suffrage := risk.NonVoter
+	if o.voter {
+		suffrage = risk.Voter
+	}
+	review := func() (*joining.Approval, error) {
+		return joining.Review(cmd.Context(), c, cli.InstitutionNamesFile(cmd), r, suffrage)
+	}
+	approval, err := review()
+	if err != nil {
+		return err
+	}
+	vetted := cmp.Or(strings.Join(strings.Fields(o.vetted), " "), approval.EarlierVetting())
+	if r.Kind == joining.NewInstitution && vetted == "" {
+		return cli.Usagef("vetted: is missing; a new institution gets the token key and every listing, so say with --vetted how it was vetted")
+	}
+	noteApproval(cmd, approval)
+	if err := cli.Confirm(cmd, o.yes, "Hand this out?"); err != nil {
+		return err
+	}
+	if approval, err = review(); err != nil { // the question may have waited for long
+		return err
+	}
+	for _, certificate := range r.Certificates {
+		shared.SaveCertificateCopy(cmd, c.Profile().CA, joining.PEM(certificate))
+	}
+	answer, err := approval.Answer(cmd.Context(), author, vetted)
+	if err != nil {
+		return err
+	}
+	if err := durable.ReplaceFile(o.out, answer.Text()); err != nil {
+		return err
+	}
+	return cli.Emit(cmd, sentFileJSON{o.out, answer.Fingerprint()}, func(w io.Writer) {
+		cli.Printf(w, "send %s to %s; nobody else can open it\n", o.out, r.Terms().Institution)
+		cli.Printf(w, "fingerprint, to be read on the phone: %s\n", answer.Fingerprint())
+		if r.Kind == joining.NewInstitution {
+			cli.Printf(w, "it must join within 24 hours; risknet status shows your next step\n")
+		}
+	})
+}
+
+func noteApproval(cmd *cobra.Command, a *joining.Approval) {
+	var grants []joining.Grant
+	for _, certificate := range a.Certificates {
+		grants = append(grants, joining.GrantOf(certificate))
+	}
+	shared.NoteRequest(cmd, a.Request, grants)
+	if a.Node == nil {
+		return
+	}
+	cli.Note(cmd, "  the token key, and every listing, at the node %s (%s, %s, %s)", a.Node.Name, a.Raft, a.API, a.HTTP)
+	if a.Node.Suffrage == risk.Voter {
+		cli.Note(cmd, "  a vote for that node")
+	} else {
+		cli.Note(cmd, "  no vote")
+	}
+	if a.IsRegistered {
+		cli.Note(cmd, "this request was approved before, and its node stays as it is")
+	}
+}

@@ -1,0 +1,86 @@
+package institution
+
+import (
+	"io"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/node"
+)
+
+type joinedJSON struct {
+	Institution string `json:"institution"`
+	Network     string `json:"network"`
+	Config      string `json:"config,omitempty"`
+	Profile     string `json:"profile,omitempty"`
+}
+
+func newInstitutionJoinCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "join ANSWER --dir DIR",
+		Short: "Unpack the hub's answer to your request",
+		Long: `Verifies the answer, and completes the directory of "risknet institution request". A new institution
+also signs its application and sends it, so this machine must reach a node of the hub. If the command
+is interrupted, run it again.`,
+		Example: "  risknet institution join answer.txt --dir acme",
+		Args:    cobra.ExactArgs(1),
+	}
+	dir := cmd.Flags().String("dir", "", "the request's `directory` (required)")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	cli.AddFingerprintFlag(cmd)
+	cli.RequireFlags(cmd, "dir")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return join(cmd, joining.Applicant(*dir), args[0], *yes)
+	}
+	return cmd
+}
+
+func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool) error {
+	answer, err := joining.ReadAnswer(path)
+	if err != nil {
+		return err
+	}
+	if err := cli.VerifyFingerprint(cmd, answer.Fingerprint().Verify); err != nil {
+		return err
+	}
+	welcome, err := applicant.Open(answer)
+	if err != nil {
+		return err
+	}
+	terms := welcome.Terms()
+	if welcome.Kind == joining.NewInstitution && (terms.Institution != welcome.Institution || terms.Role != node.RoleMember) {
+		err := cli.Confirm(cmd, yes, "You have asked as %s. The hub gives you the name %s and the role %s. Join?", welcome.Institution, terms.Institution, terms.Role)
+		if err != nil {
+			return err
+		}
+	}
+	if err := welcome.Join(cmd.Context()); err != nil {
+		return err
+	}
+	out := joinedJSON{Institution: terms.Institution, Network: joining.HolderOf(welcome.Certificates[0]).Network}
+	if welcome.Kind.HasNode() {
+		out.Config = welcome.ConfigPath()
+	}
+	if welcome.Kind == joining.NewInstitution {
+		out.Profile = welcome.ProfilePath()
+	}
+	return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, applicant, welcome) })
+}
+
+func (j joinedJSON) print(w io.Writer, applicant joining.Applicant, welcome *joining.Welcome) {
+	if j.Config == "" {
+		certificate := welcome.Certificates[0]
+		cli.Printf(w, "issued %s to %s, valid until %s\n", applicant.Path("tls.pem"), joining.HolderOf(certificate), certificate.NotAfter.Format(time.DateOnly))
+		return
+	}
+	cli.Printf(w, "%s has joined %s with the node %s\n", j.Institution, j.Network, welcome.Terms().Node)
+	cli.Printf(w, "%s is for the node's machine; start it there: risknet node run --config %s\n", filepath.Dir(j.Config), j.Config)
+	if j.Profile != "" {
+		cli.Printf(w, "%s is for you; then see what is missing: risknet --profile %s status\n", filepath.Dir(j.Profile), j.Profile)
+		cli.Printf(w, "%s is for your payment system, which asks %s\n", applicant.Path(joining.PaymentsFolder), welcome.HTTP)
+	}
+}
