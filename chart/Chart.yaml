@@ -1,0 +1,5 @@
+apiVersion: v2
+name: risknet
+description: One node of risknet, or one desk
+version: 0.4.0
+appVersion: v0.4.0
