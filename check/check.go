@@ -65,6 +65,18 @@ func (c *Checker) Review(q *Query, v *risk.Verdict) error {
 	return nil
 }
 
+// Preview is like [Checker.Review], but gives the advice for the payment, as a check without rules would.
+func (c *Checker) Preview(q *Query, v *risk.Verdict) error {
+	if err := c.lookupSubjects(q, v); err != nil {
+		return err
+	}
+	if v.Advice > risk.Observe {
+		v.Advice = q.work.setSettlement()
+	}
+	q.work.finish()
+	return nil
+}
+
 // lookupSubjects looks up the listings of all subjects in one view.
 func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 	if err := q.validate(); err != nil {

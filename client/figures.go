@@ -565,10 +565,11 @@ type RiskNode interface {
 const countTimeout = 5 * time.Second
 
 type monthCounter struct {
-	node     RiskNode
-	reporter string // empty means all institutions
-	from, to int64
-	counts   []figures.RiskStatistic
+	stoppedByHour int64 // set if the hourly counts know more payments than the stored answers
+	node          RiskNode
+	reporter      string // empty means all institutions
+	from, to      int64
+	counts        []figures.RiskStatistic
 }
 
 // RiskStatistics returns a month's risk statistics. For a member, it counts that member's checks, listings
@@ -628,6 +629,9 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	// (Least) if the scan stopped early (Cut) or some data was missing.
 	coverage := hits.GetReach()
 	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
+	if checked, stopped := m.sumHours(ctx); checked > n {
+		n, m.stoppedByHour = checked, stopped
+	}
 	m.counts = append(m.counts, figures.RiskStatistic{
 		What:  figures.Checked,
 		Count: n,
@@ -636,7 +640,29 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	return nil
 }
 
+// sumHours adds up the hourly counts, which outlast the stored answers. It returns zeros for a node without them.
+func (m *monthCounter) sumHours(ctx context.Context) (checked, stopped int64) {
+	node, hasCounts := m.node.(interface {
+		CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error)
+	})
+	if !hasCounts {
+		return 0, 0
+	}
+	counts, _ := node.CountPayments(ctx, time.UnixMilli(m.from))
+	for _, hour := range counts.GetHours() {
+		if hour.AtMs < m.to {
+			checked += int64(hour.Payments())
+			stopped += int64(hour.Stopped() - hour.StepUp)
+		}
+	}
+	return checked, stopped
+}
+
 func (m *monthCounter) countStopped(ctx context.Context) error {
+	if m.stoppedByHour > 0 {
+		m.counts = append(m.counts, figures.RiskStatistic{What: figures.Stopped, Count: m.stoppedByHour})
+		return nil
+	}
 	return m.countDecisions(ctx, figures.Stopped, &apiv1.ListDecisionsRequest{Advice: risk.Limit.String()})
 }
 

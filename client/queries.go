@@ -226,3 +226,15 @@ func (c *Client) NetworkStatus(ctx context.Context) (*apiv1.StatusResponse, erro
 		return apiv1.NewClusterClient(conn).Status(ctx, &apiv1.StatusRequest{})
 	})
 }
+
+// PreviewAdvice returns what listings and exceptions advise about a subject now. The node runs no rule, and
+// records nothing.
+func (c *Client) PreviewAdvice(ctx context.Context, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
+	preview, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PreviewAdviceResponse, error) {
+		return apiv1.NewSubjectsClient(conn).PreviewAdvice(ctx, &apiv1.PreviewAdviceRequest{Subject: subject})
+	})
+	if status.Code(err) == codes.Unimplemented {
+		err = problem.Errorf("endpoint: your node runs an earlier version; upgrade it, or check a payment")
+	}
+	return preview, err
+}

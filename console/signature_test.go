@@ -18,7 +18,7 @@ func TestTrialPageLinksBackToDraft(t *testing.T) {
 	web := openConsole(t, withRole(t, node, "hub"), "drafts")
 	wantTexts(t, web.get(200, draft), "nobody has run one")
 	page := web.post(200, "rules/trials", "version", "2", "days", "7", "draft", strings.TrimPrefix(draft, "drafts/"))
-	wantTexts(t, page, "Payments in the last 7 days", "would stop 60 (1.2%) of 4,960 payments", "may therefore not add up", draft+`">Back to the signature`)
+	wantTexts(t, page, "Payments in the last 7 days", "would stop 60 (about 1.2%) of 4,960 payments", "may therefore not add up", draft+`">Back to the signature`)
 	wantTexts(t, web.get(200, draft), "Your own trial:", "would stop 60")
 	wantTexts(t, web.post(200, "rules/trials", "version", "2"), "Payments in the last 24 hours", `rules/change?do=activate&amp;version=2">Back to the signature`)
 	web.post(404, "rules/trials", "version", "2", "draft", "../today")

@@ -2,6 +2,7 @@ package explain_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
@@ -175,5 +176,15 @@ func TestDraftOfAnotherNetworkIsRefused(t *testing.T) {
 	}
 	if effects, err := explainer.Draft(t.Context(), drafted.Draft); err == nil || len(effects) > 0 {
 		t.Errorf("got %v, %v; want only an error", effects, err)
+	}
+}
+
+func TestNoiseNeverStopsMoreThanAllPayments(t *testing.T) {
+	result := &apiv1.TrialResult{}
+	if err := json.Unmarshal([]byte(`{"passing":{"payments":1000},"stopped":{"all":{"all":{"payments":1037}}}}`), result); err != nil {
+		t.Fatal(err)
+	}
+	if text := explain.RoughlyStopped(result).String(); !strings.HasPrefix(text, "would stop 1,000 (about 100.0%) of 1,000 ") {
+		t.Error(text)
 	}
 }

@@ -119,17 +119,27 @@ func currentlyAllowed(result *apiv1.TrialResult) *apiv1.Count {
 }
 
 // NewlyStopped describes how many currently passing payments a rule set or policy would stop.
-func NewlyStopped(result *apiv1.TrialResult) Text {
+func NewlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result, false) }
+
+// RoughlyStopped is [NewlyStopped] for counts to which members have added noise.
+func RoughlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result, true) }
+
+func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 	passing, stopped := currentlyAllowed(result), result.GetStopped().GetAll()
 	share := Text{}
 	if passing.GetPayments() == 0 && passing.GetFew()+result.GetReach().GetQuiet() > 0 {
 		return i18n.Textf("too few payments to say what it would stop")
 	}
-	if n := stopped.GetAll().GetPayments(); passing.GetPayments() > 0 && n > 0 {
-		percent := 100 * float64(n) / float64(passing.GetPayments())
+	count := stopped.GetAll()
+	if total := passing.GetPayments(); total > 0 && count.GetPayments() > 0 {
+		count = &apiv1.Count{Payments: min(count.Payments, total), Few: count.Few} // noise can make it larger
+		percent := 100 * float64(count.Payments) / float64(total)
 		share = i18n.Textf(" (%.1f%%)", percent)
+		if hasNoise {
+			share = i18n.Textf(" (about %.1f%%)", percent)
+		}
 	}
-	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(stopped.GetAll()), share, Payments(passing), PaymentOutcomes(stopped))
+	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(count), share, Payments(passing), PaymentOutcomes(stopped))
 }
 
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.

@@ -153,6 +153,16 @@ func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks 
 	// The brake reverts new rules that stop too many payments.
 	apiv1.RegisterBrakesServer(server, conflicts.BrakesServer{BrakesServer: n.rules.brake, Log: n.features.steps})
 	apiv1.RegisterOwnRulesServer(server, n.rules.own)
+	apiv1.RegisterSubjectsServer(server, subjectsServer{checks: checks})
+}
+
+type subjectsServer struct {
+	apiv1.UnimplementedSubjectsServer
+	checks *serving.Service
+}
+
+func (s subjectsServer) PreviewAdvice(ctx context.Context, req *apiv1.PreviewAdviceRequest) (*apiv1.PreviewAdviceResponse, error) {
+	return s.checks.PreviewAdvice(ctx, req.Subject, callerOf(ctx))
 }
 
 // jsonAPI serves POST /SERVICE/METHOD, with the same permissions as gRPC. It rejects cross-origin

@@ -125,6 +125,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Checks/Check", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 	{"/risknet.v1.Checks/CheckBatch", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 	{"/risknet.v1.Checks/CheckStream", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Subjects/PreviewAdvice", scopeOwn, scopeServed, scopeAll, scopeOwn, scopeNone},
 	{doorRaw, scopeAll, scopeServed, scopeServed, scopeOwn, scopeOwn},
 	{doorRedis, scopeAll, scopeServed, scopeServed, scopeOwn, scopeNone},
 	{"/risknet.v1.Tokens/Keyring", scopeAll, scopeServed, scopeAll, scopeOwn, scopeNone},
@@ -232,9 +233,9 @@ var permissions = []Permission{
 	// person's identity.
 	{"/risknet.v1.Attestations/AddIdentityCheck", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 
-	// These methods concern the institution's own payments, so even the hub may not call them.
-	{"/risknet.v1.Alerts/WatchAlerts", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
-	{"/risknet.v1.Alerts/ListAlerts", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	// These methods concern the institution's own payments, so the hub may call them only at its own nodes.
+	{"/risknet.v1.Alerts/WatchAlerts", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Alerts/ListAlerts", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Imports/FindPaid", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Imports/JudgeImport", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Imports/NoteImport", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},

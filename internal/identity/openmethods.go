@@ -22,6 +22,8 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Checks/CheckStream": institutionRoles,
 	"/risknet.v1.Tokens/Keyring":     {RoleHub, RoleAuditor},
 
+	"/risknet.v1.Subjects/PreviewAdvice": {RoleAuditor},
+
 	"/risknet.v1.Commands/Submit": institutionRoles,
 	"/risknet.v1.Commands/Absent": institutionRoles, // asks a node to confirm that a command is not in the ledger
 

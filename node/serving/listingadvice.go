@@ -1,9 +1,11 @@
 package serving
 
 import (
+	"cmp"
 	"context"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
@@ -14,32 +16,65 @@ import (
 // subjects, ignoring rules. It also returns the ledger size at which the listings were read.
 // It neither records the answer nor counts a payment.
 func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
-	request, err := req.MarshalVT()
-	if err != nil {
-		return 0, 0, rpcerror.From(err, problem.Invalid)
+	scratch := s.scratch.Get().(*checkScratch)
+	defer s.scratch.Put(scratch)
+	if err := s.review(ctx, scratch, req, caller, s.checker.Review); err != nil {
+		return 0, 0, err
+	}
+	return scratch.verdict.Advice, scratch.verdict.Head.Size, nil
+}
+
+// PreviewAdvice answers Subjects/PreviewAdvice.
+func (s *Service) PreviewAdvice(ctx context.Context, subject *apiv1.Subject, caller identity.Identity) (*apiv1.PreviewAdviceResponse, error) {
+	keys := s.keys.Current()
+	if keys == nil {
+		return nil, ErrNoState
 	}
 	scratch := s.scratch.Get().(*checkScratch)
 	defer s.scratch.Put(scratch)
+	req := &apiv1.CheckRequest{Subjects: []*apiv1.Subject{cmp.Or(subject, &apiv1.Subject{})}, ScopesVersion: keys.ScopesVersion}
+	if err := s.review(ctx, scratch, req, caller, s.checker.Preview); err != nil {
+		return nil, err
+	}
+	verdict := &scratch.verdict
+	preview := &apiv1.PreviewAdviceResponse{Advice: verdict.Advice.String()}
+	if verdict.Settlement != 0 {
+		preview.Settlement = verdict.Settlement.String()
+	}
+	for _, r := range verdict.Reasons {
+		preview.Reasons = append(preview.Reasons, &apiv1.Reason{Rule: r.Rule, Advice: r.Advice.String(), Text: r.Text, TextZh: r.TextZH, ExpiresAtMs: r.Expires})
+	}
+	return preview, nil
+}
+
+// review fills scratch.verdict from a fresh state.
+func (s *Service) review(
+	ctx context.Context, scratch *checkScratch, req *apiv1.CheckRequest, caller identity.Identity, lookUp func(*check.Query, *risk.Verdict) error,
+) error {
+	request, err := req.MarshalVT()
+	if err != nil {
+		return rpcerror.From(err, problem.Invalid)
+	}
 	s.setCaller(scratch, caller)
 	if err := s.decodeRequest(&scratch.decoded, request); err != nil {
-		return 0, 0, err
+		return err
 	}
 	if err := AwaitSize(ctx, s.checker, req.MinSize, s.config.SizeWait); err != nil {
-		return 0, 0, err
+		return err
 	}
 	for {
 		if err := s.keys.Err(); err != nil {
-			return 0, 0, rpcerror.From(err, problem.NotNow)
+			return rpcerror.From(err, problem.NotNow)
 		}
 		keys := s.keys.Current()
 		if keys == nil || s.checker.Load().Head.Size == 0 {
-			return 0, 0, ErrNoState
+			return ErrNoState
 		}
 		if err := s.fillQuery(scratch, keys); err != nil {
-			return 0, 0, err
+			return err
 		}
-		if err := s.checker.Review(&scratch.query, &scratch.verdict); err != nil {
-			return 0, 0, rpcerror.From(err, problem.Invalid)
+		if err := lookUp(&scratch.query, &scratch.verdict); err != nil {
+			return rpcerror.From(err, problem.Invalid)
 		}
 		// ScopesVersion changes whenever an identifier may need different tokens.
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
@@ -47,7 +82,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 		}
 	}
 	if v := &scratch.verdict; v.Stale {
-		return 0, 0, rpcerror.Errorf(problem.NotNow, "this node has lost contact with the network, so its data may be stale; retry or use another node")
+		return rpcerror.Errorf(problem.NotNow, "this node has lost contact with the network, so its data may be stale; retry or use another node")
 	}
-	return scratch.verdict.Advice, scratch.verdict.Head.Size, nil
+	return nil
 }

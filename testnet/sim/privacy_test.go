@@ -77,8 +77,7 @@ func (network *paymentNetwork) readEverything(node *machine) string {
 		}); err != nil {
 			return err
 		}
-		// The hub has no alerts, so its node returns an error.
-		if err := c.WatchAlerts(ctx, 0, false, func(a *apiv1.Alert) error { return add(a) }); err != nil && node.Institution != "hub" {
+		if err := c.WatchAlerts(ctx, 0, false, func(a *apiv1.Alert) error { return add(a) }); err != nil {
 			return err
 		}
 		rows, err := c.Status(ctx)

@@ -23,6 +23,7 @@ import (
 // one of the shared lists.
 type listingView struct {
 	ListingRow
+	Now          AdviceNow
 	StateReason  string      // reason for the last change of state
 	ReportTexts  []web.Field // text fields of the report, such as its note
 	IsCurrent    bool
@@ -66,7 +67,9 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 		return err
 	}
 	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
+	subject, _ := web.ParseSubject(subjectQuery.Get("subject")) // listingFromURL has read it
 	page := &listingView{
+		Now:          h.ReadAdviceNow(pc, subject),
 		ListingRow:   h.NewListingRow(pc, listing, reporterNames),
 		StateReason:  listing.Why,
 		IsCurrent:    slices.Contains(web.CurrentListingStates, listing.State),

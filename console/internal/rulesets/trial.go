@@ -131,8 +131,11 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 		return view
 	}
 	view.HasNoise = pc.Session.Node.Profile().Role() == web.RoleHub
-	view.Summary = append(view.Summary, pc.Format(explain.NewlyStopped(r.TrialResult)),
-		pc.Format(explain.NewlyAllowed(r.TrialResult)))
+	stopped := explain.NewlyStopped
+	if view.HasNoise {
+		stopped = explain.RoughlyStopped
+	}
+	view.Summary = append(view.Summary, pc.Format(stopped(r.TrialResult)), pc.Format(explain.NewlyAllowed(r.TrialResult)))
 	for _, b := range r.Blind { // Blind lists the rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
 			view.Caveats = append(view.Caveats,

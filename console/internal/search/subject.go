@@ -25,7 +25,8 @@ const maxEvents = 12
 type subjectPageView struct {
 	Kind       string
 	Identifier string // the raw identifier, if still in memory
-	Verdict    web.Verdict
+	Now        listings.AdviceNow
+	Verdict    web.Verdict // sums up the listings
 	Rows       []subjectListing
 	// ShowsLetters is set if reporters appear under aliases, such as "institution B".
 	ShowsLetters   bool
@@ -113,7 +114,11 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionURL = h.listings.ObjectionLink(found)
+	page.Now = h.listings.ReadAdviceNow(pc, subject)
 	page.Verdict = describeListings(pc.Locale, found, h.Node.Profile().Reporter)
+	if now := &page.Now; now.IsFromListings && slices.ContainsFunc(found, isActiveAccusation) {
+		now.Text, now.Explanation = page.Verdict.Text, now.Text+" "+now.Explanation
+	}
 	page.Events = listingHistoryEvents(pc.Locale, found, reporterNames)
 	page.Related = relatedNotes(pc.Locale, found)
 	if page.CanSeePayments {
@@ -185,9 +190,8 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 		}
 	}
 	result := web.Verdict{
-		Badge:       l.Translate("listed"),
-		Tone:        "bad",
-		Explanation: l.Translate("A single report leads at most to payer verification."),
+		Badge: l.Translate("listed"),
+		Tone:  "bad",
 	}
 	result.Text = l.Translate("One institution has reported it: ") + summarizeRiskTypes(l, suspectListings)
 	if len(reporters) > 1 {

@@ -1,0 +1,92 @@
+package listings
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// previewNode is optional, because web.Node is released.
+type previewNode interface {
+	PreviewAdvice(ctx context.Context, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error)
+	Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error)
+}
+
+var _ previewNode = (*client.Client)(nil)
+
+// AdviceNow is how each page about a subject begins.
+type AdviceNow struct {
+	web.Verdict
+	IsFromListings bool            // and not from an exception
+	Escrows        []*apiv1.Escrow // that have not ended
+	Error          *web.ErrorView
+}
+
+// ReadAdviceNow never guesses: without the node's answer, it says that the advice is not known.
+func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject) AdviceNow {
+	now := AdviceNow{Verdict: web.Verdict{Badge: "?", Text: pc.Translate("Your node cannot say what a check would answer now.")}}
+	node, canPreview := h.Node.(previewNode)
+	if !canPreview {
+		return now
+	}
+	if preview, err := node.PreviewAdvice(pc.Context(), subject); err != nil {
+		now.Explanation = pc.ExplainError(err).Text
+	} else {
+		now.Verdict = describePreview(pc, subject.Kind, preview)
+		hasOtherCause := slices.ContainsFunc(preview.Reasons, func(r *apiv1.Reason) bool { return r.Rule != "" })
+		now.IsFromListings = len(preview.Reasons) > 0 && !hasOtherCause
+	}
+	if subject.Kind != risk.KindMerchant.String() || h.Role == web.RoleAuditor {
+		return now
+	}
+	escrows, err := node.Escrows(pc.Context(), "")
+	if err != nil {
+		now.Error = pc.ExplainError(err)
+	}
+	for _, escrow := range escrows {
+		isSame := func(t *apiv1.AskedToken) bool { return bytes.Equal(t.Token, escrow.Token.GetToken()) }
+		if escrow.EndedAtMs == 0 && slices.ContainsFunc(subject.Tokens, isSame) {
+			now.Escrows = append(now.Escrows, escrow)
+		}
+	}
+	return now
+}
+
+func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResponse) web.Verdict {
+	verdict := web.Verdict{Advice: preview.Advice, Text: causeOf(pc, preview)}
+	if preview.Settlement != "" && preview.Settlement != preview.Advice {
+		verdict.Explanation = pc.Translate("For its money: %s. ", pc.TermLabel(preview.Settlement))
+	}
+	verdict.Explanation += pc.Translate("Rules can make the advice for a payment stricter.")
+	if slices.Contains([]string{"ip", "domain", "url", "email"}, kind) {
+		verdict.Explanation += pc.Translate(" A range or parent domain is not looked up here; check a payment for that.")
+	}
+	return verdict
+}
+
+func causeOf(pc *web.Page, preview *apiv1.PreviewAdviceResponse) string {
+	for _, reason := range preview.Reasons {
+		if reason.Rule == "" || reason.Advice != preview.Advice {
+			continue
+		}
+		text := reason.Text
+		if pc.Chinese {
+			text = cmp.Or(reason.TextZh, text)
+		}
+		if reason.Rule != risk.ReasonOverride {
+			return text
+		}
+		return pc.Translate("Your institution has set this advice until %s: %s", pc.FormatDay(time.UnixMilli(reason.ExpiresAtMs), pc.Now()), text)
+	}
+	if len(preview.Reasons) == 0 {
+		return pc.Translate("No listing acts on its payments now.")
+	}
+	return pc.Translate("Its listings give this advice now, by the number and weight of independent reports.")
+}
