@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -139,6 +140,7 @@ const askTimeout = 10 * time.Second
 func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) error {
 	deadline := time.Now().Add(retryTimeout)
 	var previousErr error
+	var explainedErr error // from a node that is up, which says more than a sibling's silence
 	var refused certFailures
 	for tries, wait := 1, minRetryPause; ; tries, wait = tries+1, nextWait(wait) {
 		attemptCtx, cancel := context.WithTimeout(ctx, askTimeout)
@@ -149,11 +151,22 @@ func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.Client
 			err = previousErr // more informative than the context error
 		}
 		previousErr = err
+		if len(c.saved) > 0 && status.Code(err) == codes.Unavailable && c.isConnected(conn.address) {
+			explainedErr = wrapCallError(conn.address, err)
+		}
 		isPastDeadline := !time.Now().Before(deadline) && (tries > 1 || c.pinned)
 		if !retryable(err) || isPastDeadline || allRefusedCert || !loop.Pause(ctx, wait) {
+			if retryable(err) && explainedErr != nil {
+				return explainedErr
+			}
 			return wrapCallError(conn.address, err)
 		}
 	}
+}
+
+func (c *Client) isConnected(address string) bool {
+	conn, err := c.Conn(address)
+	return err == nil && conn.GetState() == connectivity.Ready
 }
 
 // Network returns the network's records, and makes the network's nodes available to c for failover.
