@@ -138,7 +138,11 @@ func (c *Client) TellOfEntry(
 		return false, err
 	}
 	if finding != 0 {
-		if _, err := SendFinding(ctx, author, finding, id); err != nil {
+		receipt, err := SendFinding(ctx, author, finding, id)
+		if outcomes := receipt.GetOutcomes(); len(outcomes) == 1 && outcomes[0].Refusal == risk.NotPermitted.String() {
+			return false, nil // the listing is the institution's own, so the result stays in its inbox
+		}
+		if err != nil {
 			return false, err
 		}
 	}
