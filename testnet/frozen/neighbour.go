@@ -21,7 +21,7 @@ func (s *fixtureBuilder) addSecondInstitution() {
 	key := s.networkPath("profiles", secondInstitutionName+".key")
 	s.run("", "", "key", "new", "--out", key)
 	application := s.parseReply(s.run("hub", "", "institution", "apply", "--name", secondInstitutionName, "--reporter-key", key+".pub", "--signing-key", key))
-	s.joinNode(dir, addresses, application.Reporter)
+	s.joinNode(secondInstitutionName, secondInstitutionName, dir, addresses, application.Reporter)
 	advance := func(stage string, args ...string) {
 		s.run("hub", "", append([]string{"institution", "advance", "--reporter", application.Reporter, "--to", stage}, args...)...)
 	}
@@ -52,17 +52,17 @@ func (s *fixtureBuilder) addSecondInstitution() {
 	_ = nodeCmd.Process.Signal(syscall.SIGTERM)
 	_ = nodeCmd.Wait() // its exit status does not matter
 
-	s.joinNode(s.networkPath("nodes", secondInstitutionName+"-again"), []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}, application.Reporter, "--replace")
+	s.joinNode(secondInstitutionName, secondInstitutionName, s.networkPath("nodes", secondInstitutionName+"-again"), []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}, application.Reporter, "--replace")
 	s.run("hub", "", "ca", "revoke", "--certificate", dir+"/tls.pem", "--reason", "fixture", "--yes")
 }
 
 // joinNode creates a node's files and registers it in the network.
-func (s *fixtureBuilder) joinNode(dir string, addresses []string, reporter string, args ...string) {
+func (s *fixtureBuilder) joinNode(name, institution, dir string, addresses []string, reporter string, args ...string) {
 	if s.err != nil {
 		return
 	}
 	invite := s.command("hub", append([]string{"-o", "human", "node", "invite", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"),
-		"--name", secondInstitutionName, "--institution", secondInstitutionName, "--yes"}, args...)...)
+		"--name", name, "--institution", institution, "--yes"}, args...)...)
 	out, err := invite.StdoutPipe()
 	if err == nil {
 		err = invite.Start()
