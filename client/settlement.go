@@ -134,7 +134,7 @@ func (s *SettlementReader) amountUnit(columns []Column) (AmountUnit, error) {
 		return AmountsYuan, nil
 	}
 	return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", columns[index].Name,
-		problem.Remedy("use --amounts yuan or --amounts fen", "add yuan or fen to the title of the column"))
+		problem.Remedy("use --amounts yuan or --amounts fen", "choose the unit of the amounts in the form"))
 }
 
 func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) error {

@@ -59,7 +59,7 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 			chrome.focusElement("#act")
 			chrome.pressKeys(kb.ArrowDown, kb.ArrowDown, kb.ArrowDown) // selects "facts_checked"
 			pressElement("#go")
-			chrome.checkPage("answer-confirm", ".deed+ul", tc.effect) // .deed is the chosen answer; ul lists its effects
+			chrome.checkPage("answer-confirm", "main p+ul", tc.effect) // p is the chosen answer; ul lists its effects
 			pressElement("#go")
 			chrome.checkPage("answered", "main ol")
 
@@ -70,7 +70,7 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 			chrome.focusElement("#act")
 			chrome.pressKeys(kb.End, kb.ArrowUp) // selects "overturn"
 			pressElement("#go")
-			chrome.checkPage("decide-confirm", ".deed+ul", tc.decisionEffect)
+			chrome.checkPage("decide-confirm", "main p+ul", tc.decisionEffect)
 			pressElement("#go")
 			chrome.checkPage("decided", "main ol", tc.result)
 

@@ -26,6 +26,8 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 			chrome.pressKeys(kb.Home) // selects "merchant"
 			chrome.focusElement("input[name=value]")
 			chrome.pressKeys(badMerchant)
+			chrome.focusElement("main summary")
+			chrome.pressKeys(kb.Enter)
 			chrome.focusElement("#transaction_id")
 			chrome.pressKeys("P-"+tc.language, kb.Enter)
 			chrome.checkPage("answer", ".verdict", tc.verdictText)
@@ -46,7 +48,7 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 			if _, err := chromedp.Call(chrome.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
 				t.Fatal(err)
 			}
-			if text := runAction(chrome, chromedp.Evaluate[string]("[...document.querySelectorAll('.top, .side, .tabs, .foot, .small, h1')].filter(e => e.checkVisibility()).map(e => e.innerText).join()")); text != "" {
+			if text := runAction(chrome, chromedp.Evaluate[string]("[...document.querySelectorAll('.top, .side, .tabs, .foot, .mute, h1')].filter(e => e.checkVisibility()).map(e => e.innerText).join()")); text != "" {
 				t.Errorf("print view contains unwanted text %q", text)
 			}
 		})
@@ -77,10 +79,10 @@ func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
 			chrome.checkPage("reported", ".notice.good", tc.done)
 			chrome.focusElement("main a[href$='/listings']")
 			chrome.pressKeys(kb.Enter)
-			chrome.checkPage("listings-that-end-soon", "main form")
+			chrome.checkPage("uploads", "main a[href*='/undo?']")
 			chrome.focusElement("main a[href$='view=all']")
 			chrome.pressKeys(kb.Enter)
-			chrome.checkPage("listings", "main table")
+			chrome.checkPage("listings", "main details")
 		})
 	}
 }

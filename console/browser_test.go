@@ -144,6 +144,8 @@ func TestRiskOfficerWorkflowByKeyboard(t *testing.T) {
 			chrome.pressKeys(kb.Home) // selects "merchant"
 			chrome.focusElement("input[name=value]")
 			chrome.pressKeys(badMerchant)
+			chrome.focusElement("main summary")
+			chrome.pressKeys(kb.Enter)
 			chrome.focusElement("#transaction_id")
 			chrome.pressKeys("T-"+tc.language, kb.Enter)
 			chrome.checkPage("answer", ".verdict", tc.verdictText, tc.listed, "申诉办法", "How to appeal", badMerchant)

@@ -53,6 +53,8 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 
 		"permits/change": "permits/change?act=grant&product=app&acquirer=0102",
 
+		"undo": "", "undo/{number}": "", "answers/{number}": "", "inbox/many/{number}": "", // these need real nodes
+
 		"about": "about" + subjectQuery,
 
 		"ledger/{entry}":         "ledger/0",

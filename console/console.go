@@ -56,9 +56,9 @@ func New(node Node, address, directory string) *Console {
 // assemble creates the handlers of each area. An area gets those of the areas that it builds on.
 func assemble(session *web.Session) *Console {
 	paymentsPages := payments.New(session)
-	listingsPages := listings.New(session)
-	holdsPages := holds.New(session, paymentsPages)
 	signingPages := signing.New(session)
+	listingsPages := listings.New(session, signingPages)
+	holdsPages := holds.New(session, paymentsPages)
 	complaintsPages := complaints.New(session, paymentsPages, signingPages)
 	rulesetsPages := rulesets.New(session, signingPages)
 	institutionsPages := institutions.New(session, signingPages)
@@ -84,7 +84,7 @@ func assemble(session *web.Session) *Console {
 		searchPages.Area(),
 	}
 	if session.Desk != nil {
-		areas = append(areas, proposals.New(session, listingsPages).Area(), listingsPages.DeskArea(), rulesetsPages.DeskArea())
+		areas = append(areas, proposals.New(session, listingsPages).Area())
 	}
 	session.Mount(areas, inboxPages)
 	return &Console{session: session, areas: areas, inbox: inboxPages, listings: listingsPages, network: networkPages}

@@ -2,7 +2,6 @@ package console_test
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,15 +17,14 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 	}
 	web := openConsole(t, node, "inbox")
 	for path, texts := range map[string][]string{
-		"inbox?all=no&lang=en":    {"Decide about 3 orders in an escrow", "risknet escrow decide 5a", "risknet escrow start", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
-		"inbox?all=no&lang=zh-CN": {"3 笔监管订单待决定", "risknet escrow decide 5a", "可对一个被报送的商户启动资金监管", "经申诉", "新订单请照常结算"},
+		"inbox?all=no&lang=en":    {"Decide about 3 orders in an escrow", "on the escrow&#39;s page", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
+		"inbox?all=no&lang=zh-CN": {"3 笔监管订单待决定", "可对一个被报送的商户启动资金监管", "经申诉", "新订单请照常结算"},
 	} {
 		page := web.get(200, path)
 		wantTexts(t, page, texts...)
-		if got := strings.Count(page, `name="state" value="done"`); got != 5 {
-			t.Errorf("%s: got %d closable entries, want 5 (all but escrow_decide)", path, got)
-		}
 	}
+	web.get(200, "ask?lang=en")
+	wantTexts(t, web.post(200, "inbox-many?all=no", "all_until", "0", "state", "done"), "Entries changed: 5.", "on their own pages: 1.")
 }
 
 const escrowID = "e74da2302a58f936f1e4b5afb8a99953"
@@ -62,7 +60,7 @@ func TestEscrowDecisionForm(t *testing.T) {
 	const page = "escrows/" + escrowID
 	node := busyNode(time.Now())
 	web := openConsole(t, node, page)
-	wantTexts(t, web.get(200, page), "3600.00", "3000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
+	wantTexts(t, web.get(200, page), "3,600.00", "3,000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
 	wantTexts(t, web.get(400, "escrows/5a"), "there is no such escrow")
 	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "a decision is required; select one", `value="closed"`)
 	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "enter the date")
@@ -71,5 +69,5 @@ func TestEscrowDecisionForm(t *testing.T) {
 	if len(node.escrowChanges) != 1 || node.escrowChanges[0].Change != "return" || node.escrowChanges[0].Words != "closed" {
 		t.Errorf("got changes %v, want one return with the note", node.escrowChanges)
 	}
-	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "纳入监管", "退回付款人", "notice in zh")
+	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "累计纳入", "退回付款人", "notice in zh")
 }

@@ -29,7 +29,7 @@ func TestInboxNamesNoFlagInItsSentences(t *testing.T) {
 		for _, list := range []string{"inbox?all=yes&lang=", "inbox?lang="} {
 			pages += web.get(200, list+language)
 		}
-		wantTexts(t, pages, "risknet rules activate", "<code>risknet list undo 51-57 --reporter 0a --resume</code>")
+		wantTexts(t, pages, "risknet rules activate", "/undo?range=51-57&amp;reporter=0a")
 		if flags := flagPattern.FindAllString(codePattern.ReplaceAllString(pages, ""), -1); flags != nil {
 			t.Errorf("in %s, the inbox names the flags %q", language, flags)
 		}

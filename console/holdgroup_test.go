@@ -36,8 +36,8 @@ func TestHoldEndEntriesAreTranslated(t *testing.T) {
 		node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: kind, What: kind, State: "new", Complaint: "5a", Outcome: "conceded", Count: 3})
 	}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox?all=no"), "A hold ends soon", "held until", "your node has withdrawn 3 holds", "your node has not withdrawn any", "holds?complaint=5a")
-	chinese := web.get(200, "inbox?all=no&lang=zh-CN")
+	wantTexts(t, web.get(200, "inbox?all=yes"), "A hold ends soon", "held until", "your node has withdrawn 3 holds", "your node has not withdrawn any", "holds?complaint=5a")
+	chinese := web.get(200, "inbox?all=yes&lang=zh-CN")
 	if wantTexts(t, chinese, "止付即将到期", "节点已撤回针对其订单的 3 笔止付请求", "均未撤回"); strings.Contains(chinese, "your node") {
 		t.Error("the Chinese page has English sentences")
 	}

@@ -211,8 +211,8 @@ func TestInboxLinksToHoldsWarningsAndPartners(t *testing.T) {
 		{Id: "3", What: "holds_not_theirs", State: "new", Partner: "wallet", Count: 4},
 		{Id: "4", What: "warning_answered", State: "new", Partner: "wallet", Warning: warningID, Order: "B-1", Outcome: "not_confirmed"}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox?all=no"), "A partner asks for a hold: decide", "wallet, order A-2, 1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
-	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "收到止付请求，请决定", "本机构的风险交易通知已获答复")
+	wantTexts(t, web.get(200, "inbox?all=yes"), "A partner asks for a hold: decide", "wallet, order A-2", "1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
+	wantTexts(t, web.get(200, "inbox?all=yes&lang=zh-CN"), "收到止付请求，请决定", "本机构的风险交易通知已获答复")
 	wantTexts(t, web.get(200, "inbox.csv"), "1250.00,CNY,"+holdID)
 }
 

@@ -58,6 +58,8 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	ann, bea := openLink(t, office.startConsole(office.ann), "rules"), openLink(t, office.startConsole(office.bea), "drafts")
 	ruleSource := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
 	page := ann.postFile(200, "rules/edit", "rule.yaml", []byte(ruleSource), "do", "publish")
+	wantTexts(t, page, `aria-current="true">1. In shadow`)
+	page = ann.get(200, "rules/change?do=activate&version=2&stage=everywhere")
 	wantTexts(t, page, "puts rule set 2", "1 rule is new: large-today", "A second person has to sign this", "nobody has run one")
 	wantTexts(t, ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "case 2026-17"), "Still to sign", "case 2026-17")
 

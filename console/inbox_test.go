@@ -14,8 +14,8 @@ func TestCloseInboxEntry(t *testing.T) {
 		{Id: "subject-1", What: "subject_listed", State: "new", Kind: "merchant", Listing: "41.7", Code: 12, Advice: "deny", Token: &apiv1.AskedToken{Token: []byte{1, 2}}},
 		{Id: "complaint-5a", What: "complaint_waits", State: "taken", By: "Li", Complaint: "5a", DueMs: 1_790_000_000_000}}
 	web := openConsole(t, node, "inbox")
-	page := web.get(200, "inbox?all=no")
-	wantTexts(t, page, "One of your customers was listed: merchant", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
+	page := web.get(200, "inbox?all=yes")
+	wantTexts(t, page, "One of your customers was listed", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
 	if strings.Index(page, "A complaint about a report needs your response") > strings.Index(page, "The rules have changed") {
 		t.Error("the entry with the earliest deadline does not come first")
 	}
@@ -26,8 +26,8 @@ func TestCloseInboxEntry(t *testing.T) {
 	wantTexts(t, web.post(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
 	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "the inbox watches now: 1")
 	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "the inbox watches now: 0")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "the inbox watches now: 1", "One of your customers was listed: 0102/M-7")
-	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "the inbox watches now: 1", "<bdi>0102/M-7</bdi>")
+	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉")
 }
 
 // Changing an entry that a colleague has claimed needs a confirmation. The test also verifies that

@@ -14,7 +14,7 @@ func TestInboxKeepsFilterAfterEntryIsClosed(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox?what=payments_passed")
 	page := web.get(200, "inbox?what=payments_passed")
 	const action = "/inbox/passed?what=payments_passed"
-	wantTexts(t, page, action+`"`, "payments: 12")
+	wantTexts(t, page, `/inbox-many?what=payments_passed"`, "12 payments")
 	for _, page := range []string{web.post(200, action[1:], "state", "taken", "by", "Li"), web.post(200, "inbox/passed?all=yes&what=passed", "state", "done")} {
 		wantTexts(t, page, "/alerts/41.7")
 		if strings.Contains(page, "complaints/5a") {
@@ -27,7 +27,7 @@ func TestInboxKeepsFilterAfterEntryIsClosed(t *testing.T) {
 func TestInboxFilterAndPagination(t *testing.T) {
 	web := openConsole(t, largeNetworkNode(t), "inbox")
 	page := web.get(200, "inbox?all=no")
-	wantInOrder(t, page, `aria-current="true">All 3,000<`, "Hold request 1,000", "Look-back 1,000", "Partner warning 1,000", "Page 1 of 30", "Next page")
+	wantInOrder(t, page, `aria-current="true">All tasks 3,000<`, "Hold request 1,000", "Look-back 1,000", "Partner warning 1,000", "Page 1 of 30", "Next page")
 	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=10"), `aria-current="true">Hold request 1,000<`, "Page 10 of 10")
 	wantInOrder(t, web.get(200, "inbox?all=no&what=holds&page=11"), "Page 10 of 10") // as if the last page had just become empty
 	wantTexts(t, web.get(400, "inbox?all=no&page=x"), "page: there are pages 1 to 30")
@@ -40,14 +40,14 @@ func TestMenuCountsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	web := openConsole(t, node, "rules")
 	page := web.get(200, "ask")
-	wantInOrder(t, page, `Today<span class="count">5<`, `Requests<span class="count">3<`)
+	wantInOrder(t, page, `Today<span class="count">4<`, `Requests<span class="count">3<`)
 	if strings.Count(page, `class="count"`) != 2 {
 		t.Errorf("other menu entries have numbers too: %s", page)
 	}
 	node.inbox = node.inbox[:2]
-	wantTexts(t, web.get(200, "ask"), `Today<span class="count">5<`) // the count is cached for a minute
+	wantTexts(t, web.get(200, "ask"), `Today<span class="count">4<`) // the count is cached for a minute
 	web.post(200, "inbox/complaint", "state", "done")
-	wantTexts(t, web.get(200, "ask?lang=zh-CN"), `今日<span class="count">2<`)
+	wantTexts(t, web.get(200, "ask?lang=zh-CN"), `今日<span class="count">1<`)
 	wantInOrder(t, openConsole(t, largeNetworkNode(t), "rules").get(200, "ask"), `Today<span class="count">99&#43;<`, `Requests<span class="count">99&#43;<`)
 }
 
@@ -62,7 +62,7 @@ func TestHubMenuCountsDraftsAndDownNodes(t *testing.T) {
 	c := startConsole(t, node)
 	c.UseLeaves() // the start page needs a ledger; this one is empty
 	web := openLink(t, c, "today")
-	wantInOrder(t, web.get(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All tasks: 3 open, plus finished ones", "The node of bank does not answer", "The node may be restarting", "just now", "Second signature")
+	wantInOrder(t, web.get(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All tasks: 3 open", "The node of bank does not answer", "The node may be restarting", "just now", "Second signature")
 	wantTexts(t, web.get(200, "today"), "A complaint about a report needs your response", ">Decide<")
 	wantInOrder(t, web.get(200, "inbox?all=no"), "The node of bank does not answer", "Second signature", "complaints/5a")
 	wantTexts(t, web.get(200, "rules"), `Today<span class="count">3<`)

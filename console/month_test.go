@@ -85,7 +85,7 @@ func TestMonthPageShowsDailyFigures(t *testing.T) {
 		t.Errorf("workbook amount = %q, %v; want 2,469,135,780.24", amount, err)
 	}
 	wantTexts(t, web.get(200, "month"), "按清算渠道和支付方式", "上线以来累计数自首个报送日", "month.xlsx?month=", "月报", "泰国", "逾期报送")
-	wantTexts(t, web.get(200, "month?month=2001-01"), "risknet report close")
+	wantTexts(t, web.get(200, "month?month=2001-01"), "本月尚无已报送的日期")
 	wantTexts(t, web.get(400, "month?month=soon"), "2026-12")
 
 	node.days = node.days[2:] // keep only the unreadable day

@@ -174,7 +174,7 @@ func TestHubSeesProductRequestsAndItsDecisions(t *testing.T) {
 	}
 	c.UseLeaves((&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: now}).Encode())
 	web := openLink(t, c, "inbox")
-	wantTexts(t, web.get(200, "inbox"), `/permits">Open`, `/complaints">Open`)
+	wantTexts(t, web.get(200, "inbox"), `/permits">Acquirers have`, `/complaints">Institutions have`)
 	wantTexts(t, web.get(200, "today"), "refuses palm to acquirer 0103")
 	wantTexts(t, web.get(200, "today.csv"), "refuses palm to acquirer 0103")
 }

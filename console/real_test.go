@@ -79,7 +79,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 
 	page = web.post(200, "decisions", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction", "T-1")
 	wantTexts(t, page, "99.50 CNY", "payee-black-grave")
-	_, rest, _ := strings.Cut(page, `<td><a href="`)
+	_, rest, _ := strings.Cut(page, `<td class="breaks"><a href="`)
 	link, _, _ := strings.Cut(rest, `"`)
 	_, link, _ = strings.Cut(link, "decisions/")
 
@@ -87,7 +87,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	wantTexts(t, web.post(200, "decisions/"+link, "result", "confirmed_fraud", "note", "call 13800138000"), "confirmed fraud", "call 13")
 	wantTexts(t, web.get(200, "decisions?outcome=confirmed_fraud"), "T-1")
 	wantTexts(t, web.get(200, "network"), "All nodes answer", "member-1")
-	wantTexts(t, web.get(200, "rules?hits=24h"), "Rule set 1, in force", "Payments examined: 2.", "<td>payee-black-grave<small")
+	wantTexts(t, web.get(200, "rules?hits=24h"), "Rule set 1, in force", "Payments examined: 2.", "<small>payee-black-grave<")
 
 	if page := openConsole(t, auditor, "").get(200, "network"); strings.Contains(page, "Decisions") || !strings.Contains(page, "All nodes answer") {
 		t.Errorf("want the auditor's network page without a Decisions menu, got: %s", page)

@@ -29,7 +29,7 @@ func TestInboxIsSortedByDeadline(t *testing.T) {
 	node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: "news", What: "complaint_moved", State: "new", Complaint: "5b"})
 	web := openConsole(t, node, "inbox")
 	page := web.get(200, "inbox?all=no")
-	wantInOrder(t, page, `Today<span class="count">5<`, ">All 5<", "Good to know 1", "/holds/b1", "/holds/b2", "/alerts/41.7", "/complaints/5a")
+	wantInOrder(t, page, `Today<span class="count">4<`, ">All tasks 4<", "Good to know 2", "/holds/b1", "/holds/b2", "/alerts/41.7", "/complaints/5a")
 	if strings.Contains(page, "/complaints/5b") {
 		t.Error("task list includes a notice")
 	}

@@ -82,7 +82,7 @@ func TestReportIsSentOnce(t *testing.T) {
 	node := &reportAcceptingNode{fakeNode: &fakeNode{}}
 	web := openConsole(t, node, "")
 	web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
-	wantTexts(t, web.post(200, "report/0"), "The report is done", "Newly listed</dt><dd>2", "<code>risknet list undo ")
+	wantTexts(t, web.post(200, "report/0"), "The report is done", "Newly listed</dt><dd>2", "/undo?range=")
 	wantTexts(t, web.post(200, "report/0"), "The report is done")
 	if len(node.sentCommands) != 1 || len(node.sentCommands[0].Bodies) != 2 {
 		t.Errorf("got %d commands, want 1 with 2 listings", len(node.sentCommands))

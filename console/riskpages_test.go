@@ -19,21 +19,21 @@ func newAlert(cursor uint64, transaction, what, cause string) *apiv1.Alert {
 		CheckedAtMs: 1_790_000_000_000, Amount: 9950, Currency: "CNY", AdviceThen: "allow", AdviceNow: "deny", Token: testToken}
 }
 
-func TestAlertsAreGroupedByListing(t *testing.T) {
+func TestAlertsAreGroupedBySubject(t *testing.T) {
 	otherAlert := newAlert(3, "T-3", "listed", "")
 	otherAlert.Listing, otherAlert.Currency, otherAlert.AdviceThen = "50.0", "USD", "deny"
 	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", ""), otherAlert}}}
 	web := openConsole(t, node, "")
 	page := web.get(200, "alerts")
-	wantTexts(t, page, "High-risk merchant", "Payments: 2", "<strong>199.00 CNY</strong>", "decisions?transaction=T-2", "Listed now")
+	wantTexts(t, page, "High-risk merchant", "Payments: 3", "<strong>199.00 CNY</strong>", "decisions?transaction=T-2", "Listed now")
 	if strings.Contains(page, "<strong>99.50 USD") {
 		t.Error("total of passed payments includes a refused payment")
 	}
 	if first, second := strings.Index(page, "alerts/50.0"), strings.Index(page, "alerts/41.7"); first < 0 || second < first {
 		t.Error("the newest alert does not come first")
 	}
-	node.alerts = append(node.alerts, newAlert(4, "T-4", "listed", ""))
-	wantTexts(t, web.get(200, "alerts"), "Payments: 3")
+	node.alerts = append(node.alerts, newAlert(4, "T-4", "listed", ""), newAlert(5, "T-3", "listed", "")) // T-3 is under both listings
+	wantTexts(t, web.get(200, "alerts"), "Payments: 4")
 	wantTexts(t, web.get(400, "alerts/77.7"), "no longer has alerts for this listing")
 }
 
@@ -61,7 +61,7 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "payments-rules-7-ab", What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "inbox"), "3 payments stopped by rules can now proceed", "alerts/rules-7-ab")
-	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned a rule off", "Payments: 2, <strong>199.00 CNY</strong>")
+	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned a rule off", "Payments: 2", "<strong>199.00 CNY</strong>")
 	page := web.get(200, "alerts/rules-7-ab")
 	wantTexts(t, page, "refuse-all", "T-1", "T-2", `<span class="advice observe">`)
 	if strings.Contains(page, "T-3") || strings.Contains(page, "Tell the network") {
@@ -200,7 +200,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	node.network = &apiv1.NetworkResponse{Protocol: client.UndoProtocol}
 	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
 	node.listings[0].State = "withdrawn"
-	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "risknet list undo ")
+	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "/undo?range=")
 	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "this listing no longer exists")
 	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: the URL contains an invalid subject")
 	wantTexts(t, web.get(400, "listings/x"), "must be a number like 131.0")

@@ -20,8 +20,8 @@ func TestEachFormGoesThroughAChange(t *testing.T) {
 			if !strings.HasPrefix(pattern, "POST /") || change.Apply == nil {
 				t.Errorf("%s must be a POST with an Apply", pattern)
 			}
-			if (change.Preview == nil) != (change.ConfirmedBy == "") {
-				t.Errorf("%s needs both Preview and ConfirmedBy, or neither", pattern)
+			if change.Preview == nil && change.ConfirmedBy != "" {
+				t.Errorf("%s has ConfirmedBy, but no Preview", pattern)
 			}
 		}
 	}

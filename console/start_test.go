@@ -68,8 +68,8 @@ func (web *webClient) getWhenLoaded(page string) string {
 func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox")
 	page := web.getWhenLoaded("inbox")
-	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 5 open, plus finished ones", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
-		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer", "The rules have changed",
+	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 4 open", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
+		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer",
 		"Unusual activity at ", " payments were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Payments checked since ", "Stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
 		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600576", "not noted yet")
 	if strings.Contains(page, "style=") {
@@ -90,10 +90,10 @@ func TestThousandsOfEntriesAreGroupedIntoFewRows(t *testing.T) {
 			Hold: map[int]string{0: "c"}[i%3], Amount: 100_00, Currency: "CNY", DueMs: map[int]int64{0: now.Add(110 * time.Minute).UnixMilli()}[i%3], AtMs: now.UnixMilli()})
 	}
 	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
-	if rows := strings.Count(page, `class="button small"`); rows > 8 {
+	if rows := strings.Count(textBetween(t, page, `class="todo"`, "</ol>"), `class="button small"`); rows > 8 {
 		t.Errorf("the page has %d rows, want at most 8", rows)
 	}
-	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,005 open, plus finished ones", "38 min", "Li", "Others: Hold the money of 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
+	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,004 open", "38 min", "Li", "Others: Hold the money of 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
 }
 
 func TestFirstWeekHasNoComparison(t *testing.T) {

@@ -44,9 +44,18 @@ var tableInputs = func() map[string]*tableField {
 			}
 			return textBetween(web.t, web.post(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
 		}},
+		"names.html file": {merchants, func(web *webClient, text string) string {
+			return textBetween(web.t, web.postFile(200, "names", "m.csv", []byte(text)), `role="status">`, "<a")
+		}},
+		"close.html file": {[]string{"交易时间,订单号,金额（元）,经办人员", yesterday() + " 12:00:00,T-1,500.00,王", yesterday() + " 13:00:00,T-2,80.50,李"}, func(web *webClient, text string) string {
+			return textBetween(web.t, web.postFile(200, "month/close", "p.csv", []byte(text), "rail", "netsunion"), "<dl", "</dl>")
+		}},
+		"escrow.html file": {[]string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,other,500.00,CNY,王", "T-4200002,other,80.50,CNY,李"}, func(web *webClient, text string) string {
+			return textBetween(web.t, web.postFile(200, web.startEscrow()+"/orders", "o.csv", []byte(text)), "<dl", "</dl>")
+		}},
 		"parts.html note": nil, "parts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
-		"own.html source": nil, "own.html file": nil,
-		"edit.html source": nil, "edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
+		"parts.html source": nil, "request.html file": nil, "own.html file": nil,
+		"edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
 	}
 }()
 
@@ -104,12 +113,18 @@ func (c *watchRecordingNode) WatchSubjects(ctx context.Context, kind risk.Kind, 
 }
 
 func TestTableInputsAcceptAllFormats(t *testing.T) {
-	member, _ := startRealNodes(t)
+	day := newWorkday(t)
+	day.reportPrepaidRisk()
+	member := day.node
 	node := &watchRecordingNode{Client: member}
-	web := openConsole(t, node, "")
+	recording := openConsole(t, node, "")
 	for name, reader := range tableInputs {
 		if reader == nil {
 			continue
+		}
+		web := day.member
+		if name == "inbox.html values" {
+			web = recording
 		}
 		want := reader.read(web, strings.Join(reader.table, "\n")+"\n")
 		wantTokens := slices.Clone(node.tokens)

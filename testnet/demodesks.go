@@ -42,7 +42,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.proposeRules} {
+	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.addAcquirerCode, sim.proposeRules} {
 		if err := sim.await(ctx, i18n.Textf("the nodes to accept the sample tasks for the hub's staff"), step); err != nil {
 			return err
 		}
@@ -75,6 +75,25 @@ func (sim *simulation) assignHold(ctx context.Context) error {
 }
 
 func (sim *simulation) setClocksToPresent(ctx context.Context) error { return sim.moveClocks(ctx, 0) }
+
+// addAcquirerCode lets the hub open products to the acquirer.
+func (sim *simulation) addAcquirerCode(ctx context.Context) error {
+	c, author, err := sim.connectHub(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	directory, err := c.InstitutionCodes(ctx)
+	if err != nil {
+		return err
+	}
+	change := client.NewCodesChange(directory)
+	if _, err := change.Add(1<<risk.KindMerchant, "0102", sim.acquirer); err != nil {
+		return err
+	}
+	_, err = change.Send(ctx, author)
+	return err
+}
 
 // admitInstitution advances a new institution to the sandbox stage of admission. The institution
 // has no node yet.

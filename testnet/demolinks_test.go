@@ -63,6 +63,9 @@ func (v visitor) get(address string) (page string, at *url.URL) {
 		_, fault, _ := strings.Cut(page, `role="alert"`)
 		v.Errorf("%s: status %d: %.300s", address, response.StatusCode, fault)
 	}
+	if strings.Contains(page, "cannot say what a check") {
+		v.Errorf("%s does not know its advice", address)
+	}
 	return page, response.Request.URL
 }
 
@@ -105,20 +108,30 @@ func (demo *demoFixture) newestDecision() (id string) {
 	return id
 }
 
+func (demo *demoFixture) countAlerts() (count int) {
+	demo.must(demo.clients[demo.acquirer].WatchAlerts(demo.ctx, 0, false, func(*apiv1.Alert) error {
+		count++
+		return nil
+	}))
+	return count
+}
+
 func TestConsolesOfTheDemoAgreeWithTheNodes(t *testing.T) {
 	demo := newDemoFixture(t)
 	since := time.Now().Add(-48 * time.Hour)
 	var decision string
 	var payments uint64
+	var alerts int
 	for _, institution := range []string{hubName, "auditor", demo.acquirer} {
 		// The last values count, because the node records the demo's own payments in the background.
 		decision, payments = demo.newestDecision(), demo.countedPayments(since)
+		alerts = demo.countAlerts()
 		if pages := demo.visit(institution).followLinks(); pages < 30 {
 			t.Errorf("%s has found only %d pages", institution, pages)
 		}
 	}
-	if demo.newestDecision() != decision || demo.countedPayments(since) != payments {
-		t.Error("reading pages has left a decision or a count")
+	if demo.newestDecision() != decision || demo.countedPayments(since) != payments || demo.countAlerts() != alerts {
+		t.Error("reading pages has left a decision, an alert or a count")
 	}
 	hub := demo.visit(hubName)
 	hub.get(hub.address("alerts"))

@@ -195,7 +195,7 @@ func TestOwnRulesNeedTwoPersons(t *testing.T) {
 		return officer.Upload("own-rules", "do", do, "source", fmt.Sprintf(set, id, when))
 	}
 	submit("propose", "wrong", "facts.score > 1").Want(400, "facts.score")
-	submit("try", "first", "payment.amount == 0").Want(200, `role="status"`)
+	officer.Await(submit("try", "first", "payment.amount == 0").Path, "Put it in force")
 	first, second := submit("propose", "first", "payment.amount == 0"), submit("propose", "second", "payment.amount == 1")
 	wantStopped(site, "member-1", casino, false)
 	release(approver, first, "payment.amount == 0")

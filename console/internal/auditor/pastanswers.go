@@ -297,17 +297,13 @@ func (h *Handlers) pastAnswerPage(pc *web.Page) error {
 	case t.Err != nil:
 		return showPastCheck(pc, web.StatusOf(t.Err), check.form, check.momentFields, pastAnswerTexts{}, nil, t.Err)
 	}
-	var subjects []string
-	for _, s := range check.form.FilledRows() {
-		subjects = append(subjects, pc.SubjectLabel(s.Role, s.Kind)+" "+s.Value)
-	}
 	title := pc.Translate("Answer when the ledger had %d entries", check.size)
 	if atMs, _, err := client.ParseLocalTime(check.momentFields[1].Value); err == nil && check.momentFields[1].Value != "" {
 		title = pc.Translate("Answer at %s, when the ledger had %d entries", web.FormatTime(atMs), check.size)
 	}
 	return showPastCheck(pc, http.StatusOK, check.form, check.momentFields,
 		pastAnswerTexts{title, describeUnknownAnswer(pc.Locale, check.unknownErr)},
-		h.payments.NewAnswerView(pc, check.answer, subjects), nil)
+		h.payments.NewFormAnswer(pc, check.form, check.answer), nil)
 }
 
 // describeUnknownAnswer explains, in the page's language, why an answer cannot be reconstructed.

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/partner"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -27,21 +29,27 @@ var _ escrowNode = (*client.Client)(nil)
 // escrowView is the escrow page. In an escrow, an acquirer withholds payment for a merchant's
 // orders until delivery. The API calls an order "kept" while its money is withheld.
 type escrowView struct {
-	web.Table[*apiv1.EscrowOrder]
-	*apiv1.Escrow
-	Facts              []web.Option // label and value pairs
-	SumRows, OrderRows [][]string   // the first row holds the column titles
-	HasExcess          bool         // an order's transfers overlap, so funds may have moved twice
-	CanDecide          bool
-	Form               url.Values // the submitted form, shown again after an error
-	Notice             string
-	Error              *web.ErrorView
+	web.Table[escrowOrderRow]
+	escrowRow
+	OrderForm, TableForm []web.Field // nil if the user cannot add orders
+	DecideFromMS         int64
+	Facts                []web.Option // label and value pairs
+	HasExcess            bool         // an order's transfers overlap, so funds may have moved twice
+	CanDecide            bool
+	Form                 url.Values // the submitted form, shown again after an error
+	Notice               string
+	Error                *web.ErrorView
+}
+
+type escrowOrderRow struct {
+	*apiv1.EscrowOrder
+	StateText, ReasonText string
 }
 
 const escrowOrdersPerPage = 100
 
 var (
-	errNoEscrow         = web.Errorf("id: there is no such escrow; run `risknet escrow list` to see all escrows")
+	errNoEscrow         = web.Errorf("id: there is no such escrow; choose one under Escrows")
 	errNoEscrowDecision = web.Errorf("decision: a decision is required; select one")
 	errEscrowDate       = web.Errorf("until: enter the date when the next decision is due, such as 2027-12-31")
 	errEscrowChanged    = web.Errorf("orders: the orders in escrow have just changed; review them again before you decide")
@@ -75,11 +83,12 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 	}
 	now := pc.Now().UnixMilli()
 	page := &escrowView{
-		Escrow:    record,
-		Form:      pc.PostForm,
-		Error:     pc.ExplainError(formErr),
-		CanDecide: h.CanWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
-		HasExcess: slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 }),
+		escrowRow:    newEscrowRow(pc, record),
+		DecideFromMS: record.DecideByMs - escrow.DecisionReminderLead.Milliseconds(),
+		Form:         pc.PostForm,
+		Error:        pc.ExplainError(formErr),
+		CanDecide:    h.CanWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
+		HasExcess:    slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 }),
 	}
 	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{
 		Id:       record.Id,
@@ -87,10 +96,16 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 	}); err != nil {
 		return err
 	}
+	if h.CanWrite() && record.State == escrow.Running {
+		page.TableForm = pc.Filled(web.ColumnsField, web.SheetField)
+		if page.OrderForm, err = escrowOrderFields(pc); err != nil {
+			return err
+		}
+	}
 	path := "escrows/" + record.Id
 	slices.SortFunc(orders, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
-	page.Table = web.NewTable(pc, path, orders)
-	if err := page.SelectPage(escrowOrdersPerPage); err != nil {
+	table := web.NewTable(pc, path, orders)
+	if err := table.SelectPage(escrowOrdersPerPage); err != nil {
 		return err
 	}
 	// The column "words" holds the user's note.
@@ -101,16 +116,26 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 			page.Facts = append(page.Facts, web.Option{Value: value, Text: facts[0][i]})
 		}
 	}
-	page.SumRows = fields.EscrowSum.Sheet(record.Sums, pc.Format,
-		"currency", "taken_in", "open", "paid_out", "refunded", "returned")
-	page.OrderRows = fields.EscrowOrder.Sheet(page.Rows, pc.Format, "order", "paid_by", "amount", "open", "currency",
-		"state", "reason", "hold")
+	page.Table = web.MapRows(table, func(o *apiv1.EscrowOrder) escrowOrderRow {
+		return escrowOrderRow{o, pc.Format(fields.OrderStates.Text(o.State)), pc.Format(fields.OrderReasons.Text(o.Reason))}
+	})
 	return pc.Render(web.StatusOf(formErr), "escrow.html", "Escrow", path, page)
+}
+
+func (h *Handlers) previewEscrowDecision(pc *web.Page) error {
+	plan, err := h.planEscrowDecision(pc)
+	if err != nil {
+		return err
+	}
+	return pc.ShowPlan(web.Confirmation{
+		Plan: plan, Title: "Decide about money in escrow", BackURL: "escrows/" + pc.PathValue("id"),
+		ButtonText: pc.Translate("{escrow}Decide"),
+	})
 }
 
 // decideEscrow records the user's decision for all orders in escrow: pay the money out, return it,
 // or withhold it longer. The first two choices cannot be undone, so they are rejected if the number
-// of withheld orders has changed since the page was shown.
+// or amount of withheld orders has changed since the page was shown.
 func (h *Handlers) decideEscrow(pc *web.Page) error {
 	node, record, err := h.escrowFromURL(pc)
 	if err != nil {
@@ -138,10 +163,19 @@ func submittedEscrowDecision(pc *web.Page, record *apiv1.Escrow) (request *apiv1
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {
 			return nil, errEscrowDate
 		}
-	case request.Change != escrow.Pay && request.Change != escrow.Return:
+	case request.Change != escrow.Pay && request.Change != escrow.Return && request.Change != escrow.End:
 		return nil, errNoEscrowDecision
-	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)):
+	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)),
+		pc.PostForm.Has("open") && pc.PostForm.Get("open") != openAmounts(record):
 		return nil, errEscrowChanged
 	}
 	return request, nil
+}
+
+func openAmounts(record *apiv1.Escrow) string {
+	var amounts []string
+	for _, sum := range record.Sums {
+		amounts = append(amounts, partner.Amount(sum.Open-sum.ToDo, sum.Currency))
+	}
+	return strings.Join(amounts, " + ")
 }

@@ -67,11 +67,14 @@ func (h *Handlers) planEscrowDecision(pc *web.Page) (*web.Plan, error) {
 	if strings.TrimSpace(request.Words) == "" {
 		return nil, web.Errorf("words: is missing; say why")
 	}
-	plan := &web.Plan{Fields: []string{"decision", "kept"}, Notes: []string{"words"}}
+	pc.PostForm.Set("open", openAmounts(record))
+	plan := &web.Plan{Fields: []string{"decision", "kept", "open"}, Notes: []string{"words"}}
 	if record.Token != nil {
 		plan.Subject = &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{record.Token}}
 	}
 	switch request.Change {
+	case escrow.End:
+		plan.Lines = []string{pc.Translate("The escrow ends, and the merchant gets the money. That cannot be undone.")}
 	case escrow.Pay:
 		plan.Lines = []string{pc.Translate("The merchant gets the money. That cannot be undone.")}
 	case escrow.Return:
@@ -81,9 +84,7 @@ func (h *Handlers) planEscrowDecision(pc *web.Page) (*web.Plan, error) {
 		plan.Fields = []string{"decision", "until"}
 	}
 	plan.Add(pc.Translate("Orders in escrow"), strconv.Itoa(int(record.KeptOrders)))
-	for _, sum := range record.Sums {
-		plan.Add(pc.Translate("Amount"), partner.Amount(sum.Open, sum.Currency))
-	}
+	plan.Add(pc.Translate("Amount"), openAmounts(record))
 	plan.Add(pc.Translate("{escrow}Reason"), request.Words)
 	return plan, nil
 }

@@ -3,6 +3,7 @@ package holds
 
 import (
 	"embed"
+	"slices"
 
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
@@ -39,6 +40,7 @@ func (h *Handlers) Area() web.Area {
 			"GET /warnings/send": h.sendWarningPage,
 			"GET /warnings/{id}": h.warningPage,
 
+			"GET /escrows":      h.escrowsPage,
 			"GET /escrows/{id}": h.escrowPage,
 
 			"GET /holds/partners":     h.partnersPage,
@@ -55,10 +57,20 @@ func (h *Handlers) Area() web.Area {
 			"POST /holds/{id}":     {Plan: h.planHoldAct, Apply: h.actOnHold, Show: h.showHold},
 			"POST /warnings/send":  {Apply: h.sendWarning, Show: h.showSendWarning},
 			"POST /warnings/{id}":  {Apply: h.answerWarning, Show: h.showWarning},
-			"POST /escrows/{id}":   {Plan: h.planEscrowDecision, Apply: h.decideEscrow, Show: h.showEscrow},
+			"POST /escrows/{id}":   {Preview: h.previewEscrowDecision, Plan: h.planEscrowDecision, Apply: h.decideEscrow, Show: h.showEscrow},
 			"POST /holds/partners": {Plan: h.planAutoApproval, Apply: h.setAutoApproval, Show: h.showPartners},
+			"POST /escrows":        {Plan: h.planEscrowStart, Apply: h.startEscrow, Show: h.showEscrows},
+			"POST /escrows/{id}/orders": {
+				MaxFileBytes: web.MaxTableBytes,
+				Preview:      h.previewEscrowOrders,
+				ConfirmedBy:  web.Confirmed,
+				Plan:         h.planEscrowOrders,
+				Apply:        h.addEscrowOrders,
+				Show:         h.showEscrow,
+			},
 		},
 		Forms: map[string][]web.Field{
+			"escrows":        slices.Concat(escrowForm, escrowOrderForm),
 			"holds/ask":      partnerFormFields(web.Locale{}, fields.HoldRequestForm, nil, nil),
 			"holds/partners": partnerFormFields(web.Locale{}, fields.AcceptanceForm, nil, nil),
 			"warnings/send":  partnerFormFields(web.Locale{}, fields.WarningRequestForm, nil, nil),
@@ -70,6 +82,9 @@ func (h *Handlers) Area() web.Area {
 var labels = web.Labels{
 	"escrows": {
 		"decision": "{escrow}Decision",
+		"merchant": "Merchant",
+		"order":    "Order",
+		"file":     "{field}A file",
 		"words":    "{escrow}Reason",
 		"until":    "New date, if you keep them",
 	},

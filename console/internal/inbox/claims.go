@@ -115,3 +115,6 @@ func (h *Handlers) FindRelatedEntry(pc *web.Page, page string) *web.RelatedEntry
 	entry.IsClaimedByUser = isTakenBy(entry.InboxEntry, entry.UserName)
 	return entry
 }
+
+// UserName returns the name that colleagues see, or "".
+func (h *Handlers) UserName() string { return h.resolveUserName("") }

@@ -55,7 +55,8 @@ var (
 	paymentTopic   = &entryTopic{"payments", web.Phrase("{entrykinds}Payments"), ""}
 	productTopic   = &entryTopic{"products", web.Phrase("{entrykinds}Products"), ""}
 	ruleTopic      = &entryTopic{"rules", web.Phrase("{entrykinds}Rules"), ""}
-	otherTopic     = &entryTopic{"others", web.Phrase("Notice"), ""}
+	otherTopic     = &entryTopic{"others", web.Phrase("{entrykinds}Other"), ""}
+	mineTopic      = &entryTopic{mineFilter, web.Phrase("Mine"), ""}
 
 	decideButton = web.Phrase("Decide")
 	viewButton   = web.Phrase("Look")
@@ -511,16 +512,22 @@ func describeEntry(l web.Locale, e *apiv1.InboxEntry) string {
 	return l.WithCount(lookupEntryKind(e.What).singular, n)
 }
 
-// noticeKinds are the kinds of inbox entries that only report progress on one of the institution's
-// requests. They require no action.
-var noticeKinds = []string{"complaint_passed", "complaint_moved", "complaint_ended", "product_asked", "link_passed"}
+// noticeKinds are the kinds of inbox entries that require no action.
+var noticeKinds = []string{
+	"complaint_passed", "complaint_moved", "complaint_ended", "product_asked", "product_decided",
+	"link_passed", "link_entered", "link_refused", "link_ended", "hold_answered", "hold_ended", "holds_conceded",
+	"warning_answered", "report_resumed", "partner_resumed", "rules_changed",
+}
 
 // hubNoticeKinds are the kinds that count as notices only for the hub. They report changes that the
 // hub made itself.
-var hubNoticeKinds = []string{"rules_changed", "partner_suspended", "partner_exited", "partner_resumed"}
+var hubNoticeKinds = []string{"partner_suspended", "partner_exited"}
 
 // noticeFilter is the value of the "what" query parameter that makes the inbox show notices.
 const noticeFilter = "notices"
+
+// mineFilter selects what the user has taken.
+const mineFilter = "mine"
 
 func (h *Handlers) isNotice(e *apiv1.InboxEntry) bool {
 	return slices.Contains(noticeKinds, e.What) || h.Role == web.RoleHub && slices.Contains(hubNoticeKinds, e.What)
@@ -581,9 +588,6 @@ func fillPartnerTexts(l web.Locale, entry *inboxEntry) {
 	about := []string{entry.Partner}
 	if entry.Order != "" {
 		about = append(about, l.Translate("order %s", entry.Order))
-	}
-	if entry.Amount != 0 {
-		about = append(about, partner.Amount(entry.Amount, entry.Currency))
 	}
 	switch {
 	case entry.Warning != "" && entry.Count > 1:

@@ -1,8 +1,10 @@
 package inbox
 
 import (
+	"strings"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
@@ -24,7 +26,9 @@ func entryHints(e *apiv1.InboxEntry) []i18n.Text {
 		lastHint = i18n.Textf("still suspended, and so without effect: %[1]s of one import; ask the reporter to undo the import, or resume it if it was right",
 			i18n.Count(int(e.Count), "listing"))
 	case e.What == "escrow_possible" && isOpen:
-		lastHint = i18n.Textf("two independent sources or an authority report that prepaid money is at risk; if this is your merchant, you can withhold payment for its orders until they are delivered, with risknet escrow start")
+		lastHint = i18n.Textf("two independent sources or an authority report that prepaid money is at risk; if this is your merchant, you can withhold payment for its orders until they are delivered")
+	case e.What == "escrow_decide" && isOpen:
+		lastHint = i18n.Textf("pay the money out, return it, or keep it longer, on the escrow's page")
 	case e.What == "escrow_due" && isOpen:
 		lastHint = i18n.Textf("pay out or return the money for %[1]s; the escrow's page lists the orders",
 			i18n.Count(int(e.Count), "order"))
@@ -39,10 +43,15 @@ func isSuspendedImport(e *apiv1.InboxEntry) bool {
 	return e.What == "suspension_open" && e.Count > 0 && e.UndoTo > 0
 }
 
-// resumeCommand returns the shell command that resumes a suspended import, or "" for other entries.
-func resumeCommand(e *apiv1.InboxEntry) string {
-	if !isSuspendedImport(e) {
-		return ""
+// hintTexts names the reporter of an entry as the other pages do.
+func (h *Handlers) hintTexts(pc *web.Page, e *apiv1.InboxEntry) []string {
+	texts := pc.FormatAll(entryHints(e))
+	if e.Reporter == "" || !strings.Contains(strings.Join(texts, " "), e.Reporter) {
+		return texts
 	}
-	return client.UndoCommand(e.UndoFrom, e.UndoTo) + " --reporter " + e.Reporter + " --resume"
+	names, _ := h.LoadNames(pc) // without them, the id stays
+	for i := range texts {
+		texts[i] = names.ReplaceIDs(texts[i])
+	}
+	return texts
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/console/internal/payments"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/complaints"
@@ -43,6 +45,11 @@ type View struct {
 	ClaimForm       url.Values // form to resubmit with that name
 	UserName        string
 	CustomerForm    url.Values // the submitted customer list, if it had errors
+
+	// These describe the open entries of all pages of the list.
+	OpenCount                  int
+	NewestCursor               uint64
+	HasSharedAction, HasResult bool
 }
 
 // inboxEntry is an entry with its display texts.
@@ -52,13 +59,13 @@ type inboxEntry struct {
 	Summary                           string // the partner, the order and the amount
 	DueText                           string // when the hold must be answered, or when it ends
 	OutcomeText                       string // how the complaint, request, hold or warning ended
-	IsActionShared                    bool   // the action taken is shared with other institutions
 	CanTakeOver                       bool   // a colleague has claimed the entry
-	NeedsDecision                     bool   // the entry closes only after an answer or a decision
 	Details                           []string
 	LinkChoices                       []web.Option // buttons for linking a merchant to a fraud case
-	UndoCommand                       string       // shell command that withdraws the listings
-	ResumeCommand                     string       // shell command that resumes a suspended import
+	UndoURL                           string       // of the upload that the entry is about
+	Subject                           web.SubjectLink
+	AmountText                        string
+	DeadlineMS                        int64
 }
 
 // resultOptions returns the results that the user can record when closing an entry.
@@ -102,6 +109,14 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	}
 	page.QuickFilters, entries = h.filterEntries(pc, page, entries, query)
 	sortByDeadline(entries, pc.Now())
+	for _, e := range entries {
+		if e.State != "done" {
+			page.OpenCount++
+			page.NewestCursor = max(page.NewestCursor, e.Cursor)
+			page.HasSharedAction = page.HasSharedAction || client.IsSharedEntry(e)
+			page.HasResult = page.HasResult || hasResult(e) && !h.isNotice(e)
+		}
+	}
 	table := web.NewTable(pc, "inbox", entries)
 	if err := table.SelectPage(inboxPageSize); err != nil {
 		if number, _ := strconv.Atoi(query.Get("page")); number <= table.PageCount {
@@ -114,18 +129,18 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 		page.Query = "?" + query.Encode()
 	}
 	page.Table = web.MapRows(table, func(e *apiv1.InboxEntry) inboxEntry { return h.newEntry(pc, e, page.UserName) })
+	h.addPassedMoney(pc, page.Rows)
 	return pc.Render(status, "inbox.html", "Inbox", web.URL("inbox", pc.URL.Query()), page)
 }
 
 func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) inboxEntry {
 	row := inboxEntry{
-		InboxEntry:     e,
-		Title:          entryTitle(pc.Locale, e),
-		Identifier:     h.Identifiers.LookupEntry(e),
-		RiskType:       pc.RiskTypeName(e.Code),
-		Link:           entryURL(e),
-		IsActionShared: client.IsSharedEntry(e),
-		NeedsDecision:  partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e),
+		InboxEntry: e,
+		Title:      entryTitle(pc.Locale, e),
+		Identifier: h.Identifiers.LookupEntry(e),
+		RiskType:   pc.RiskTypeName(e.Code),
+		Link:       entryURL(e),
+		Subject:    pc.LinkSubject(e.Kind, e.Token),
 	}
 	switch {
 	case e.Partner != "":
@@ -137,12 +152,66 @@ func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) 
 		row.OutcomeText = pc.LookupLabel(complaints.StateLabels, e.Outcome)
 	}
 	row.LinkChoices = linkChoices(pc.Locale, e.MerchantLink)
-	row.NeedsDecision = row.NeedsDecision || e.MerchantLink.WaitsForDecision()
 	row.CanTakeOver = e.State == "taken" && !isTakenBy(e, userName)
-	row.Details = pc.FormatAll(entryHints(e))
-	row.UndoCommand = explain.UndoCommandOf(e)
-	row.ResumeCommand = resumeCommand(e)
+	row.Details = h.hintTexts(pc, e)
+	if explain.UndoCommandOf(e) != "" || isSuspendedImport(e) {
+		row.UndoURL = web.UndoURL(e.UndoFrom, e.UndoTo, e.Reporter)
+	}
+	if e.Amount != 0 {
+		row.AmountText = pc.FormatKnownMoney(e.Amount, e.Currency)
+	}
+	if e.State != "done" {
+		row.DeadlineMS = entryDeadline(e)
+	}
 	return row
+}
+
+// addPassedMoney gives look-back entries the sum of their alerts.
+func (h *Handlers) addPassedMoney(pc *web.Page, rows []inboxEntry) {
+	byListing := map[string]*inboxEntry{}
+	for i, row := range rows {
+		if row.What == "payments_passed" && row.UndoTo == 0 {
+			byListing[row.Listing] = &rows[i]
+		}
+	}
+	if len(byListing) == 0 {
+		return
+	}
+	alerts, _, isComplete, err := h.payments.Alerts.Read(pc.Context(), h.Node)
+	if err != nil || !isComplete { // no sum is better than a part of it
+		return
+	}
+	for _, group := range payments.GroupAlerts(alerts) {
+		if row := byListing[group.Newest.Listing]; row != nil {
+			view := payments.NewAlertView(pc, group, 0)
+			row.Subject, row.AmountText = view.Subject, strings.Join(view.Amounts, " + ")
+		}
+	}
+}
+
+// needsDecision reports whether only an answer or a decision closes the entry.
+func needsDecision(e *apiv1.InboxEntry) bool {
+	return partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e) || e.MerchantLink.WaitsForDecision()
+}
+
+func hasResult(e *apiv1.InboxEntry) bool { return e.Partner == "" && e.MerchantLink == nil }
+
+func isChangedByColleague(err error) bool {
+	call, ok := errors.AsType[*client.CallError](err)
+	return ok && call.Status.Code().String() == "AlreadyExists"
+}
+
+// isInList reports whether the list with this value of the parameter "what" has the entry.
+func (h *Handlers) isInList(e *apiv1.InboxEntry, filter string, showsClosed bool) bool {
+	switch {
+	case filter == e.What:
+		return true
+	case filter == mineFilter:
+		return isTakenBy(e, h.UserName())
+	case !showsClosed && h.isNotice(e):
+		return filter == noticeFilter
+	}
+	return filter == "" || filter == lookupEntryKind(e.What).topic.name
 }
 
 func entryTitle(l web.Locale, e *apiv1.InboxEntry) string {
@@ -153,7 +222,7 @@ func entryTitle(l web.Locale, e *apiv1.InboxEntry) string {
 	if len(e.Steps) > 0 || e.Loss != nil {
 		return describeEntry(l, e)
 	}
-	if l.Chinese || slices.ContainsFunc(partnerEntryTitles, func(f web.Field) bool { return f.Name == e.What }) {
+	if slices.ContainsFunc(partnerEntryTitles, func(f web.Field) bool { return f.Name == e.What }) {
 		return l.LookupLabel(partnerEntryTitles, e.What)
 	}
 	return describeEntry(l, e)
@@ -164,6 +233,14 @@ func entryURL(e *apiv1.InboxEntry) string {
 	switch {
 	case e.Escrow != "":
 		return "escrows/" + e.Escrow
+	case e.What == "escrow_possible" && e.Token != nil:
+		return web.URL("escrows", url.Values{"subject": {web.EncodeSubject(&apiv1.Subject{Kind: e.Kind, Tokens: []*apiv1.AskedToken{e.Token}})}})
+	case strings.HasPrefix(e.What, "own_rules_"):
+		return "own-rules"
+	case e.What == "member_takes_back":
+		return web.URL("listings", url.Values{"view": {"uploads"}, "reporter": {e.Reporter}})
+	case e.What == "exceptions_unneeded":
+		return "exceptions"
 	case e.Partner != "":
 		return partnerLink(e)
 	case explain.IsAboutComplaintHolds(e):
@@ -216,7 +293,7 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 		}
 	}
 	entry, err := client.CloseEntry(pc.Context(), h.Node, request, actionTaken)
-	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
+	if isChangedByColleague(err) {
 		resubmitForm := url.Values{
 			"id":     {request.Id},
 			"state":  {request.State},
@@ -303,20 +380,22 @@ func (h *Handlers) filterEntries(
 		} else {
 			counts[topicName]++
 		}
-		if filter == entry.What || isNotice && filter == noticeFilter ||
-			!isNotice && (filter == "" || filter == topicName) {
+		if h.isInList(entry, mineFilter, false) {
+			counts[mineFilter]++
+		}
+		if h.isInList(entry, filter, page.ShowsClosed) {
 			selected = append(selected, entry)
 		}
 	}
 	choices = []web.FilterLink{
 		{
-			Text:       pc.Translate("All"),
+			Text:       pc.Translate("All tasks"),
 			URL:        link(showAll, ""),
 			Count:      explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount),
 			IsSelected: filter == "",
 		},
 	}
-	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
+	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}, {topic: mineTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
 			// The badge has no %d, so the count is ignored.
 			choices = append(choices, web.FilterLink{

@@ -35,10 +35,14 @@ func (h *Handlers) Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Routes: web.Routes{
-			"GET /inbox.csv": h.inboxCSV,
+			"GET /inbox.csv":           h.inboxCSV,
+			"GET /inbox/many/{number}": h.manyResultPage,
+			"GET /names":               h.namesPage,
 		},
 		Changes: web.Changes{
 			"POST /inbox/{id}":      {Apply: h.handleEntry, Show: h.showInboxError},
+			"POST /inbox-many":      {Apply: h.handleMany, Show: h.showInboxError},
+			"POST /names":           {MaxFileBytes: web.MaxTableBytes, Apply: h.loadNames, Show: h.showNames},
 			"POST /inbox-watch":     {Plan: h.planWatch, Apply: h.watchCustomers, Show: h.showInboxError},
 			"POST /inbox-name":      {Apply: h.changeUserName, Show: h.showInboxError},
 			"POST /inbox-link/{id}": {Plan: h.planLinkAnswer, Apply: h.decideMerchantLink, Show: h.showInboxError},
@@ -50,5 +54,7 @@ func (h *Handlers) Area() web.Area {
 var labels = web.Labels{
 	"inbox":       {"action": "What was done", "result": "{inbox}Result"},
 	"inbox-name":  {"name": "{inbox}Name"},
+	"inbox-many":  {"entry": "Choose", "action": "What was done", "result": "{inbox}Result"},
+	"names":       {"file": "{field}A file"},
 	"inbox-watch": {"kind": "Kind", "values": "Identifiers"},
 }

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/risk"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 )
@@ -124,7 +127,7 @@ func AllEntriesText(l web.Locale, openCount int) string {
 	if openCount == 0 {
 		return l.Translate("Finished tasks")
 	}
-	return l.WithCount(web.Phrase("All tasks: %d open, plus finished ones"), openCount)
+	return l.WithCount(web.Phrase("All tasks: %d open"), openCount)
 }
 
 func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now time.Time) TodoRow {
@@ -152,7 +155,7 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 	if note := l.WithCount(kind.topic.note, 0); note != "" {
 		row.Details = append(row.Details, note)
 	}
-	row.Details = append(row.Details, l.FormatAll(entryHints(entry))...)
+	row.Details = append(row.Details, h.hintTexts(pc, entry)...)
 	if entry.Amount != 0 {
 		row.Amount = l.FormatKnownMoney(entry.Amount, entry.Currency)
 	}
@@ -210,32 +213,53 @@ func CountExpiringHoldRequests(entries []*apiv1.InboxEntry, now time.Time) (n in
 	return n
 }
 
-// CountPayees counts the distinct payees in the given inbox entries. There is one entry per
-// listing, so a payee with several listings occurs in several entries.
-func (h *Handlers) CountPayees(pc *web.Page, entries []*apiv1.InboxEntry) int {
-	payees := map[string]bool{}
-	payeeByListing := map[string]string{}
-	if len(entries) > 1 && h.Node.Profile().Role() != web.RoleHub { // the hub's node has no alerts
-		alerts, _, _, _ := h.payments.Alerts.Read(pc.Context(), h.Node) // on error, each listing counts as one payee
-		for _, a := range alerts {
-			if a.Token != nil {
-				payeeByListing[a.Listing] = web.EncodeSubject(&apiv1.Subject{
-					Kind:   a.Kind,
-					Tokens: []*apiv1.AskedToken{a.Token},
-				})
-			}
+// CountPassed counts the payees and payments of look-back entries, each once. An entry is about one listing
+// or one import, so a payee with several listings occurs in several entries.
+func (h *Handlers) CountPassed(pc *web.Page, entries []*apiv1.InboxEntry) (payees, passed int) {
+	if len(entries) == 0 {
+		return 0, 0
+	}
+	alerts, _, _, _ := h.payments.Alerts.Read(pc.Context(), h.Node) // without them, each entry counts as one payee
+	tokenByListing, countByListing := map[string]string{}, map[string]int{}
+	for _, group := range payments.GroupAlerts(alerts) {
+		tokenByListing[group.Newest.Listing] = string(group.Newest.Token.GetToken())
+		countByListing[group.Newest.Listing] = len(group.Payments)
+	}
+	byPayee := map[string]int{}
+	for _, e := range entries {
+		counts := listingsOfImport(e, countByListing)
+		if len(counts) == 0 {
+			counts[e.Listing] = int(e.Payments)
+		}
+		for listing, count := range counts {
+			payee := cmp.Or(tokenByListing[listing], listing, e.Id)
+			byPayee[payee] = max(byPayee[payee], count)
 		}
 	}
-	for _, e := range entries {
-		payees[cmp.Or(payeeByListing[e.Listing], e.Listing, e.Id)] = true
+	for _, count := range byPayee {
+		passed += count
 	}
-	return len(payees)
+	return len(byPayee), passed
+}
+
+// listingsOfImport selects the listings in the ledger range of an entry about an import.
+func listingsOfImport(e *apiv1.InboxEntry, counts map[string]int) map[string]int {
+	selected := map[string]int{}
+	if e.UndoTo == 0 {
+		return selected
+	}
+	for listing, count := range counts {
+		if id, err := risk.ParseItemID(listing); err == nil && e.UndoFrom <= id.Leaf && id.Leaf < e.UndoTo {
+			selected[listing] = count
+		}
+	}
+	return selected
 }
 
 // allowedBeforeListingText summarizes inbox entries about payments that were allowed before their payee
 // was listed. If all entries concern one payee, it describes the entry with the most payments.
 func (h *Handlers) allowedBeforeListingText(pc *web.Page, entries []*apiv1.InboxEntry) string {
-	if n := h.CountPayees(pc, entries); n > 1 {
+	if n, _ := h.CountPassed(pc, entries); n > 1 {
 		return pc.WithCount(lookupEntryKind(entries[0].What).plural, n)
 	}
 	return describeEntry(pc.Locale, slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int {

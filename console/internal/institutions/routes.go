@@ -37,6 +37,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /institutions":                       h.institutionsPage,
 			"GET /institutions.csv":                   h.institutionsCSV,
 			"GET /institutions/new":                   h.admissionPage,
+			"GET /institutions/request":               h.requestPage,
+			"GET /answers/{number}":                   h.answerPage,
 			"GET /institutions/{reporter}":            h.institutionPage,
 			"GET /institutions/{reporter}/move":       h.signing.Preview(h.buildStageCommand, h.showInstitution),
 			"GET /institutions/{reporter}/purposes":   h.signing.Preview(h.buildPurposesCommand, h.showInstitution),
@@ -47,6 +49,13 @@ func (h *Handlers) Area() web.Area {
 			"POST /permits/change": {
 				Apply: h.signing.Sign(h.buildPermitCommand),
 				Show:  h.showPermits,
+			},
+			"POST /institutions/request": {
+				MaxFileBytes: web.MaxFormBytes,
+				Preview:      h.previewRequest,
+				ConfirmedBy:  web.Confirmed,
+				Apply:        h.approveRequest,
+				Show:         h.showRequest,
 			},
 			"POST /institutions/new": {
 				MaxFileBytes: web.MaxFormBytes,
@@ -67,6 +76,7 @@ func (h *Handlers) Area() web.Area {
 				Show:         h.showInstitution,
 			},
 		},
+		Forms:  map[string][]web.Field{"institutions/request": requestForm(web.Locale{})},
 		Labels: labels,
 	}
 }
@@ -84,6 +94,7 @@ var labels = web.Labels{
 		"file":        "Signed application",
 		"role":        "Institution's role",
 	},
+	"institutions/request": {"file": "{field}A file", "request": "{field}A file"},
 	"permits": {
 		"product":  "Product",
 		"acquirer": "Acquirer's code",

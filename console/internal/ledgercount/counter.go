@@ -31,6 +31,8 @@ const (
 // newest entries matter most. The counts are cached, so later calls read only new leaves. Asking
 // for a different start time resets the counts. It is safe for concurrent use.
 type Counter struct {
+	Reporter risk.ID // if set, the counts have its uploads
+
 	mu                       sync.Mutex
 	sinceMs                  int64
 	countedStart, countedEnd uint64 // half-open range of the counted leaves
@@ -55,6 +57,9 @@ type Counts struct {
 	DroppedEvents      uint64              // events dropped because a list was full
 	Days               map[int64]dayCounts // keyed by the start of the day in Unix ms
 	Weeks              map[ReporterWeek]weekCounts
+
+	commands    []Command // of Counter.Reporter; only appended to
+	suspensions []suspension
 }
 
 type dayCounts struct{ Accepted, Refused uint64 }
@@ -161,6 +166,8 @@ func (c *Counts) merge(other *Counts) {
 	}
 	c.NewestMs = max(c.NewestMs, other.NewestMs)
 	c.LeafCount += other.LeafCount
+	c.commands = append(c.commands, other.commands...)
+	c.suspensions = append(c.suspensions, other.suspensions...)
 	c.DroppedEvents += other.DroppedEvents
 	if c.Listings == nil {
 		c.Listings = map[ListingKey]*ListingCount{}
@@ -343,6 +350,9 @@ func (c *Counter) countRange(ctx context.Context, log web.LeafReader, from, to u
 				return fmt.Errorf("leaf %d: %w", first+uint64(i), err)
 			}
 			counts.add(first+uint64(i), leaf, command)
+			if !c.Reporter.IsZero() {
+				counts.addCommandOf(c.Reporter, first+uint64(i), leaf, command)
+			}
 		}
 		return nil
 	})

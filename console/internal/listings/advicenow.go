@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -36,7 +38,7 @@ func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject) AdviceNow
 	if !canPreview {
 		return now
 	}
-	if preview, err := node.PreviewAdvice(pc.Context(), subject); err != nil {
+	if preview, err := h.previewAdvice(pc, node, subject); err != nil {
 		now.Explanation = pc.ExplainError(err).Text
 	} else {
 		now.Verdict = describePreview(pc, subject.Kind, preview)
@@ -57,6 +59,33 @@ func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject) AdviceNow
 		}
 	}
 	return now
+}
+
+// unlistedScopes are valid for the kinds that need a scope. Without a listing it does not matter which.
+var unlistedScopes = map[string]*apiv1.Scope{
+	risk.KindIP.String():     {Family: uint32(risk.FamilyIPv4), Length: 32},
+	risk.KindDomain.String(): {Family: uint32(risk.FamilyDomain), Length: 2},
+}
+
+// previewAdvice takes the scope of an address or domain from its listings, because a page's URL has none.
+func (h *Handlers) previewAdvice(pc *web.Page, node previewNode, subject *apiv1.Subject) (*apiv1.PreviewAdviceResponse, error) {
+	if unlistedScopes[subject.Kind] == nil {
+		return node.PreviewAdvice(pc.Context(), subject)
+	}
+	listings, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
+	if err != nil {
+		return nil, err
+	}
+	scoped := proto.CloneOf(subject)
+	for _, token := range scoped.Tokens {
+		token.Scope = unlistedScopes[subject.Kind]
+		for _, listing := range listings {
+			if bytes.Equal(listing.Token, token.Token) {
+				token.Scope = listing.Scope
+			}
+		}
+	}
+	return node.PreviewAdvice(pc.Context(), scoped)
 }
 
 func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResponse) web.Verdict {

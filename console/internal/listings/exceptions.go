@@ -47,6 +47,8 @@ type exceptionRow struct {
 	ClearedMS     int64
 	IsIneffective bool // the key used to compute its tokens has been retired
 	Origin        *apiv1.OverrideOrigin
+	Subject       web.SubjectLink
+	Overridden    []ListingRow // its current listings; only in the rows of the page
 
 	override *apiv1.Override
 }
@@ -169,6 +171,11 @@ func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
 	}
 	page.Table = web.NewTable(pc, "exceptions", rows)
 	page.SelectFromOffset(web.RowsPerPage)
+	for i := range page.Rows {
+		if err := h.addOverridden(pc, &page.Rows[i]); err != nil {
+			return err
+		}
+	}
 	status := http.StatusOK
 	if formErr != nil {
 		status = web.StatusOf(formErr)
@@ -178,6 +185,22 @@ func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
 		}
 	}
 	return pc.Render(status, "exceptions.html", "Exceptions", web.URL("exceptions", pc.URL.Query()), page)
+}
+
+func (h *Handlers) addOverridden(pc *web.Page, row *exceptionRow) error {
+	subject, _ := web.ParseSubject(exceptionSubject(row.override))
+	if row.IsIneffective || subject == nil { // its tokens lead nowhere
+		row.Subject = pc.LinkSubject(row.override.Kind)
+		return nil
+	}
+	row.Subject = pc.LinkSubject(subject.Kind, subject.Tokens...)
+	listings, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
+	for _, listing := range listings {
+		if !ListingHasEnded(listing) {
+			row.Overridden = append(row.Overridden, h.NewListingRow(pc, listing, nil))
+		}
+	}
+	return err
 }
 
 func exceptionForm(l web.Locale) []web.Field {
@@ -211,13 +234,27 @@ func submittedException(pc *web.Page) (client.Exception, error) {
 	return exception, err
 }
 
+// withAuthor names the user to the node. A desk has already named its two persons.
+func (h *Handlers) withAuthor(pc *web.Page) context.Context {
+	if name := h.UserName(); h.Desk == nil && name != "" {
+		return client.WithPerson(pc.Context(), name)
+	}
+	return pc.Context()
+}
+
 func (h *Handlers) addException(pc *web.Page) error {
+	var stored []*apiv1.Override
 	exception, err := submittedException(pc)
 	if err == nil {
-		_, err = h.Node.PutOverride(pc.Context(), exception)
+		stored, err = h.Node.PutOverride(h.withAuthor(pc), exception)
 	}
 	if err != nil {
 		return err
+	}
+	for _, override := range stored {
+		if subject, err := web.ParseSubject(exceptionSubject(override)); err == nil && h.Identifiers.Lookup(subject) == "" {
+			h.RememberIdentifier(subject, exception.Value)
+		}
 	}
 	return pc.Redirect("exceptions")
 }
@@ -282,7 +319,7 @@ func (h *Handlers) extendException(pc *web.Page) error {
 	until, err := laterEndOf(pc, exception)
 	if err == nil {
 		exception.ExpiresAtMs = until.UnixMilli()
-		_, err = h.Node.PutOverrides(pc.Context(), []*apiv1.Override{exception})
+		_, err = h.Node.PutOverrides(h.withAuthor(pc), []*apiv1.Override{exception})
 	}
 	if err != nil {
 		return err

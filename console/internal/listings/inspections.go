@@ -30,7 +30,7 @@ func (h *Handlers) inspectionsPage(pc *web.Page) error {
 
 func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 	page.Error = pc.ExplainError(formErr)
-	page.TableOptions = []web.Field{columnsField, sheetField}
+	page.TableOptions = []web.Field{web.ColumnsField, web.SheetField}
 	for i := range page.TableOptions {
 		page.TableOptions[i].Value = pc.PostForm.Get(page.TableOptions[i].Name)
 	}
@@ -81,7 +81,7 @@ func inspectionRows(pc *web.Page, inspection client.Inspection, file []byte) (*c
 	if len(file) == 0 {
 		return client.InspectionRows([]client.Inspection{inspection})
 	}
-	columns, err := parseColumns(pc.PostForm.Get(columnsField.Name))
+	columns, err := web.ParseColumns(pc.PostForm.Get(web.ColumnsField.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func inspectionRows(pc *web.Page, inspection client.Inspection, file []byte) (*c
 		Format:  client.FormatCSV,
 		Guess:   true,
 		Columns: columns,
-		Sheet:   pc.PostForm.Get(sheetField.Name),
+		Sheet:   pc.PostForm.Get(web.SheetField.Name),
 	})
 	if problem.FieldOf(err) == "column" {
 		return nil, web.Errorf("%w. A file of inspections has the headers merchant, result, next and note", err)

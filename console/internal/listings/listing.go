@@ -30,7 +30,7 @@ type listingView struct {
 	ActionsTaken []string // actions that institutions took because of the listing
 	Appeals      []payments.AppealView
 	Confirmation string // shown after a withdrawal
-	UndoCommand  string // shell command that undoes the withdrawal
+	UndoURL      string // of the page that undoes the withdrawal
 	ExtendURL    string
 	SubjectURL   string
 	LedgerEntry  string // ledger entry number, if the user may read the ledger
@@ -94,7 +94,7 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	if leaf, err := strconv.ParseUint(pc.URL.Query().Get("lifted"), 10, 64); err == nil {
 		page.Confirmation = h.withdrawalMessage(pc, listing)
 		if listing.State == risk.Withdrawn.String() && h.canUndo(pc) {
-			page.UndoCommand = client.UndoCommand(leaf, leaf+1)
+			page.UndoURL = web.UndoURL(leaf, leaf+1, "")
 		}
 	}
 	for _, t := range listing.Taken {

@@ -44,6 +44,10 @@ type listingsView struct {
 }
 
 type ListingRow struct {
+	Subject       web.SubjectLink
+	Root          string // for the template "listingrows"
+	ShowsReporter bool
+
 	Identifier                                                    string // the raw identifier, if still in memory
 	Case                                                          string // the reporter's case number and note
 	LiftURL                                                       string // URL to withdraw the listing; empty if not allowed
@@ -55,6 +59,8 @@ type ListingRow struct {
 func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterNames web.NamesByReporter) ListingRow {
 	row := ListingRow{
 		Identifier: h.Identifiers.Lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}),
+		Root:       pc.Root(),
+		Subject:    pc.LinkSubject(listing.Kind, &apiv1.AskedToken{Epoch: listing.Epoch, Token: listing.Token}),
 		ID:         listing.Id,
 		Kind:       pc.SubjectLabel("", listing.Kind),
 		RiskType:   cmp.Or(pc.RiskTypeName(listing.Code), strconv.Itoa(int(listing.Code))),
@@ -95,6 +101,7 @@ func listingSubject(l *apiv1.Listing) string {
 
 func listingViews(pc *web.Page, current string) (links []web.ViewLink) {
 	for _, view := range []struct{ name, title string }{
+		{uploadsView, pc.Translate("By upload")},
 		{"ending", pc.Translate("Ending within 7 days")},
 		{"newest", pc.Translate("Newest reports")},
 		{"review", pc.Translate("Review due")},
@@ -136,7 +143,7 @@ func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []we
 		request.States = []string{risk.ReviewDue.String()}
 	case "suspended":
 		request.States = []string{risk.Suspended.String()}
-	case "all", "newest":
+	case "all", "newest", uploadsView:
 		request.States = web.CurrentListingStates
 	default:
 		return request, form, web.Errorf("view: must be ending, newest, review, suspended or all")
@@ -202,6 +209,11 @@ func (h *Handlers) listingsPage(pc *web.Page) error {
 		Filter:  form,
 		View:    cmp.Or(query.Get("view"), "ending"),
 		Subject: web.SubjectRow{Kind: risk.KindPhone.String()},
+	}
+	if err == nil && (len(query) == 0 || page.View == uploadsView) {
+		if isShown, err := h.showUploads(pc, request); isShown {
+			return err
+		}
 	}
 	if err == nil {
 		page.OtherName = h.otherReporterName(pc, request)
@@ -272,15 +284,18 @@ func showListings(pc *web.Page, page *listingsView, err error) error {
 	page.Error = pc.ExplainError(err)
 	page.SubjectOptions = web.AllSubjectOptions
 	page.Views = listingViews(pc, page.View)
-	title := "Our listings"
-	if pc.Session.Role == web.RoleHub {
-		title = web.HubListingsTab.Title
-		page.IsHub = page.OtherName == ""
+	page.IsHub = pc.Session.Role == web.RoleHub && page.OtherName == ""
+	return pc.Render(web.StatusOf(err), "listings.html", listingsTitle(pc, page.OtherName), web.URL("listings", pc.URL.Query()), page)
+}
+
+func listingsTitle(pc *web.Page, otherName string) string {
+	switch {
+	case otherName != "":
+		return pc.Translate("Reports by ") + otherName
+	case pc.Session.Role == web.RoleHub:
+		return web.HubListingsTab.Title
 	}
-	if page.OtherName != "" {
-		title = pc.Translate("Reports by ") + page.OtherName
-	}
-	return pc.Render(web.StatusOf(err), "listings.html", title, web.URL("listings", pc.URL.Query()), page)
+	return "Our listings"
 }
 
 // showSubjectListings shows all institutions' listings of one identifier.
@@ -305,7 +320,9 @@ func (h *Handlers) subjectListingRows(pc *web.Page, s *apiv1.Subject) (rows []Li
 	}
 	reporterNames, err := h.LoadNames(pc)
 	for _, l := range listings {
-		rows = append(rows, h.NewListingRow(pc, l, reporterNames))
+		row := h.NewListingRow(pc, l, reporterNames)
+		row.ShowsReporter = true
+		rows = append(rows, row)
 	}
 	return rows, err
 }

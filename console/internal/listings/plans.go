@@ -18,18 +18,6 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// typedSubject returns the tokens of the identifier that the proposer has typed.
-func (h *Handlers) typedSubject(pc *web.Page, kindName, value string) (*apiv1.Subject, error) {
-	if pc.Proposal != nil {
-		return web.ParseSubject(pc.Proposal.Subject)
-	}
-	kind, err := risk.ParseKind(kindName)
-	if err != nil {
-		return nil, err
-	}
-	return h.Node.ListedSubject(pc.Context(), kind, value)
-}
-
 func (h *Handlers) planException(pc *web.Page) (*web.Plan, error) {
 	exception, err := submittedException(pc)
 	if err != nil {
@@ -39,7 +27,7 @@ func (h *Handlers) planException(pc *web.Page) (*web.Plan, error) {
 		return nil, err
 	}
 	plan := &web.Plan{Fields: []string{"kind", "advice", "until"}, Notes: []string{"comment"}}
-	if plan.Subject, err = h.typedSubject(pc, exception.Kind.String(), exception.Value); err != nil {
+	if plan.Subject, err = pc.TypedSubject(exception.Kind.String(), exception.Value); err != nil {
 		return nil, err
 	}
 	plan.Add(pc.Translate("Advice at your own nodes"), pc.TermLabel(exception.Advice.String()))
@@ -180,7 +168,7 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 	}
 	tried, plan := r.dryRun.Result.(*importResult), &web.Plan{}
 	if r.file == nil {
-		if plan.Subject, err = h.typedSubject(pc, r.values.Get("kind"), r.values.Get("value")); err != nil {
+		if plan.Subject, err = pc.TypedSubject(r.values.Get("kind"), r.values.Get("value")); err != nil {
 			return nil, err
 		}
 		found, err := h.Node.ListingsOf(pc.Context(), plan.Subject.Kind, plan.Subject.Tokens)
@@ -249,7 +237,7 @@ func (h *Handlers) planInspections(pc *web.Page) (plan *web.Plan, err error) {
 	} else if page.Merchant != "" {
 		plan.Add(pc.Translate("Result"), pc.TermLabel(page.Result))
 		plan.Add(pc.Translate("Next inspection, if the merchant failed"), page.Next)
-		plan.Subject, err = h.typedSubject(pc, risk.KindMerchant.String(), page.Merchant)
+		plan.Subject, err = pc.TypedSubject(risk.KindMerchant.String(), page.Merchant)
 	}
 	plan.Add(pc.Translate("Note"), page.Note)
 	if err == nil {

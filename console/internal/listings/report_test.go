@@ -14,7 +14,7 @@ import (
 // Run this test with -race after a change to rejectsCSV: it must not read the result of a running
 // task.
 func TestRejectedLinesAreSentOnlyAfterTheTask(t *testing.T) {
-	c := New(&web.Session{Tasks: web.NewTaskSet()})
+	c := New(&web.Session{Tasks: web.NewTaskSet()}, nil)
 	defer c.Tasks.Shutdown()
 	release := make(chan struct{})
 	number := c.Tasks.Start(func(context.Context, *web.Task) (any, error) {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/risknet/risknet/client"
@@ -15,18 +14,11 @@ import (
 // defaultListingPeriod is how long a listing lasts unless the user picks an end date.
 const defaultListingPeriod = 30 * 24 * time.Hour
 
-// These fields let the user specify a table's columns or worksheet when they are not detected
-// automatically.
-var (
-	columnsField = web.Field{Name: "columns", Label: "Columns", Example: "手机号=phone; why=note"}
-	sheetField   = web.Field{Name: "sheet", Label: "Sheet of the workbook"}
-)
-
 // reportForm returns the fields of the report form. They correspond to the options of `risknet list
 // import`. Most reports need only mainFields.
 func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Field) {
 	mainFields = []web.Field{
-		{Name: "kind", Label: "Kind", Options: l.KindOptions(), Value: risk.KindPhone.String()},
+		{Name: "kind", Label: "Kind", Options: l.KindOptions()},
 		{Name: "code", Label: "Risk type", Options: l.RiskTypeOptions(), Value: "99"},
 		{
 			Name:  "level",
@@ -70,8 +62,8 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 				{Value: "ofac-sdn", Text: l.Translate("US Treasury, sdn.csv")},
 			},
 		},
-		columnsField,
-		sheetField,
+		web.ColumnsField,
+		web.SheetField,
 		{
 			Name:  "code_table",
 			Label: "Numbers of risk types in the file",
@@ -189,7 +181,7 @@ func (r *submittedReport) recordDefaults(now time.Time) (client.Report, client.R
 			}
 			continue
 		case "columns":
-			options.Columns, err = parseColumns(value)
+			options.Columns, err = web.ParseColumns(value)
 			errs = append(errs, err)
 			continue
 		case "origin":
@@ -220,15 +212,4 @@ func formatOrigin(kind, source string, format client.Format) (string, error) {
 		return "", web.Errorf("source: no source was entered; enter the name of the authority or list that supplied the information")
 	}
 	return kind + ":" + source, nil
-}
-
-func parseColumns(text string) (columns []client.Column, err error) {
-	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ';' || r == '；' || r == '\n' }) {
-		column, err := client.ParseColumn(strings.TrimSpace(part))
-		if err != nil {
-			return nil, err
-		}
-		columns = append(columns, column)
-	}
-	return columns, nil
 }

@@ -5,7 +5,10 @@ package listings
 import (
 	"embed"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/risknet/risknet/console/internal/signing"
 
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
@@ -18,12 +21,14 @@ var templates embed.FS
 type Handlers struct {
 	*web.Session
 
-	reports reportStore
+	signing        *signing.Handlers
+	reports        reportStore
+	uploadCounters sync.Map // maps a reporting id to its *ledgercount.Counter
 }
 
 // New returns the handlers of one session.
-func New(session *web.Session) *Handlers {
-	return &Handlers{Session: session}
+func New(session *web.Session, signing *signing.Handlers) *Handlers {
+	return &Handlers{Session: session, signing: signing}
 }
 
 // Area returns the routes, templates and labels of the pages.
@@ -37,6 +42,9 @@ func (h *Handlers) Area() web.Area {
 			"GET /report/{number}/rejects.csv": h.rejectsCSV,
 
 			"GET /inspections": h.inspectionsPage,
+
+			"GET /undo":          h.undoPage,
+			"GET /undo/{number}": h.undoTaskPage,
 
 			"GET /listings":     h.listingsPage,
 			"GET /listings.csv": h.listingsCSV,
@@ -64,6 +72,7 @@ func (h *Handlers) Area() web.Area {
 			},
 			"POST /listings":             {Apply: h.searchListings, Show: h.showSearchFault},
 			"POST /found":                {Apply: h.startListingSearch},
+			"POST /undo":                 {Plan: h.planUndo, Apply: h.undo},
 			"POST /listings/{id}/extend": {Plan: h.planExtension, Apply: h.extendListing, Show: h.showExtend},
 			"POST /listings/{id}/lift":   {Plan: h.planLift, Apply: h.withdrawListing, Show: h.showWithdraw},
 			"POST /exceptions":           {Plan: h.planException, Apply: h.addException, Show: h.showExceptions},
@@ -77,16 +86,6 @@ func (h *Handlers) Area() web.Area {
 	}
 }
 
-// DeskArea returns the pages that only a desk has. The user of a console has the command line.
-func (h *Handlers) DeskArea() web.Area {
-	return web.Area{
-		Templates: templates,
-		Routes:    web.Routes{"GET /undo": h.undoPage},
-		Changes:   web.Changes{"POST /undo": {Plan: h.planUndo, Apply: h.undo, Show: h.showUndo}},
-		Labels:    web.Labels{"undo": {"range": "Entries of the ledger"}},
-	}
-}
-
 var labels = web.Labels{
 	"exceptions": {
 		"kind":    "Kind",
@@ -95,6 +94,7 @@ var labels = web.Labels{
 		"comment": "{field}Reason",
 	},
 	"found": {"kind": "Kind"},
+	"undo":  {"range": "Entries of the ledger"},
 	"inspections": {
 		"merchant": "Merchant",
 		"result":   "Result",

@@ -28,14 +28,16 @@ var errNoDecryptionKey = web.Errorf("profile: the daily figures are encrypted, a
 var errFiguresUndecryptable = web.Errorf("month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to send the figures again as a correction with `risknet report close`")
 
 type monthView struct {
-	Month     string
-	Months    []string
-	IsEmpty   bool
-	Charts    []figures.Chart
-	Tables    []figures.Table
-	Remarks   *figures.Table
-	IsLoading bool // some counts are still loading
-	Error     *web.ErrorView
+	Month        string
+	Months       []string
+	IsEmpty      bool
+	CanClose     bool
+	IsJustClosed bool
+	Charts       []figures.Chart
+	Tables       []figures.Table
+	Remarks      *figures.Table
+	IsLoading    bool // some counts are still loading
+	Error        *web.ErrorView
 }
 
 // readSelectedMonth returns the figures of the month in the URL. The default is the latest month
@@ -136,6 +138,8 @@ func figuresLanguage(pc *web.Page) figures.Language {
 
 func (h *Handlers) monthPage(pc *web.Page) error {
 	page := &monthView{Month: pc.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
+	page.CanClose = h.Role == web.RoleMember && h.CanWrite()
+	page.IsJustClosed = pc.URL.Query().Has("closed")
 	status := http.StatusOK
 	if m, err := h.readSelectedMonth(pc); err != nil {
 		status = web.StatusOf(err)

@@ -32,11 +32,23 @@ func (h *Handlers) Area() web.Area {
 			"GET /month.csv":   h.monthCSV,
 			"GET /month.xlsx":  h.monthWorkbook,
 			"GET /month/print": h.monthPrintPage,
+			"GET /month/close": h.closePage,
 		},
+		Changes: web.Changes{
+			"POST /month/close": {
+				MaxFileBytes: web.MaxTableBytes,
+				Preview:      h.previewClosing,
+				ConfirmedBy:  web.Confirmed,
+				Plan:         h.planClosing,
+				Apply:        h.closeDays,
+				Show:         h.showClose,
+			},
+		},
+		Forms:  map[string][]web.Field{"month/close": closeForm(web.Locale{})},
 		Labels: labels,
 	}
 }
 
 var labels = web.Labels{
-	"month": {"month": "Month of the report"},
+	"month": {"month": "Month of the report", "file": "{field}A file"},
 }

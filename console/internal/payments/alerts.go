@@ -28,11 +28,12 @@ const (
 	// a group's own page.
 	groupsPerPage, paymentsPerGroup = 20, 200
 	// previewPaymentCount is how many payments the overview page shows for each group.
-	previewPaymentCount = 10
+	previewPaymentCount = 3
 )
 
 type alertsView struct {
-	web.Table[AlertView]
+	web.Table[subjectAlerts]
+	IsByMoney    bool
 	Notes        []string
 	NodeEndpoint string
 }
@@ -51,7 +52,8 @@ type AlertView struct {
 	Amounts     []string
 	ReleaseText string // explains why the stopped payments can now proceed
 	ListingURL  string
-	SubjectURL  string
+	Subject     web.SubjectLink
+	RiskType    string
 	Identifier  string // the subject's raw identifier, if still in memory
 
 	ActionField, ResultField web.Field
@@ -74,6 +76,8 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 		Level:        strconv.Itoa(int(newestAlert.Level)),
 		Advice:       newestAlert.AdviceNow,
 		AlertState:   g.state(),
+		Subject:      pc.LinkSubject(newestAlert.Kind, newestAlert.Token),
+		RiskType:     pc.RiskTypeName(newestAlert.Code),
 		AtMS:         newestAlert.AtMs,
 		PaymentCount: len(g.Payments),
 	}
@@ -85,7 +89,6 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
 		query := url.Values{"subject": {web.EncodeSubject(subject)}}
 		view.ListingURL = web.URL("listings/"+newestAlert.Listing, query)
-		view.SubjectURL = web.URL("about", query)
 		view.Identifier = pc.Session.Identifiers.Lookup(subject)
 	}
 	sums := map[string]int64{}
@@ -95,7 +98,7 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 		}
 	}
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
-		view.Amounts = append(view.Amounts, client.AmountText(sums[currency], currency))
+		view.Amounts = append(view.Amounts, pc.FormatKnownMoney(sums[currency], currency))
 	}
 	for _, p := range g.Payments[:min(maxPayments, len(g.Payments))] {
 		payment := alertPayment{
@@ -107,7 +110,7 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 			Rules:          strings.Join(p.Rules, ", "),
 		}
 		if p.Amount != 0 {
-			payment.Amount = client.AmountText(p.Amount, p.Currency)
+			payment.Amount = pc.FormatKnownMoney(p.Amount, p.Currency)
 		}
 		view.Payments = append(view.Payments, payment)
 	}
@@ -142,10 +145,12 @@ func (h *Handlers) alertsPage(pc *web.Page) error {
 		page.Notes = append(page.Notes,
 			pc.Translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
 	}
-	groups := web.NewTable(pc, "alerts", GroupAlerts(alerts))
-	groups.SelectFromOffset(groupsPerPage)
-	page.Table = web.MapRows(groups, func(g *AlertGroup) AlertView { return NewAlertView(pc, g, previewPaymentCount) })
-	h.addCurrentStates(pc, groups.Rows, page.Rows)
+	subjects := web.NewTable(pc, "alerts", groupBySubject(GroupAlerts(alerts)))
+	if page.IsByMoney = pc.URL.Query().Get("by") == "money"; page.IsByMoney {
+		sortByMoney(subjects.Rows)
+	}
+	subjects.SelectFromOffset(groupsPerPage)
+	page.Table = h.subjectAlertRows(pc, subjects)
 	return pc.Render(http.StatusOK, "alerts.html", "Look-back alerts", web.URL("alerts", pc.URL.Query()), page)
 }
 
@@ -226,7 +231,13 @@ func (h *Handlers) handleAlert(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return h.showAlert(pc, confirmation, nil)
+	if isDealtWith := pc.PostForm.Has("action") || len(pc.PostForm["transaction"]) >= len(group.Payments); isDealtWith {
+		var closed int
+		if closed, err = h.closeLookBackTasks(pc, group.Newest); closed > 0 {
+			confirmation += " " + pc.Translate("Its task in the inbox is closed.")
+		}
+	}
+	return h.showAlert(pc, confirmation, err)
 }
 
 func (h *Handlers) showAlertFault(pc *web.Page, formErr error) error {

@@ -19,6 +19,8 @@ import (
 // result, and how to appeal.
 type AnswerView struct {
 	apiv1.Answer
+	Verdict        web.Verdict // only for a form
+	Findings       []reasonRow // only for a form
 	Reasons        []reasonView
 	Weights        []weightView
 	Rules          []ruleView

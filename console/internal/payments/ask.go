@@ -3,6 +3,7 @@ package payments
 import (
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +22,9 @@ type CheckForm struct {
 }
 
 var phases = []string{"pre", "in", "post"}
+
+// groupedAmount matches an amount as the pages print it.
+var groupedAmount = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`)
 
 // PaymentForm returns the inputs that describe a payment, named as in `risknet check`. The amount
 // is in major units, such as 12.50.
@@ -45,8 +49,11 @@ const ExtraSubjectRows = 3
 
 func NewCheckForm() *CheckForm {
 	f := &CheckForm{Payment: PaymentForm()}
-	for _, role := range []string{"payee", "payer", ""} {
-		f.Subjects = append(f.Subjects, web.SubjectRow{Role: role, Kind: risk.KindAccount.String()})
+	f.Payment[1].Value = "CNY"
+	f.Subjects = []web.SubjectRow{
+		{Role: "payee", Kind: risk.KindMerchant.String()},
+		{Role: "payer", Kind: risk.KindAccount.String()},
+		{Kind: risk.KindAccount.String()},
 	}
 	return f
 }
@@ -77,6 +84,9 @@ func (f *CheckForm) ToCheckRequest() (*client.Question, error) {
 	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
 	values := map[string]string{}
 	for _, p := range f.Payment {
+		if p.Name == "amount_decimal" && groupedAmount.MatchString(p.Value) {
+			p.Value = strings.ReplaceAll(p.Value, ",", "")
+		}
 		values[p.Name] = p.Value
 		if err := question.Set(p.Name, p.Value); err != nil {
 			return nil, err
@@ -94,6 +104,28 @@ func (f *CheckForm) ToCheckRequest() (*client.Question, error) {
 		}
 	}
 	return question, question.Validate()
+}
+
+// HasDetails reports whether the form has more than its first subject, amount and currency.
+func (f *CheckForm) HasDetails() bool {
+	hasSubject := slices.ContainsFunc(f.Subjects[min(1, len(f.Subjects)):], func(s web.SubjectRow) bool { return s.Value != "" })
+	hasField := slices.ContainsFunc(f.Payment[2:], func(field web.Field) bool { return field.Value != "" })
+	return hasSubject || hasField || f.NoSubjects || len(f.Subjects) > ExtraSubjectRows
+}
+
+// NewFormAnswer prepares the answer to a form, in the words of a payment's page.
+func (h *Handlers) NewFormAnswer(pc *web.Page, form *CheckForm, response *apiv1.CheckResponse) *AnswerView {
+	var names []string
+	asked := &apiv1.Decision{}
+	for _, s := range form.FilledRows() {
+		names = append(names, pc.SubjectLabel(s.Role, s.Kind)+" "+s.Value)
+		asked.Subjects = append(asked.Subjects, &apiv1.Subject{Role: s.Role, Kind: s.Kind})
+	}
+	answer := h.NewAnswerView(pc, response, names)
+	reporterNames, _ := h.LoadNames(pc) // the answer is useful without them
+	answer.Verdict = verdictSentence(pc.Locale, asked, answer)
+	answer.Findings = reasonRows(pc, answer, reporterNames)
+	return answer
 }
 
 // FilledRows returns the rows that contain an identifier.
@@ -162,15 +194,11 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 	case check.Answer == nil:
 		return showCheckForm(pc, http.StatusOK, check.Form, "", nil, nil)
 	}
-	var subjects []string
-	for _, s := range check.Form.FilledRows() {
-		subjects = append(subjects, pc.SubjectLabel(s.Role, s.Kind)+" "+s.Value)
-	}
 	permalink := ""
 	if check.Answer.DecisionId != "" {
 		permalink = "decisions/" + check.Answer.DecisionId
 	}
-	answer := h.NewAnswerView(pc, check.Answer, subjects)
+	answer := h.NewFormAnswer(pc, check.Form, check.Answer)
 	for _, field := range check.Form.Payment {
 		if field.Name == "currency" {
 			answer.describeLimit(pc, strings.ToUpper(field.Value))

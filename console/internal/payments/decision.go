@@ -139,7 +139,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		return err
 	}
 	page.Parties = h.paymentParties(pc, decision, names)
-	page.OpposingReasons = reasonRows(pc.Locale, page.Answer, reporterNames)
+	page.OpposingReasons = reasonRows(pc, page.Answer, reporterNames)
 	if page.Transaction != "" && h.Role == web.RoleMember && h.CanWrite() {
 		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision))
 	}
@@ -196,7 +196,7 @@ func holdRequestValues(decision *apiv1.Decision) url.Values {
 
 // reasonRows returns a row for each listing and for each rule that is stricter than every listing.
 // The remaining rules do not affect the advice, so they share the last row.
-func reasonRows(l web.Locale, a *AnswerView, reporterNames web.NamesByReporter) (rows []reasonRow) {
+func reasonRows(pc *web.Page, a *AnswerView, reporterNames web.NamesByReporter) (rows []reasonRow) {
 	strictest := risk.Advice(0)
 	for _, r := range a.Reasons {
 		advice, _ := risk.ParseAdvice(r.Advice)
@@ -219,7 +219,7 @@ func reasonRows(l web.Locale, a *AnswerView, reporterNames web.NamesByReporter) 
 		}
 		rows = append(rows, row)
 	}
-	sharedRow := reasonRow{URL: fmt.Sprintf("rules?version=%d", a.RulesVersion)}
+	sharedRow := reasonRow{URL: pc.AbsoluteURL(fmt.Sprintf("rules?version=%d", a.RulesVersion))}
 	var texts, ids []string
 	for _, r := range a.Reasons {
 		if r.Listing != "" {

@@ -18,7 +18,8 @@ import (
 
 // decisionsView is the search page for decisions, the stored records of past checks.
 type decisionsView struct {
-	web.Table[DecisionRow]
+	web.Table[listedDecision]
+	Views          []web.ViewLink
 	Form           []web.Field
 	Subject        web.SubjectRow // the subject entered in the form
 	EncodedSubject string         // the subject filter, as returned by EncodeSubject
@@ -46,6 +47,8 @@ type DecisionRow struct {
 	ID, Advice, Transaction, Amount, Currency, Phase, Reasons string
 	Authorization, LatestOutcome                              string
 	AtMS                                                      int64
+
+	decision *apiv1.Decision
 }
 
 func NewDecisionRow(d *apiv1.Decision) DecisionRow {
@@ -54,6 +57,7 @@ func NewDecisionRow(d *apiv1.Decision) DecisionRow {
 		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 	}
 	row := DecisionRow{
+		decision:      d,
 		ID:            d.Id,
 		AtMS:          d.AtMs,
 		Advice:        d.Answer.GetAdvice(),
@@ -67,6 +71,24 @@ func NewDecisionRow(d *apiv1.Decision) DecisionRow {
 		row.Amount, row.Currency, _ = strings.Cut(client.AmountText(d.Payment.Amount, d.Payment.Currency), " ")
 	}
 	return row
+}
+
+// listedDecision is a row of the page.
+type listedDecision struct {
+	DecisionRow
+	AmountText, Why string
+}
+
+func listDecision(pc *web.Page, row DecisionRow) listedDecision {
+	listed := listedDecision{DecisionRow: row, AmountText: PaymentAmount(pc.Locale, row.decision)}
+	if answer := row.decision.Answer; len(answer.GetReasons()) > 0 {
+		view := &AnswerView{Answer: apiv1.AnswerOf(answer)}
+		for _, r := range view.Answer.Reasons {
+			view.Reasons = append(view.Reasons, reasonView{AnswerReason: r, RiskType: pc.RiskTypeName(r.Code), Text: pc.Localize(r.Text, r.TextZH)})
+		}
+		listed.Why = mainReasonSentence(pc.Locale, row.decision, view).Text
+	}
+	return listed
 }
 
 // decisionResults is one page of search results. After an error, it contains the decisions received
@@ -90,10 +112,13 @@ func (h *Handlers) findDecisions(pc *web.Page, request *apiv1.ListDecisionsReque
 }
 
 func (h *Handlers) decisionsPage(pc *web.Page) error {
+	if pc.URL.RawQuery == "" {
+		pc.URL.RawQuery = stoppedQuery
+	}
 	query := pc.URL.Query()
 	request, form, err := parseDecisionFilter(query)
 	page := &decisionsView{Form: form, Subject: web.SubjectRow{Kind: risk.KindAccount.String()}}
-	if len(query) == 0 {
+	if pc.URL.RawQuery == stoppedQuery {
 		page.Totals = h.stoppedTotals(pc)
 	}
 	if err == nil {
@@ -105,14 +130,25 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 		request.Limit = web.RowsPerPage
 		var results decisionResults
 		results, err = h.findDecisions(pc, request)
-		page.Table = web.NewTable(pc, "decisions", results.rows)
+		page.Table = web.MapRows(web.NewTable(pc, "decisions", results.rows), func(row DecisionRow) listedDecision { return listDecision(pc, row) })
 		page.ContinueAt("after", results.next)
 		page.Caveats = explainMissingDecisions(pc, request, &results)
 	}
 	return showDecisions(pc, page, err)
 }
 
+// stoppedQuery is the list that the page opens on.
+const stoppedQuery = "advice=step_up"
+
 func showDecisions(pc *web.Page, page *decisionsView, err error) error {
+	for _, view := range []web.Option{
+		{Value: stoppedQuery, Text: pc.Translate("Stopped payments")},
+		{Value: "advice=deny", Text: pc.Translate("{decisions}Refused")},
+		{Value: stoppedQuery + "&outcome=none", Text: pc.Translate("Stopped, outcome unknown")},
+		{Value: "all=yes", Text: pc.Translate("All")},
+	} {
+		page.Views = append(page.Views, web.ViewLink{Title: view.Text, URL: "decisions?" + view.Value, IsSelected: view.Value == pc.URL.RawQuery})
+	}
 	page.Error = pc.ExplainError(err)
 	page.SubjectOptions = web.AllSubjectOptions
 	return pc.Render(web.StatusOf(err), "decisions.html", "Decisions", web.URL("decisions", pc.URL.Query()), page)
@@ -153,6 +189,9 @@ func (h *Handlers) searchDecisions(pc *web.Page) error {
 			return err
 		}
 		query.Set("subject", web.EncodeSubject(tokens))
+	}
+	if len(query) == 0 {
+		query.Set("all", "yes")
 	}
 	return pc.Redirect(web.URL("decisions", query))
 }

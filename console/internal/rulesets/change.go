@@ -79,10 +79,13 @@ func (h *Handlers) prepareActivation(
 	if err != nil {
 		return err
 	}
-	if isOldProtocol := network.Protocol < minProtocolForApproval; isOldProtocol || explain.WasInForce(sets, source) {
+	if isOldProtocol := network.Protocol < minProtocolForApproval; isOldProtocol || explain.WasInForce(sets, source) && !values.Has("stage") {
 		cmd.Params = &risk.ActivateRules{Version: version}
 		if !isOldProtocol && sets.Active != 0 && values.Get("do") == "restore" {
 			cmd.Params = &risk.RestoreRules{From: sets.Active, To: version}
+			for _, off := range sets.Off {
+				cmd.ExtraWarnings = append(cmd.ExtraWarnings, pc.Translate("Rule %s was turned off for the set in force only. Turn it off again if the earlier set has it.", off.Rule))
+			}
 		}
 		return nil
 	}
@@ -91,7 +94,10 @@ func (h *Handlers) prepareActivation(
 	cmd.Params = &risk.ActivateRules{Version: version}
 	cmd.NeedsQuorum = true
 	cmd.Trial = h.signing.LastTrial(source)
-	return nil
+	if network.Protocol < minProtocolForStages || sets.Active == 0 {
+		return nil
+	}
+	return h.prepareStage(pc, cmd, values, version, sets)
 }
 
 // prepareRuleSwitch fills in the command that turns one rule off for some hours, or back on.

@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
@@ -18,23 +16,14 @@ import (
 
 // editView is the rule set editor, including any problems found in the text.
 type editView struct {
-	Source         string
-	IsCompiled     bool     // compilation was attempted; see Problems for the result
-	MergedRules    []string // ids of rules that were merged into the active set
-	Problems       []ruleProblem
-	Warnings       []ruleProblem
+	editor
+	IsCompiled     bool              // compilation was attempted; see Problems for the result
+	MergedRules    []string          // ids of rules that were merged into the active set
 	Diff           *signing.DiffView // difference from the active set; nil if no set is active
 	RuleCount      int
 	CanChangeRules bool
 	TrialDays      web.Field // how many days of past payments a trial replays
 	Error          *web.ErrorView
-}
-
-// ruleProblem is a problem in a rule set and its position.
-type ruleProblem struct {
-	Line, Column int // Column is 0 if unknown
-	Rule, Text   string
-	SourceLine   string
 }
 
 // trialDayOptions lists the periods that a trial can cover. A trial replays past payments against a
@@ -43,7 +32,7 @@ var trialDayOptions = []string{"1", "7", "30"}
 
 func (h *Handlers) newEditView(source []byte) *editView {
 	return &editView{
-		Source:         string(source),
+		editor:         editor{Source: string(source)},
 		CanChangeRules: h.Node.Profile().Role() == web.RoleHub,
 		TrialDays: web.Field{
 			Name:  "days",
@@ -85,6 +74,9 @@ func submittedSource(pc *web.Page) []byte {
 // editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
 // shows the editor again.
 func (h *Handlers) editRules(pc *web.Page) error {
+	if err := h.refuseOutdatedText(pc); err != nil {
+		return err
+	}
 	page, program, err := h.compileSource(pc, submittedSource(pc))
 	if err != nil {
 		return err
@@ -94,7 +86,7 @@ func (h *Handlers) editRules(pc *web.Page) error {
 		return h.redirectToEditResult(pc, page)
 	}
 	if action == "try" || h.Desk != nil { // a desk never signs the network's rules
-		return h.startTrial(pc, []byte(page.Source), "")
+		return h.startTrial(pc, &trialInput{Source: page.Source})
 	}
 	version, err := h.publishSource(pc, []byte(page.Source))
 	if err != nil {
@@ -155,33 +147,13 @@ func (h *Handlers) compileSource(pc *web.Page, source []byte) (*editView, *rules
 	}
 	page.RuleCount = len(program.Rules())
 	for _, w := range program.Warnings() {
-		page.Warnings = append(page.Warnings, page.newProblem(w.Line, 0, w.Rule, w.Text))
+		page.Warnings = append(page.Warnings, page.newProblem(w.Line, 0, w.Rule, warningText(pc.Locale, w)))
 	}
 	editedSet, err := rules.Parse(source)
 	if err == nil && activeSet != nil {
 		page.Diff = signing.DiffRuleSets(pc.Locale, activeSet, editedSet)
 	}
 	return page, program, err
-}
-
-// addProblems adds the rule problems in err to the page. Any other kind of error is returned.
-func (p *editView) addProblems(pc *web.Page, err error) error {
-	problems, ok := errors.AsType[rules.Problems](err)
-	if !ok {
-		return err
-	}
-	for _, problem := range problems {
-		p.Problems = append(p.Problems, p.newProblem(problem.Line, problem.Column, problem.Rule, problem.Text))
-	}
-	return nil
-}
-
-func (p *editView) newProblem(line, column int, rule, text string) ruleProblem {
-	view := ruleProblem{Line: line, Column: column, Rule: rule, Text: text}
-	if lines := strings.Split(p.Source, "\n"); line > 0 && line <= len(lines) {
-		view.SourceLine = lines[line-1]
-	}
-	return view
 }
 
 // publishSource publishes a rule set without activating it.
@@ -204,4 +176,17 @@ func (h *Handlers) publishSource(pc *web.Page, source []byte) (uint32, error) {
 		h.signing.RememberTrial(published, summary.(string))
 	}
 	return version, nil
+}
+
+// refuseOutdatedText keeps the form for a new rule from dropping what a colleague has put in force meanwhile.
+func (h *Handlers) refuseOutdatedText(pc *web.Page) error {
+	after := pc.PostForm.Get("after")
+	if after == "" {
+		return nil
+	}
+	sets, err := h.Node.RuleSets(pc.Context())
+	if active := fmt.Sprint(sets.GetActive()); err == nil && active != after {
+		return web.Errorf("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active)
+	}
+	return err
 }

@@ -28,13 +28,27 @@ type hitsView struct {
 	Refusals []string
 }
 
+// memberHits is the last answer of the members, for the list of rules. They answer only 48 times a day.
+type memberHits struct {
+	*apiv1.HitsResult
+	version uint32
+	atMs    int64
+}
+
 // startHitCount asks the members how many of their payments matched each rule.
 func (h *Handlers) startHitCount(pc *web.Page) error {
+	sets, err := h.Node.RuleSets(pc.Context())
+	if err != nil {
+		return err
+	}
 	request := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: trialTimeoutSeconds}
 	text := pc.Translate("The nodes of the members are counting their payments.")
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
 		t.SetProgress(web.Progress{Text: text})
 		result, err := h.Node.AskHits(ctx, request)
+		if err == nil {
+			h.memberHits.Store(&memberHits{result, sets.Active, wallclock.Now().UnixMilli()})
+		}
 		return result, err
 	})
 	return pc.Redirect("rules/hits/" + strconv.Itoa(number))

@@ -10,32 +10,49 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// ownView is the institution's own rule set at a desk.
+// ownView is the institution's own rule set.
 type ownView struct {
-	Status *apiv1.OwnRulesStatus
-	Source string
-	After  string // the publication that the person has begun from
-	Braked []string
-	Trial  []string
-	Error  *web.ErrorView
+	ruleList
+	editor
+	Status    *apiv1.OwnRulesStatus
+	After     string // the publication that the person has begun from
+	IsEditing bool
+	Braked    []string
+	Error     *web.ErrorView
+}
+
+// ownRules returns the set with this name, or the one in force.
+func (h *Handlers) ownRules(pc *web.Page, set string) (*apiv1.OwnRulesStatus, error) {
+	node, ok := h.Node.(explain.OwnRulesReader)
+	if !ok {
+		return &apiv1.OwnRulesStatus{}, nil
+	}
+	return node.OwnRules(pc.Context(), set)
 }
 
 func (h *Handlers) ownRulesPage(pc *web.Page) error { return h.showOwnRules(pc, nil) }
 
 func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
-	return h.showOwnTrial(pc, nil, formErr)
-}
-
-func (h *Handlers) showOwnTrial(pc *web.Page, trial []string, formErr error) error {
-	status, err := h.Desk.Client.OwnRules(pc.Context(), "")
+	status, err := h.ownRules(pc, "")
 	if err != nil {
 		return err
 	}
-	page := &ownView{Status: status, After: status.InForce().Id, Trial: trial, Error: pc.ExplainError(formErr)}
+	page := &ownView{Status: status, After: status.InForce().Id, IsEditing: pc.PostForm.Has("source")}
 	if pc.PostForm.Has("after") {
 		page.After = pc.PostForm.Get("after")
 	}
 	page.Source = cmp.Or(string(submittedSource(pc)), string(status.Source))
+	page.Error = pc.ExplainError(page.addProblems(pc, formErr))
+	if program, err := rules.CompileOwn(status.Source); err == nil {
+		for _, r := range program.Rules() {
+			page.Rules = append(page.Rules, ruleRow{Rule: r, IsShadow: r.Mode == rules.Shadow})
+		}
+		if err := h.addOwnHits(pc, &page.ruleList, status.InForce().Id, true, web.BriefWait); err != nil {
+			page.HitNotes = []string{pc.ExplainError(err).Text}
+		}
+		page.IsCounting = page.IsCounting && !page.IsEditing // a reload would lose the text
+	}
+	page.filter(pc)
 	for _, rule := range status.Brake.GetRules() {
 		if rule.BrakedAtMs != 0 {
 			page.Braked = append(page.Braked, rule.Rule)
@@ -59,7 +76,7 @@ func submittedOwnChange(pc *web.Page) *apiv1.OwnRulesCall {
 
 func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 	call := submittedOwnChange(pc)
-	status, err := h.Desk.Client.OwnRules(pc.Context(), "")
+	status, err := h.ownRules(pc, "")
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +93,7 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 		}
 		return plan, nil
 	case *apiv1.OwnRulesCall_RollBackTo:
-		earlier, err := h.Desk.Client.OwnRules(pc.Context(), change.RollBackTo)
+		earlier, err := h.ownRules(pc, change.RollBackTo)
 		if err != nil {
 			return nil, err
 		}
@@ -91,8 +108,27 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 		return nil, web.Errorf("rules: this set is in force already; change it first")
 	}
 	plan.Lines = append(pc.FormatAll(explain.OwnSetChanges(status.Source, source)), plan.Lines...)
+	plan.Lines = append(plan.Lines, describeOwnModes(pc, source)...)
 	plan.Source = string(source)
 	return plan, nil
+}
+
+func describeOwnModes(pc *web.Page, source []byte) []string {
+	program, err := rules.CompileOwn(source)
+	if err != nil { // no set
+		return nil
+	}
+	var inShadow []string
+	for _, r := range program.Rules() {
+		if r.Mode == rules.Shadow {
+			inShadow = append(inShadow, r.ID)
+		}
+	}
+	lines := []string{pc.Translate("Own rules that will act on payments: %d.", len(program.Rules())-len(inShadow))}
+	if len(inShadow) > 0 {
+		lines = append(lines, pc.Translate("in shadow mode, without effect")+pc.Translate(": ")+pc.JoinWords(inShadow...))
+	}
+	return lines
 }
 
 func planNewOwnSet(pc *web.Page, plan *web.Plan, source []byte) error {
@@ -110,26 +146,59 @@ func planNewOwnSet(pc *web.Page, plan *web.Plan, source []byte) error {
 	return nil
 }
 
-// tryOwnRules runs the submitted set on the payments of the last day.
-func (h *Handlers) tryOwnRules(pc *web.Page) error {
+// previewOwnRules goes on with the text, tries it, or shows what it would change.
+func (h *Handlers) previewOwnRules(pc *web.Page) error {
 	source := submittedSource(pc)
-	if _, err := rules.CompileOwn(source); err != nil {
+	switch pc.PostForm.Get("do") {
+	case "check":
+		_, err := rules.CompileOwn(source)
+		return h.showOwnRules(pc, err)
+	case "try":
+		if _, err := rules.CompileOwn(source); err != nil {
+			return err
+		}
+		return h.startTrial(pc, &trialInput{Source: string(source), IsOwn: true, After: pc.PostForm.Get("after")})
+	}
+	if err := h.switchOwnRule(pc, source); err != nil {
 		return err
 	}
-	request := &apiv1.TryRulesRequest{Source: source, Own: true, FromMs: pc.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: ownTrialSeconds}
-	result, err := h.Node.AskTrial(pc.Context(), request)
+	plan, err := h.planOwnRules(pc)
 	if err != nil {
 		return err
 	}
-	summary := []string{pc.Format(explain.Trial(result))}
-	return h.showOwnTrial(pc, append(summary, describeGaps(pc.Locale, result.Reach)...), nil)
+	return pc.ShowPlan(web.Confirmation{
+		Plan: plan, Title: "Change our own rules", BackURL: "own-rules",
+		ButtonText: pc.Translate("Make this change at all our nodes"),
+	})
 }
 
-// ownTrialSeconds is short, because the page waits for the trial.
-const ownTrialSeconds = 10
+// switchOwnRule turns a form that names a rule in the field "on" or "shadow" into the text with that mode.
+func (h *Handlers) switchOwnRule(pc *web.Page, source []byte) error {
+	id, mode := pc.PostForm.Get("on"), rules.On
+	if id == "" {
+		id, mode = pc.PostForm.Get("shadow"), rules.Shadow
+	}
+	if id == "" {
+		return nil
+	}
+	if len(source) == 0 {
+		status, err := h.ownRules(pc, "")
+		if err != nil {
+			return err
+		}
+		source = status.Source
+	}
+	changed, err := rules.SetOwnRuleMode(source, id, mode)
+	pc.PostForm.Set("source", string(changed))
+	return err
+}
 
 func (h *Handlers) changeOwnRules(pc *web.Page) error {
-	if _, err := h.Desk.Client.ChangeOwnRules(pc.Context(), submittedOwnChange(pc)); err != nil {
+	node, err := h.Client()
+	if err != nil {
+		return err
+	}
+	if _, err := node.ChangeOwnRules(pc.Context(), submittedOwnChange(pc)); err != nil {
 		return err
 	}
 	return pc.Redirect("own-rules")

@@ -3,6 +3,8 @@ package rulesets
 
 import (
 	"embed"
+	"sync"
+	"sync/atomic"
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
@@ -16,6 +18,9 @@ var templates embed.FS
 type Handlers struct {
 	*web.Session
 	signing *signing.Handlers
+
+	hits       sync.Map // maps a set and a period to its *web.BackgroundValue[countedHits]
+	memberHits atomic.Pointer[memberHits]
 }
 
 // New returns the handlers of one session.
@@ -32,6 +37,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /rules.csv":                       h.rulesCSV,
 			"GET /rules/compare":                   h.comparePage,
 			"GET /rules/compare.csv":               h.compareCSV,
+			"GET /own-rules":                       h.ownRulesPage,
+			"GET /rules/new":                       h.newRulePage,
 			"GET /rules/edit":                      h.editPage,
 			"GET /rules/edit/{number}":             h.editResultPage,
 			"GET /rules/trials/{number}":           h.trialPage,
@@ -44,39 +51,33 @@ func (h *Handlers) Area() web.Area {
 			"POST /rules/edit":   {MaxFileBytes: risk.MaxRuleSetBytes, Apply: h.editRules},
 			"POST /rules/trials": {Apply: h.startPublishedTrial},
 			"POST /rules/hits":   {Apply: h.startHitCount},
-			"POST /rules/change": {
-				Apply: h.signing.Sign(h.buildRuleCommand),
-			},
-		},
-		Labels: labels,
-	}
-}
-
-// DeskArea returns the pages that only a desk has. The user of a console has the command line.
-func (h *Handlers) DeskArea() web.Area {
-	return web.Area{
-		Templates: templates,
-		Routes:    web.Routes{"GET /own-rules": h.ownRulesPage},
-		Changes: web.Changes{
+			"POST /rules/new":    {Apply: h.newRulePage},
 			"POST /own-rules": {
 				MaxFileBytes: risk.MaxRuleSetBytes,
-				Preview:      h.tryOwnRules,
+				Preview:      h.previewOwnRules,
 				ConfirmedBy:  "propose",
 				Plan:         h.planOwnRules,
 				Apply:        h.changeOwnRules,
 				Show:         h.showOwnRules,
 			},
+			"POST /rules/change": {
+				Apply: h.signing.Sign(h.buildRuleCommand),
+			},
 		},
+		Forms:  map[string][]web.Field{"rules/new": newRuleForm},
+		Labels: labels,
 	}
 }
 
 var labels = web.Labels{
 	"rules": {
-		"from":   "From rule set",
-		"to":     "To rule set",
-		"hours":  "Hours",
-		"days":   "Payments of the last days",
-		"file":   "{field}A file, in place of this text",
-		"source": "{field}Enter a whole rule set, or single rules to add to the set in force.",
+		"from":     "From rule set",
+		"to":       "To rule set",
+		"hours":    "Hours",
+		"fact":     "What to compare",
+		"may_stop": "Further payments that it may stop, in percent",
+		"days":     "Payments of the last days",
+		"file":     "{field}A file, in place of this text",
+		"source":   "{field}Enter a whole rule set, or single rules to add to the set in force.",
 	},
 }

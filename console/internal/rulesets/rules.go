@@ -2,6 +2,7 @@ package rulesets
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -12,7 +13,6 @@ import (
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -21,23 +21,25 @@ const (
 	// hitsWindow is how far back rule hits are counted. A hit is a payment that a rule matched.
 	hitsWindow = 24 * time.Hour
 	// hitsTimeoutSeconds limits how long a node spends counting hits. It must be below
-	// RequestTimeout, because the page waits for the result.
+	// RequestTimeout, because a download waits for the result.
 	hitsTimeoutSeconds = 20
 )
 
 // rulesView is the page that shows one rule set and the history of all sets. By default, the page
 // shows the active set.
 type rulesView struct {
-	Version        uint32
-	IsActive       bool
-	WasActive      bool  // active earlier, but not now
-	ActiveSinceMS  int64 // 0 if unknown
-	Rules          []ruleRow
-	HasHitCounts   bool
+	Version       uint32
+	IsActive      bool
+	WasActive     bool  // active earlier, but not now
+	ActiveSinceMS int64 // 0 if unknown
+	ruleList
+	Staged         *apiv1.StagedRules
+	StageText      string
+	CanAddOwn      bool
 	Notices        []string
 	History        web.Table[historyRow]
 	ExportURL      string
-	CanCountHits   bool // the page offers to count hits
+	CanCountHits   bool // the page offers the hub to count in its own payments
 	CanAskMembers  bool // the hub may ask the members for their hits
 	CanChangeRules bool // the hub may change the active rules
 	ActiveVersion  uint32
@@ -71,13 +73,6 @@ func ruleSetHistory(pc *web.Page, sets *apiv1.RuleSetsResponse) (web.Table[histo
 	}), err
 }
 
-type ruleRow struct {
-	*rules.Rule
-	IsShadow       bool
-	OffUntil, Hits int64
-	Refusals       string // outcomes of the payments that the rule refused
-}
-
 func (h *Handlers) rulesPage(pc *web.Page) error {
 	page, err := h.readRules(pc)
 	if err != nil {
@@ -94,6 +89,10 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 	}
 	role := h.Node.Profile().Role()
 	page := &rulesView{Version: sets.Active, ActiveVersion: sets.Active, CanChangeRules: role == web.RoleHub}
+	page.CanAddOwn = h.Role == web.RoleMember && h.CanWrite()
+	if sets.Staged != nil {
+		page.Staged, page.StageText = sets.Staged, pc.Format(explain.Stage(sets.Staged))
+	}
 	if page.History, err = ruleSetHistory(pc, sets); err != nil {
 		return nil, err
 	}
@@ -138,40 +137,35 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 	}
 	query := pc.URL.Query()
 	page.ExportURL = web.URL("rules.csv", query)
-	page.CanCountHits = page.IsActive && !query.Has("hits") && role != web.RoleAuditor
 	page.CanAskMembers = page.IsActive && role == web.RoleHub
-	if page.IsActive && query.Has("hits") {
-		return page, h.countHits(pc, page)
+	page.CanCountHits = page.CanAskMembers && !query.Has("hits")
+	if page.IsActive && role != web.RoleAuditor {
+		err = h.addHits(pc, page)
 	}
-	return page, nil
+	page.filter(pc)
+	return page, err
 }
 
-// countHits fills in each rule's hit count, based on the institution's own payments.
-func (h *Handlers) countHits(pc *web.Page, page *rulesView) error {
-	result, err := h.Node.CountHits(pc.Context(), &apiv1.CountHitsRequest{
-		FromMs:  wallclock.Now().Add(-hitsWindow).UnixMilli(),
-		Seconds: hitsTimeoutSeconds,
-	})
-	if err != nil {
-		return err
+// addHits gives the hub the last count of the members, unless it asks for its own payments.
+func (h *Handlers) addHits(pc *web.Page, page *rulesView) error {
+	if page.CanCountHits {
+		if last := h.memberHits.Load(); last != nil && last.version == page.Version {
+			page.HitNotes = []string{pc.Translate("Hits at the members, in the 24 hours before %s. The figures have noise.", pc.FormatDayTimeMillis(last.atMs))}
+			page.addHits(pc.Locale, last.HitsResult)
+		}
+		return nil
 	}
-	hits := map[string]int64{}
-	for _, r := range result.Rules {
-		hits[r.Rule] = int64(r.Live.GetAll().GetPayments() + r.Shadow.GetAll().GetPayments())
+	wait := web.BriefWait
+	if strings.HasSuffix(pc.URL.Path, ".csv") {
+		wait = web.RequestTimeout
+	}
+	err := h.addOwnHits(pc, &page.ruleList, fmt.Sprint(page.Version), false, wait)
+	if err != nil && !pc.URL.Query().Has("hits") { // the rules can be read without their hits
+		page.HitNotes = []string{pc.ExplainError(err).Text}
+		return nil
 	}
 	addRefusalSummaries(pc, page)
-	for i := range page.Rules {
-		page.Rules[i].Hits = hits[page.Rules[i].ID]
-	}
-	page.HasHitCounts = true
-	// result.Reach describes which payments were examined.
-	page.Notices = append(page.Notices,
-		pc.Translate("Hits were counted in your institution's payments since %s. Payments examined: %d.",
-			web.FormatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
-	for _, m := range result.Reach.GetMissing() {
-		page.Notices = append(page.Notices, pc.Translate("%s cannot be reached, so its answers are missing here.", m.Name))
-	}
-	return nil
+	return err
 }
 
 func (h *Handlers) rulesCSV(pc *web.Page) error {

@@ -28,17 +28,17 @@ const trialTimeoutSeconds = 300
 // trialView shows the result of a trial. A trial replays past payments against a rule set to find
 // out which payments would be stopped or allowed.
 type trialView struct {
-	TaskNumber      string
-	Period          string
-	SignURL         string // URL of the page for signing the set, or empty
-	HasNoise        bool   // members have added noise to the figures for privacy
+	TaskNumber string
+	Period     string
+	*trialInput
+	CanPublish      bool
+	HasNoise        bool // members have added noise to the figures for privacy
 	Summary         []string
 	Caveats         []string
 	SuppressionNote string // explains why small counts are shown as "few"
 	Charts          *trialCharts
 	Tallies         []tallyRow
 	Examples        []exampleRow
-	Source          string
 }
 
 // tallyRow counts a group of payments, such as those matching one rule, broken down by outcome.
@@ -56,9 +56,21 @@ type exampleRow struct {
 // trialResult is a trial's result together with its inputs.
 type trialResult struct {
 	*apiv1.TrialResult
-	source  []byte
-	days    int
-	signURL string // URL of the page for signing the set, or empty
+	*trialInput
+	days int
+}
+
+// trialInput is a rule set to try, and where the user goes on from the result.
+type trialInput struct {
+	Source  string
+	IsOwn   bool
+	After   string // the set that Source was made from
+	SignURL string // URL of the page for signing the set, or empty
+
+	// These are set by the form for a new rule.
+	FormURL, Condition string
+	Warnings           []string
+	NewRule            string // the id of an own rule, which can begin in shadow
 }
 
 // startPublishedTrial starts a trial of a published rule set.
@@ -85,19 +97,21 @@ func (h *Handlers) startPublishedTrial(pc *web.Page) error {
 	} else if version != sets.Active && h.Node.Profile().Role() == web.RoleHub {
 		signURL = fmt.Sprintf("rules/change?do=activate&version=%d", version)
 	}
-	return h.startTrial(pc, source, signURL)
+	return h.startTrial(pc, &trialInput{Source: string(source), SignURL: signURL})
 }
 
 // startTrial starts a trial and redirects to its page. The task keeps the result, so reloading the
 // page does not repeat the trial. Repeats are costly, because each member limits the number of
 // hub queries per day.
-func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error {
+func (h *Handlers) startTrial(pc *web.Page, input *trialInput) error {
+	source := []byte(input.Source)
 	days, err := strconv.Atoi(cmp.Or(pc.PostForm.Get("days"), trialDayOptions[0]))
 	if err != nil || !slices.Contains(trialDayOptions, strconv.Itoa(days)) {
 		return web.Errorf("days: choose one of %s", strings.Join(trialDayOptions, ", "))
 	}
 	request := &apiv1.TryRulesRequest{
 		Source:   source,
+		Own:      input.IsOwn,
 		FromMs:   wallclock.Now().AddDate(0, 0, -days).UnixMilli(),
 		Seconds:  trialTimeoutSeconds,
 		Examples: web.RowsPerPage,
@@ -110,7 +124,7 @@ func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error
 			return nil, err
 		}
 		h.signing.RememberTrial(source, formatOneLine(lang, explain.Trial(result)))
-		return &trialResult{result, source, days, signURL}, nil
+		return &trialResult{result, input, days}, nil
 	})
 	return pc.Redirect("rules/trials/" + strconv.Itoa(number))
 }
@@ -118,10 +132,10 @@ func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error
 func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	view := &trialView{
 		TaskNumber: pc.PathValue("number"),
-		Source:     string(r.source),
+		trialInput: r.trialInput,
 		Caveats:    describeGaps(pc.Locale, r.Reach),
 		Summary:    []string{pc.Format(explain.TrialCoverage(r.Reach))},
-		SignURL:    r.signURL,
+		CanPublish: pc.Session.Role == web.RoleHub && r.SignURL == "" && !r.IsOwn,
 		Period:     pc.Translate("Payments in the last 24 hours"),
 	}
 	if r.days > 1 {

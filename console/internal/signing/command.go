@@ -30,7 +30,9 @@ type Command struct {
 	ResultURL      string      // URL of the page that shows the result
 	HiddenFields   []web.Field // all of the command's parameters
 	EditableFields []web.Field
-	ExtraWarnings  []string // shown after the warnings from package explain
+	Steps          []web.ViewLink // other commands that the user can choose instead
+	Hint           string         // what the user has to fill in
+	ExtraWarnings  []string       // shown after the warnings from package explain
 	Err            error
 	AfterSend      func(context.Context) error // optional; called once the command is accepted
 }
@@ -59,7 +61,7 @@ func (cmd *Command) url() string {
 	return web.URL(cmd.FormURL, values)
 }
 
-var errFieldsChanged = web.Errorf("fields: were changed, so nothing is signed yet; read what the command does now, then sign it")
+var errFieldsChanged = web.Errorf("You have changed the form, so nothing is signed yet; read what the command does now, then sign it")
 
 // EffectView describes the effects of a command.
 type EffectView struct {
@@ -107,6 +109,8 @@ type commandView struct {
 	ValuesHash  string      // see [Command.valuesHash]
 	Fields      []web.Field // editable fields
 	FixedFields []web.Field
+	Steps       []web.ViewLink
+	Hint        string
 	// MissingSignatures is the number of further signatures needed. Cosigners lists the keys that
 	// the user can choose from, and is empty if every key must sign.
 	MissingSignatures int
@@ -119,6 +123,8 @@ func (h *Handlers) showCommand(pc *web.Page, cmd *Command) error {
 		FormURL:    cmd.FormURL,
 		ValuesHash: cmd.valuesHash(),
 		Fields:     cmd.EditableFields,
+		Steps:      cmd.Steps,
+		Hint:       cmd.Hint,
 		Error:      pc.ExplainError(cmd.Err),
 	}
 	if cmd.Params != nil {

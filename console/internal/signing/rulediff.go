@@ -29,6 +29,10 @@ func (h *Handlers) ruleChanges(pc *web.Page, params risk.Params) *DiffView {
 	switch p := params.(type) {
 	case *risk.RestoreRules:
 		from, to = p.From, p.To
+	case *risk.SetRulesStage:
+		if p.Stage != risk.RulesNotStaged {
+			return h.ruleChanges(pc, &risk.ActivateRules{Version: p.Version})
+		}
 	case *risk.ActivateRules:
 		sets, err := h.Node.RuleSets(pc.Context())
 		if err != nil {

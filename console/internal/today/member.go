@@ -163,15 +163,13 @@ func newDaySummary(pc *web.Page, hours *hourlyPaymentCounts, unusualHours []unus
 // allowedBeforeListingStat counts the payments that were allowed before their payee was listed. The count
 // is based on the open inbox entries.
 func (h *Handlers) allowedBeforeListingStat(pc *web.Page, entries []*apiv1.InboxEntry) web.Stat {
-	payments := 0
 	lookBackEntries := []*apiv1.InboxEntry{}
 	for _, entry := range entries {
 		if entry.What == "payments_passed" {
-			payments += int(entry.Payments)
 			lookBackEntries = append(lookBackEntries, entry)
 		}
 	}
-	payees := h.inbox.CountPayees(pc, lookBackEntries)
+	payees, payments := h.inbox.CountPassed(pc, lookBackEntries)
 	figure := web.Stat{
 		Label:  pc.Translate("Allowed before the payee was listed"),
 		Number: explain.FormatNumber(payments),

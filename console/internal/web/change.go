@@ -14,6 +14,7 @@ type Change struct {
 	MaxFileBytes int64
 
 	// Preview, if set, responds in place of Apply until the form's field "do" is ConfirmedBy.
+	// If that is empty, only a form with "do" gets a preview.
 	Preview     Handler
 	ConfirmedBy string
 
@@ -54,13 +55,22 @@ func (c Change) serve(pc *Page) error {
 	if err == nil || c.Show == nil || errors.Is(err, ErrUnreadableForm) { // then there is no input to show again
 		return err
 	}
+	if c.Preview != nil && len(pc.File.Content) > 0 {
+		pc.keptFile = &Option{Value: pc.keepForm(), Text: pc.File.Name}
+	}
 	return c.Show(pc, err)
 }
 
 func (c Change) readForm(pc *Page) (err error) {
+	if id := pc.URL.Query().Get("form"); id != "" && c.Preview != nil {
+		return pc.restoreKeptForm(id, c.ConfirmedBy)
+	}
 	if c.MaxFileBytes > 0 {
 		pc.File.Content, pc.File.Name, err = pc.readFormFile("file", c.MaxFileBytes)
-		return err
+		if err != nil {
+			return err
+		}
+		return pc.restoreKeptFile()
 	}
 	if pc.ParseForm() != nil {
 		return ErrUnreadableForm

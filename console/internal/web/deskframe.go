@@ -14,14 +14,6 @@ const ProposalsPath = "proposals"
 // deskMenu is a member's menu, with the pages that only a desk has.
 func deskMenu() []MenuEntry {
 	menu := slices.Clone(menus[RoleMember])
-	for i, entry := range menu {
-		switch entry.Path() {
-		case "listings":
-			menu[i].Tabs = slices.Concat(entry.Tabs, []Section{{Path: "undo", Title: "Undo an upload"}})
-		case "rules":
-			menu[i].Tabs = slices.Insert(slices.Clone(entry.Tabs), 1, Section{Path: "own-rules", Title: "Our own rules"})
-		}
-	}
 	return slices.Insert(menu, 1, MenuEntry{Title: "Proposals", Icon: "scales", Tabs: []Section{{Path: ProposalsPath, Title: "Proposals"}}})
 }
 

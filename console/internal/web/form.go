@@ -1,9 +1,11 @@
 package web
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -129,6 +131,9 @@ func (pc *Page) readFormFile(name string, limit int64) (text []byte, filename st
 	if pc.ContentLength > limit+MaxFormBytes {
 		return nil, "", tooLarge()
 	}
+	if body, ok := pc.Body.(*limitedBody); ok {
+		body.remaining = limit + MaxFormBytes
+	}
 	if err := pc.ParseMultipartForm(limit + MaxFormBytes); err != nil { // never spills to disk
 		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
 			return nil, "", tooLarge()
@@ -148,4 +153,57 @@ func (pc *Page) readFormFile(name string, limit int64) (text []byte, filename st
 		return nil, "", tooLarge()
 	}
 	return text, header.Filename, err
+}
+
+// Filled returns a copy of fields with what the user has entered. Other fields keep their defaults.
+func (pc *Page) Filled(fields ...Field) []Field {
+	filled, input := slices.Clone(fields), pc.Input()
+	for i, f := range filled {
+		if input.Has(f.Name) {
+			filled[i].Value = input.Get(f.Name)
+		}
+	}
+	return filled
+}
+
+// The fields that say how to read a table.
+var (
+	ColumnsField = Field{Name: "columns", Label: "Columns", Example: "手机号=phone; why=note"}
+	SheetField   = Field{Name: "sheet", Label: "Sheet of the workbook"}
+)
+
+// ErrNoFile is for a form that needs a file.
+var ErrNoFile = Errorf("file: is missing or empty; choose a file")
+
+func ParseColumns(text string) (columns []client.Column, err error) {
+	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ';' || r == '；' || r == '\n' }) {
+		column, err := client.ParseColumn(strings.TrimSpace(part))
+		if err != nil {
+			return nil, err
+		}
+		columns = append(columns, column)
+	}
+	return columns, nil
+}
+
+// OpenTable opens the form's file as [ColumnsField] and [SheetField] say.
+func (pc *Page) OpenTable(open func(io.Reader, client.RowOptions) (*client.RowReader, error)) (*client.RowReader, error) {
+	if len(pc.File.Content) == 0 {
+		return nil, ErrNoFile
+	}
+	columns, err := ParseColumns(pc.PostForm.Get(ColumnsField.Name))
+	if err != nil {
+		return nil, err
+	}
+	options := client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: pc.PostForm.Get(SheetField.Name)}
+	return open(bytes.NewReader(pc.File.Content), options)
+}
+
+// TableNotes says what was left out of a table that has been read, and what was assumed.
+func (l Locale) TableNotes(rows *client.RowReader) (notes []string) {
+	skipped := rows.SkippedByReason()
+	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
+		notes = append(notes, l.Translate("left out (%s): %s", strconv.Itoa(skipped[reason]), l.Translate(reason)))
+	}
+	return append(notes, l.FormatAll(rows.WarningTexts())...)
 }

@@ -165,8 +165,8 @@ const PapersPath = "complaints/papers"
 // uploadPath is the page to which MaxUploadBytes applies.
 const uploadPath = "report"
 
-// inspectionsPath is the path of the page that accepts the file.
-const inspectionsPath = "inspections"
+// MaxTableBytes limits a file of orders, payments or merchants, which is read in memory.
+const MaxTableBytes = 64 << 20
 
 // MaxUploadBytes is the maximum size of an uploaded file. For comparison, two million phone
 // numbers with notes need about half that size.
@@ -176,13 +176,10 @@ const MaxUploadBytes = 256 << 20
 // small because the request blocks until the file is processed.
 const MaxInspectionsBytes = 8 << 20
 
-// bodyLimit returns the maximum request size for a page, in bytes, including any file.
+// bodyLimit returns the maximum request size for a page, in bytes. [Change.MaxFileBytes] replaces it.
 func bodyLimit(page string) int64 {
-	switch page {
-	case uploadPath:
+	if page == uploadPath {
 		return MaxUploadBytes + MaxFormBytes
-	case inspectionsPath:
-		return MaxInspectionsBytes + MaxFormBytes
 	}
 	return 2 * MaxFormBytes
 }

@@ -25,16 +25,20 @@ var Sections = []Section{
 	{"holds", "Hold requests"},
 	{"holds/partners", "Partners"},
 	{"warnings", "Warnings"},
+	{"escrows", "Escrows"},
 	{"complaints", "Complaints"},
 	{"listings", "Our listings"},
 	{"report", "Report"},
 	{"inspections", "Inspections of merchants"},
 	{"exceptions", "Exceptions"},
 	{"rules", "Rules"},
+	{"own-rules", "Our own rules"},
+	{"rules/new", "New rule"},
 	{"rules/edit", "Edit rules"},
 	{"institutions", "Institutions"},
 	{"permits", "Products"},
 	{"month", "Month"},
+	{"month/close", "Close a day"},
 	{"network", "Network"},
 	{"verify", "Verify"},
 	{"ledger", "Ledger"},
@@ -43,7 +47,7 @@ var Sections = []Section{
 
 // sectionByFirstSegment assigns a section to pages whose URL is not below that section's path.
 // For example, the search results under "found" belong to the "listings" section.
-var sectionByFirstSegment = map[string]string{"found": "listings"}
+var sectionByFirstSegment = map[string]string{"found": "listings", "undo": "listings", "answers": "institutions"}
 
 // MenuEntry is a top-level menu item. Its pages appear as tabs.
 type MenuEntry struct {
@@ -79,14 +83,14 @@ func (e MenuEntry) withTab(tab Section) MenuEntry {
 var menus = map[string][]MenuEntry{
 	RoleMember: {
 		newMenuEntry("Today", "home", "inbox"),
-		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts"),
-		newMenuEntry("Requests", "talk", "holds warnings complaints holds/partners"),
+		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts month/close"),
+		newMenuEntry("Requests", "talk", "holds warnings escrows complaints holds/partners"),
 		newMenuEntry("Lists", "list", "listings report inspections exceptions"),
-		newMenuEntry("{menu}Network", "network", "rules network month permits"),
+		newMenuEntry("{menu}Network", "network", "rules own-rules network month permits"),
 	},
 	RoleHub: {
 		newMenuEntry("Today", "home", "today inbox drafts"),
-		newMenuEntry("{entrykinds}Rules", "rules", "rules rules/edit"),
+		newMenuEntry("{entrykinds}Rules", "rules", "rules rules/new rules/edit"),
 		newMenuEntry("Institutions", "institutions", "institutions permits month"),
 		newMenuEntry("Cases", "scales", "complaints listings report inspections holds warnings").withTab(HubListingsTab),
 		newMenuEntry("{menu}Nodes", "network", "network ask decisions exceptions"),

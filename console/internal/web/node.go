@@ -220,3 +220,14 @@ func (s *Session) openLog() (LeafReader, error) {
 	}
 	return audit.OpenLog(profile.HTTP, profile.LogKey, config)
 }
+
+// Client is for pages that need more than [Node], which is released and so cannot grow.
+func (s *Session) Client() (*client.Client, error) {
+	if s.Desk != nil {
+		return s.Desk.Client, nil
+	}
+	if whole, ok := s.Node.(*client.Client); ok {
+		return whole, nil
+	}
+	return nil, Errorf("path: the program that runs this console does not offer this page; use risknet console")
+}

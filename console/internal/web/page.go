@@ -33,6 +33,7 @@ type Page struct {
 	Out     http.ResponseWriter
 	Locale
 	File           File             // see [Change.MaxFileBytes]
+	keptFile       *Option          // the id and name of the file of a refused form
 	cachedPartners []*apiv1.Partner // see [Page.Partners]
 	Headline       *Headline        // copied to layoutData.Headline
 
@@ -63,6 +64,7 @@ type layoutData struct {
 	RelatedEntry *RelatedEntry     // the inbox entry about this page, or nil
 	CopyWarning  string            // set if no second node has confirmed the user's last write
 	CanWrite     bool
+	KeptFile     *Option
 	Desk         *deskFrame // nil in a console
 	Page         any
 
@@ -149,6 +151,7 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 		Menu:        c.Menu,
 		Counts:      c.inbox.MenuBadges(pc.Context()),
 		Headline:    pc.Headline,
+		KeptFile:    pc.keptFile,
 		Page:        page,
 		path:        strings.TrimPrefix(pc.URL.Path, "/"),
 		query:       pc.URL.Query(),

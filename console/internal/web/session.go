@@ -46,6 +46,7 @@ type Session struct {
 	writes    ownwrites.Tracker      // of all requests and tasks; the next page waits for their copies
 	language  atomic.Pointer[Locale] // nil means the browser's preference
 	theme     atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
+	keptForms sync.Map               // maps a route to its *keptForm
 }
 
 // Area is what the package of an area contributes to the console.
@@ -73,6 +74,8 @@ type Inbox interface {
 	MenuBadges(ctx context.Context) map[string]string
 	// ExpireCounts makes the next call of MenuBadges count again.
 	ExpireCounts()
+	// UserName returns the name that colleagues see, or "".
+	UserName() string
 	// FindRelatedEntry returns the open inbox entry that links to a page, or nil.
 	FindRelatedEntry(pc *Page, page string) *RelatedEntry
 }
@@ -126,7 +129,7 @@ func (s *Session) Mount(areas []Area, inbox Inbox) {
 			handle(pattern, change.serve)
 		}
 	}
-	for _, name := range []string{"console.css", "old.css", "icon.svg", "live.js"} {
+	for _, name := range []string{"console.css", "icon.svg", "live.js"} {
 		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) {
 			http.ServeFileFS(w, r, staticFiles, "static/"+name)
 		})
@@ -145,3 +148,9 @@ func (s *Session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	s.pages.ServeHTTP(w, r)
 }
+
+// UserName returns the name that colleagues see, or "".
+func (s *Session) UserName() string { return s.inbox.UserName() }
+
+// ExpireCounts makes the menu count its tasks again.
+func (s *Session) ExpireCounts() { s.inbox.ExpireCounts() }

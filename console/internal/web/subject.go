@@ -2,6 +2,7 @@ package web
 
 import (
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"net/url"
 	"strconv"
@@ -145,4 +146,46 @@ func (s *Session) RememberIdentifier(subject *apiv1.Subject, text string) {
 // CurrentListingStates are the states of listings that have not expired or been lifted.
 var CurrentListingStates = []string{
 	"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended",
+}
+
+// TypedSubject returns the tokens of a typed identifier, and remembers it. An approver gets the proposal's.
+func (pc *Page) TypedSubject(kindName, value string) (*apiv1.Subject, error) {
+	if pc.Proposal != nil {
+		return ParseSubject(pc.Proposal.Subject)
+	}
+	kind, err := risk.ParseKind(kindName)
+	if err != nil {
+		return nil, err
+	}
+	subject, err := pc.Session.Node.ListedSubject(pc.Context(), kind, value)
+	if err == nil {
+		pc.Session.RememberIdentifier(subject, value)
+	}
+	return subject, err
+}
+
+// SubjectLink is a subject in a row, for the template "who".
+type SubjectLink struct {
+	Kind, Link string
+	Identifier string // empty unless the session remembers it
+	Tag        string // the end of its token, which tells rows apart
+}
+
+// LinkSubject returns no link without a token.
+func (pc *Page) LinkSubject(kind string, tokens ...*apiv1.AskedToken) SubjectLink {
+	link := SubjectLink{Kind: pc.KindTitle(kind)}
+	if len(tokens) == 0 || len(tokens[0].GetToken()) == 0 {
+		return link
+	}
+	subject := &apiv1.Subject{Kind: kind, Tokens: tokens}
+	link.Link = pc.AbsoluteURL(SubjectURL(subject))
+	link.Identifier = pc.Session.Identifiers.Lookup(subject)
+	token := tokens[0].Token
+	link.Tag = hex.EncodeToString(token[max(0, len(token)-3):])
+	return link
+}
+
+// UndoURL returns the page that undoes a range of the ledger. reporter is empty for the user's own.
+func UndoURL(from, to uint64, reporter string) string {
+	return URL("undo", NormalizeQuery(url.Values{"range": {fmt.Sprintf("%d-%d", from, to)}, "reporter": {reporter}}))
 }

@@ -195,7 +195,11 @@ func AmountCell(minor int64, currency string) string {
 
 // SendFile serves JSON data as a download.
 func (pc *Page) SendFile(name string, data []byte) error {
-	pc.Out.Header().Set("Content-Type", "application/json")
+	mediaType := "application/json"
+	if strings.HasSuffix(name, ".txt") {
+		mediaType = "text/plain; charset=utf-8"
+	}
+	pc.Out.Header().Set("Content-Type", mediaType)
 	pc.Out.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
 	_, _ = pc.Out.Write(data)
 	return nil

@@ -5,6 +5,8 @@ import (
 	"html/template"
 	"io/fs"
 	"sync"
+
+	"github.com/risknet/risknet/explain"
 )
 
 // templateCacheKey is the key of the template cache.
@@ -68,6 +70,8 @@ func (l Locale) templateFuncs() template.FuncMap {
 		"until":      l.formatDeadlineMillis,
 		"short":      l.FormatDayTimeMillis,
 		"money":      l.FormatMoney,
+		"number":     explain.FormatNumber[int],
+		"large":      explain.FormatNumber[uint64],
 		"takenBy":    l.assigneeLabel,
 		"iconPath":   func(icon string) string { return icons[icon] },
 	}

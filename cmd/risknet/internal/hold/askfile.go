@@ -11,11 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/ordertable"
+
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
@@ -71,37 +72,18 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *HoldDefaults) erro
 	return cli.WithNode(cmd, func(c *client.Client) error {
 		cli.NoteZone(cmd, c, f.zone)
 		lineErrs, err := f.compareWithSentHolds(cmd, c, lines)
-		if err := errors.Join(err, f.joinLineErrors(lineErrs)); err != nil {
+		if err := errors.Join(err, ordertable.JoinLineErrors(f.name(), lineErrs)); err != nil {
 			return err
 		}
 		return sendHoldRequests(cmd, c, lines)
 	})
 }
 
-func (f *holdFile) name() string {
+func (f *holdFile) name() cli.InputName {
 	if f.path == "-" {
-		return string(cli.StandardInputName)
+		return cli.StandardInputName
 	}
-	return f.path
-}
-
-// joinLineErrors combines the errors of all lines. It returns nil if there are none.
-func (f *holdFile) joinLineErrors(lineErrs []error) error {
-	if len(lineErrs) == 0 {
-		return nil
-	}
-	shown := lineErrs[:min(len(lineErrs), cli.MaxShownErrors)]
-	if omitted := len(lineErrs) - len(shown); omitted > 0 {
-		shown = append(slices.Clone(shown), problem.Errorf("and %d more", omitted))
-	}
-	var english, chinese []string
-	for _, lineErr := range shown {
-		english = append(english, lineErr.Error())
-		chinese = append(chinese, problem.ChineseAlone(lineErr))
-	}
-	details := i18n.Pair(strings.Join(english, "\n  "), strings.Join(chinese, "\n  "))
-	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s",
-		i18n.Count(len(lineErrs), "line"), cli.InputName(f.name()), details)
+	return cli.InputName(f.path)
 }
 
 func (f *holdFile) readLines(cmd *cobra.Command, defaults *HoldDefaults) (lines []holdLine, err error) {
@@ -135,11 +117,12 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *HoldDefaults) (lines 
 // readRequests converts rows to hold requests. The error describes the invalid rows.
 func (f *holdFile) readRequests(cmd *cobra.Command, defaults *HoldDefaults, allRows []client.Row) (lines []holdLine, err error) {
 	var lineErrs []error
+	var requests []*apiv1.AskHoldRequest
 	lineByOrder := map[[2]string]int{}
-	states := orderStateFilter{refundHint: holdRefundHint}
+	states := ordertable.StateFilter{RefundHint: ordertable.HoldRefundHint}
 	for i := range allRows {
 		row := &allRows[i]
-		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
+		if i == len(allRows)-1 && len(lineErrs) == 0 && ordertable.IsTotalLine(f.header, row, requests) {
 			cli.Note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
 			break
 		}
@@ -152,51 +135,40 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *HoldDefaults, allR
 			lineByOrder[key] = row.Line
 		}
 		if err == nil {
-			err = states.classifyRow(f.header, row, request.Amount, request.Currency)
+			err = states.Classify(f.header, row, request.Amount, request.Currency)
 		}
 		if err != nil {
-			lineErrs = append(lineErrs, withLineNumber(f.header, row.Line, err))
+			lineErrs = append(lineErrs, ordertable.AtLine(f.header, row.Line, err))
 		}
 		lines = append(lines, holdLine{number: row.Line, request: request})
+		requests = append(requests, request)
 	}
 	if len(lines) == 0 {
-		return nil, problem.Errorf("file: %s has no orders below its header", cli.InputName(f.name()))
+		return nil, problem.Errorf("file: %s has no orders below its header", f.name())
 	}
-	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
+	if len(lineErrs) == 0 && ordertable.LookRounded(requests) {
 		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text",
-			cli.InputName(f.name()))
+			f.name())
 	}
 	if len(lineErrs) > 0 {
-		return lines, f.joinLineErrors(lineErrs)
+		return lines, ordertable.JoinLineErrors(f.name(), lineErrs)
 	}
-	lines = slices.DeleteFunc(lines, func(l holdLine) bool { return states.leftOut[l.number] })
-	return lines, states.reportSkippedRows(cmd, f.name(), len(lines))
+	lines = slices.DeleteFunc(lines, func(l holdLine) bool { return states.LeftOut[l.number] })
+	notes, err := states.Notes(f.name(), len(lines))
+	printNotes(cmd, notes)
+	return lines, err
 }
 
-// orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets
-// keep 15 digits and replace the rest with zeros. The result is true if every digit after the 15th
-// is zero, and the table has at least four such digits. Real numbers meet this condition by chance
-// in at most one file in 10,000.
-func orderNumbersLookRounded(lines []holdLine) bool {
-	const keptDigits, minZeros = 15, 4
-	zeros := 0
-	for _, l := range lines {
-		if len(l.request.Order) <= keptDigits || strings.Trim(l.request.Order, "0123456789") != "" {
-			continue
-		}
-		rest := l.request.Order[keptDigits:]
-		if strings.Trim(rest, "0") != "" {
-			return false
-		}
-		zeros += len(rest)
+func printNotes(cmd *cobra.Command, notes []i18n.Text) {
+	for _, note := range notes {
+		cli.Note(cmd, "%s", note)
 	}
-	return zeros >= minZeros
 }
 
 // readRequest builds a request from a table row. Empty or missing cells take their value from the
 // flags.
 func (defaults *HoldDefaults) readRequest(columns []client.Column, row *client.Row) (*apiv1.AskHoldRequest, error) {
-	if _, hasOrder := orderCell(columns, row); !hasOrder && hasTotalWord(row) {
+	if _, hasOrder := ordertable.NumberCell(columns, row); !hasOrder && ordertable.HasTotalWord(row) {
 		return nil, problem.Errorf("order: this line is a total and has no order number; remove totals from the table")
 	}
 	if row.Fault != "" {
@@ -224,55 +196,6 @@ func (defaults *HoldDefaults) readRequest(columns []client.Column, row *client.R
 	return request, fields.ValidHoldRequest(request)
 }
 
-// orderCell returns the order cell of a row, and reports whether it looks like an order number.
-func orderCell(columns []client.Column, row *client.Row) (order string, hasOrder bool) {
-	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "order" })
-	if index >= 0 && index < len(row.Cells) {
-		order = row.Cells[index]
-	}
-	return order, strings.ContainsAny(order, "0123456789") && !client.IsTotal(order)
-}
-
-// hasTotalWord reports whether any cell contains a word such as "sum" or "total".
-func hasTotalWord(row *client.Row) bool {
-	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool {
-		return strings.ContainsRune(",;\t|\"",
-			r)
-	}), client.IsTotal)
-}
-
-// isTotalLine reports whether row, the last of a table, is the sum of the preceding lines. If
-// only one line precedes it, the row could be a second order with a missing order number, so it
-// must also contain a word such as "total".
-func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) bool {
-	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
-	_, hasOrder := orderCell(columns, row)
-	if hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {
-		return false
-	}
-	sum := int64(0)
-	currency := lines[0].request.Currency
-	for _, l := range lines {
-		if l.request.Currency != currency {
-			return false
-		}
-		sum += l.request.Amount
-	}
-	amount, err := client.Money(row.Cells[index], currency)
-	return err == nil && amount == sum
-}
-
-// withLineNumber prefixes err with the line number, and with the column title if that differs from
-// the field name in err.
-func withLineNumber(columns []client.Column, line int, err error) error {
-	field := problem.FieldOf(err)
-	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == field })
-	if field == "" || index < 0 || strings.EqualFold(columns[index].Name, field) {
-		return problem.Errorf("line %d: %w", line, err)
-	}
-	return problem.Errorf("line %d, column %q: %w", line, columns[index].Name, err)
-}
-
 // OpenRows opens a table of orders. A column is optional if a flag supplies its value.
 func (defaults *HoldDefaults) OpenRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	columns := fields.HoldRequestForm.Columns()
@@ -280,31 +203,7 @@ func (defaults *HoldDefaults) OpenRows(in io.Reader, options client.RowOptions) 
 		columns[i].Required = f.Required && defaults.texts[f.Name] == "" &&
 			(f.Name != "amount" || defaults.amount == (amountFlags{}))
 	}
-	return openOrderRows(in, options, columns, defaults.texts["currency"])
-}
-
-// openOrderRows opens a table of purchase orders, for `hold ask` or `escrow add`. currency is the
-// value of --currency, and may be empty.
-func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.Field, currency string) (*client.RowReader, error) {
-	options.RefusesHiddenRows = true
-	rows, err := client.NewRowReader(in, options.WithFields(slices.Concat(columns, orderStateColumns)))
-	if err != nil {
-		return nil, err
-	}
-	if code, err := client.CurrencyCode(currency); err == nil {
-		if err := rows.RefuseOtherCurrency(code); err != nil {
-			return nil, problem.Usage.Wrap(err)
-		}
-	}
-	rows.SetDefaultUnit(string(client.AmountsYuan))
-	for _, c := range rows.Columns {
-		title := strings.ToLower(c.Name)
-		isInTitle := func(unit string) bool { return strings.Contains(title, unit) }
-		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, isInTitle) {
-			return nil, cli.Usagef("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
-		}
-	}
-	return rows, nil
+	return ordertable.Open(in, options, columns, defaults.texts["currency"])
 }
 
 // compareWithSentHolds resolves the partner institution on each line, and compares the line with
@@ -327,13 +226,13 @@ func (f *holdFile) compareWithSentHolds(cmd *cobra.Command, c *client.Client, li
 			err = names.unknownError(line.request.Partner)
 		}
 		if err != nil {
-			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
+			lineErrs = append(lineErrs, ordertable.AtLine(f.header, line.number, err))
 			continue
 		}
 		line.request.Partner = name
 		names.warnIfPartnerLeft(cmd, name)
 		if err := line.compareWithRequests(earlierHolds[[2]string{name, line.request.Order}]); err != nil {
-			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
+			lineErrs = append(lineErrs, ordertable.AtLine(f.header, line.number, err))
 		}
 	}
 	return lineErrs, nil

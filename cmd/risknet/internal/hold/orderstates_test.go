@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/internal/ordertable"
+
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
@@ -41,7 +43,7 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 		}
 		compare("hold ask", heldOrders, notes, err)
 
-		escrowOptions := &EscrowAddOptions{path: filepath.Join(t.TempDir(), "orders.csv"), paidBy: "other", currency: "CNY", table: &cli.TableFlags{}}
+		escrowOptions := &EscrowAddOptions{path: filepath.Join(t.TempDir(), "orders.csv"), EscrowTable: ordertable.EscrowTable{PaidBy: "other", Currency: "CNY"}, table: &cli.TableFlags{}}
 		if err := os.WriteFile(escrowOptions.path, []byte(c.table), 0o600); err != nil {
 			t.Fatal(err)
 		}

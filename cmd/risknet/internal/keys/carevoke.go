@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 
+	"github.com/risknet/risknet/internal/joining"
+
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
@@ -77,7 +79,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 	return cmd
 }
 
-// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in shared.IssuedDir.
+// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in joining.IssuedDir.
 func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
@@ -90,7 +92,7 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		issued = slices.DeleteFunc(issued, func(i shared.IssuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
 			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate",
-				shared.IssuedDir(c.Profile().CA), institution)
+				joining.IssuedDir(c.Profile().CA), institution)
 		}
 		valid, err := shared.FilterValidCertificates(cmd, c, issued)
 		if err != nil {

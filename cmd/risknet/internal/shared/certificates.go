@@ -10,18 +10,17 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/risknet/risknet/internal/joining"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
-	"github.com/risknet/risknet/risk"
 )
 
 // ReadAuthority reads a CA from its two files.
@@ -44,47 +43,28 @@ func ReadAuthority(ca, caKey string) (*node.Authority, error) {
 	return authority, nil
 }
 
-// IssuedDir returns the directory, next to the CA certificate, that holds a copy of every issued
-// certificate. The copies are needed to revoke an institution's certificates when it leaves the
-// network.
-func IssuedDir(caFile string) string { return filepath.Join(filepath.Dir(caFile), "issued") }
-
 // SaveCertificateCopy saves a copy of a certificate. On failure it only prints a warning, so that a CA on a
 // read-only disk can still issue certificates.
 func SaveCertificateCopy(cmd *cobra.Command, caFile string, pemData []byte) {
-	err := writeCertificateCopy(IssuedDir(caFile), pemData)
+	cert, err := parseCertificate(pemData)
+	if err == nil {
+		err = joining.SaveIssued(caFile, cert)
+	}
 	if err != nil {
 		cli.Note(cmd, "warning: failed to save a copy of this certificate: %v; keep a copy yourself, because you need it to revoke the certificate when its holder leaves", err)
 	}
 }
 
-func writeCertificateCopy(dir string, pemData []byte) error {
-	cert, err := parseCertificate(pemData)
-	if err != nil {
-		return err
-	}
-	id, err := node.IdentityOf(cert)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	// The first line lets people search the copies by name and date.
-	content := append([]byte(fmt.Sprintf("%s until %s\n", id, cert.NotAfter.UTC().Format(time.DateOnly))), pemData...)
-	return durable.ReplaceFile(filepath.Join(dir, risk.Hash(node.FingerprintOf(cert)).String()+".pem"), content)
-}
-
-// IssuedCertificate is a certificate read from IssuedDir.
+// IssuedCertificate is a certificate read from joining.IssuedDir.
 type IssuedCertificate struct {
 	node.Identity
 	node.Fingerprint
 	cert *x509.Certificate
 }
 
-// ReadCertificateCopies returns the certificates in IssuedDir, or nil if the directory does not exist.
+// ReadCertificateCopies returns the certificates in joining.IssuedDir, or nil if the directory does not exist.
 func ReadCertificateCopies(caFile string) ([]IssuedCertificate, error) {
-	files, err := os.ReadDir(IssuedDir(caFile))
+	files, err := os.ReadDir(joining.IssuedDir(caFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -96,7 +76,7 @@ func ReadCertificateCopies(caFile string) ([]IssuedCertificate, error) {
 		if filepath.Ext(file.Name()) != ".pem" {
 			continue
 		}
-		cert, err := ReadCertificate(filepath.Join(IssuedDir(caFile), file.Name()))
+		cert, err := ReadCertificate(filepath.Join(joining.IssuedDir(caFile), file.Name()))
 		if err != nil {
 			return nil, err
 		}

@@ -13,6 +13,40 @@ if (printer) {
   printer.addEventListener("click", () => window.print());
 }
 
+// A box with data-ticks ticks all boxes of that name. It is cleared as soon as one of them is.
+for (const all of document.querySelectorAll("[data-ticks]")) {
+  for (const box of document.getElementsByName(all.dataset.ticks)) {
+    all.addEventListener("change", () => { box.checked = all.checked; });
+    box.addEventListener("change", () => { all.checked = false; });
+  }
+}
+
+// The value of a comparison gets the suggestions of the chosen fact.
+for (const fact of document.querySelectorAll("[data-suggests]")) {
+  const value = fact.form.elements[fact.dataset.suggests];
+  const suggest = () => {
+    const options = document.getElementById(fact.value)?.options ?? [];
+    value.setAttribute("list", fact.value);
+    value.placeholder = Array.from(options, option => option.value).join(" / ");
+  };
+  fact.addEventListener("change", suggest);
+  if (fact.value) suggest();
+}
+
+// The editor opens at its first error, and grows with its text.
+const editor = document.querySelector(".editor");
+if (editor) {
+  const [numbers, text] = editor.children;
+  editor.scrollTop = (numbers.querySelector(".bad")?.offsetTop ?? 0) - editor.clientHeight / 3;
+  text.addEventListener("input", () => {
+    text.rows = Math.max(text.rows, text.value.split("\n").length + 1);
+    for (let number = numbers.children.length + 1; number <= text.rows; number++) {
+      numbers.appendChild(document.createElement("li")).textContent = number;
+    }
+    text.scrollTop = 0;
+  });
+}
+
 // A page with an element "live" is loaded again each second until its work has ended. If the element has
 // data-every, the page is loaded again after that many seconds. Only the element and the menu are replaced, so
 // the rest of the page keeps the focus and the entries of the person.
@@ -43,7 +77,9 @@ async function follow() {
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     const now = page.getElementById("live");
     if (!now) {
-      location.reload(); // the work has ended, so the whole page is new
+      // The work has ended, so the whole page is new. A person who is editing keeps the old one.
+      if (editor?.closest("details")?.open) old.remove();
+      else location.reload();
       return;
     }
     renew(old, now);

@@ -1,4 +1,4 @@
-package hold
+package ordertable
 
 import (
 	"maps"
@@ -6,11 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
@@ -35,20 +32,20 @@ var orderStateColumns = []listfile.Field{
 
 // These errors tell the user how to fix a line with a partly refunded order.
 var (
-	holdRefundHint   = problem.Errorf("enter the amount that is still to be held, and clear the status and refund cells on this line")
+	HoldRefundHint   = problem.Errorf("enter the amount that is still to be held, and clear the status and refund cells on this line")
 	escrowRefundHint = problem.Errorf("clear the status and refund cells on this line, add the order, and then record the refund with risknet escrow refunded")
 )
 
-// orderStateFilter tracks the table rows to skip because the order was never paid or was fully refunded.
-type orderStateFilter struct {
-	refundHint error        // holdRefundHint or escrowRefundHint
-	leftOut    map[int]bool // by line number
+// StateFilter tracks the table rows to skip because the order was never paid or was fully refunded.
+type StateFilter struct {
+	RefundHint error        // HoldRefundHint or escrowRefundHint
+	LeftOut    map[int]bool // by line number
 	unknown    tally.Values // the unrecognised states
 }
 
-// classifyRow records whether a row is left out. It returns an error if the order may be partly refunded,
+// Classify records whether a row is left out. It returns an error if the order may be partly refunded,
 // because it would be wrong either to use the full amount or to leave the order out.
-func (s *orderStateFilter) classifyRow(columns []client.Column, row *client.Row, amount int64, currency string) error {
+func (s *StateFilter) Classify(columns []client.Column, row *client.Row, amount int64, currency string) error {
 	cells := map[string]string{}
 	for i, c := range columns {
 		cells[c.Field] = row.Cells[i]
@@ -63,14 +60,14 @@ func (s *orderStateFilter) classifyRow(columns []client.Column, row *client.Row,
 	}
 	switch result := listfile.ParsePaymentResult(state); {
 	case refunded != 0 && refunded != amount:
-		return problem.Errorf("refunded_amount: the refund differs from the order amount; %w", s.refundHint)
+		return problem.Errorf("refunded_amount: the refund differs from the order amount; %w", s.RefundHint)
 	case refunded != 0, result == "refunded", result == "unpaid", result == "declined", result == "charged_back":
-		if s.leftOut == nil {
-			s.leftOut = map[int]bool{}
+		if s.LeftOut == nil {
+			s.LeftOut = map[int]bool{}
 		}
-		s.leftOut[row.Line] = true
+		s.LeftOut[row.Line] = true
 	case mentionsRefund(state):
-		return problem.Errorf("result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.refundHint)
+		return problem.Errorf("result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.RefundHint)
 	case result == "" && state != "":
 		column := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "result" })
 		s.unknown.Add(columns[column].Name, state, 1, currency, amount)
@@ -86,26 +83,28 @@ func mentionsRefund(state string) bool {
 	return containsAny("退款", "refund") && !containsAny("未退款", "无退款", "退款失败", "退款关闭", "no refund", "not refunded")
 }
 
-// reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
+// Notes returns the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
-func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, remaining int) error {
+func (s *StateFilter) Notes(file any, remaining int) (notes []i18n.Text, err error) {
 	effect := i18n.Textf("orders with these unrecognised states are treated as paid")
-	cli.NoteTableWarnings(cmd, s.unknown.Describe(effect))
-	if len(s.leftOut) == 0 {
-		return nil
+	for _, warning := range s.unknown.Describe(effect) {
+		notes = append(notes, i18n.Textf("warning: %s", warning))
+	}
+	if len(s.LeftOut) == 0 {
+		return notes, nil
 	}
 	var numbers []string
-	for _, line := range slices.Sorted(maps.Keys(s.leftOut)) {
-		if len(numbers) == cli.MaxShownErrors {
+	for _, line := range slices.Sorted(maps.Keys(s.LeftOut)) {
+		if len(numbers) == maxShownLines {
 			numbers = append(numbers, "…")
 			break
 		}
 		numbers = append(numbers, strconv.Itoa(line))
 	}
-	cli.Note(cmd, "%s left out as failed, closed or refunded: line %s",
-		i18n.Count(len(s.leftOut), "order"), strings.Join(numbers, ", "))
+	notes = append(notes, i18n.Textf("%s left out as failed, closed or refunded: line %s",
+		i18n.Count(len(s.LeftOut), "order"), strings.Join(numbers, ", ")))
 	if remaining == 0 {
-		return problem.Errorf("file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
+		return notes, problem.Errorf("file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
 	}
-	return nil
+	return notes, nil
 }

@@ -1,0 +1,119 @@
+package inbox
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/risk"
+)
+
+// manyResult says what became of the entries that the user has chosen.
+type manyResult struct {
+	changed       int
+	takenByOthers int
+	needAnswer    int
+	err           error // of the entry at which the work has stopped
+}
+
+// handleMany takes, gives back or closes the chosen entries of the list in the URL.
+func (h *Handlers) handleMany(pc *web.Page) error {
+	form := pc.PostForm
+	request := &apiv1.HandleEntryRequest{State: form.Get("state"), By: h.resolveUserName(form.Get("by"))}
+	if request.State == "taken" && request.By == "" {
+		return web.Errorf("by: is missing; colleagues see your name beside the entries that you take")
+	}
+	entries, err := h.chosenEntries(pc)
+	if err != nil {
+		return err
+	}
+	var measure risk.Advice
+	if request.State == "done" {
+		request.Result = form.Get("result")
+		if action := form.Get("action"); action != "" {
+			if measure, err = risk.ParseAdvice(action); err != nil {
+				return err
+			}
+		}
+	}
+	work := func(ctx context.Context, task *web.Task) (any, error) {
+		defer h.ExpireCounts()
+		result := &manyResult{}
+		for i := 0; i < len(entries) && result.err == nil; i++ {
+			task.SetProgress(web.Progress{Done: uint64(i), Total: uint64(len(entries))})
+			h.handleOneOfMany(ctx, entries[i], proto.CloneOf(request), measure, result)
+		}
+		return result, nil
+	}
+	details := func(result any) trail.Details {
+		return trail.Details{"chosen": strconv.Itoa(len(entries)), "changed": strconv.Itoa(result.(*manyResult).changed)}
+	}
+	return pc.Redirect(web.URL("inbox/many/"+strconv.Itoa(pc.StartChange(work, details)), pc.URL.Query()))
+}
+
+func (h *Handlers) chosenEntries(pc *web.Page) ([]*apiv1.InboxEntry, error) {
+	entries, err := h.InboxEntries(pc.Context(), false)
+	if err != nil {
+		return nil, err
+	}
+	// "All" leaves out what has arrived or changed since the page was made, because nobody has seen it.
+	newestShown, _ := strconv.ParseUint(pc.PostForm.Get("all_until"), 10, 64)
+	filter := pc.URL.Query().Get("what")
+	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool {
+		isOneOfAll := pc.PostForm.Has("all_until") && e.Cursor <= newestShown && h.isInList(e, filter, false)
+		return !isOneOfAll && !slices.Contains(pc.PostForm["entry"], e.Id)
+	})
+	if len(entries) == 0 {
+		return nil, web.Errorf("entry: no open entry is chosen; tick the entries, and then press the button")
+	}
+	return entries, nil
+}
+
+func (h *Handlers) handleOneOfMany(
+	ctx context.Context, e *apiv1.InboxEntry, request *apiv1.HandleEntryRequest, measure risk.Advice, result *manyResult,
+) {
+	if e.State == "taken" && !isTakenBy(e, request.By) {
+		result.takenByOthers++
+		return
+	}
+	if request.State == "done" && needsDecision(e) {
+		result.needAnswer++
+		return
+	}
+	request.Id = e.Id
+	if !client.IsSharedEntry(e) {
+		measure = 0
+	}
+	if !hasResult(e) {
+		request.Result = ""
+	}
+	switch _, err := client.CloseEntry(ctx, h.Node, request, measure); {
+	case err == nil:
+		result.changed++
+	case isChangedByColleague(err):
+		result.takenByOthers++
+	default:
+		result.err = err
+	}
+}
+
+func (h *Handlers) manyResultPage(pc *web.Page) error {
+	result, err := web.TaskResult[*manyResult](pc, "number", "Inbox")
+	if result == nil {
+		return err
+	}
+	page := &View{Confirmation: pc.Translate("Entries changed: %d.", result.changed), Error: pc.ExplainError(result.err)}
+	if result.takenByOthers > 0 {
+		page.Confirmation += " " + pc.Translate("Left to the colleagues who have them: %d.", result.takenByOthers)
+	}
+	if result.needAnswer > 0 {
+		page.Confirmation += " " + pc.Translate("Still open until you answer on their own pages: %d.", result.needAnswer)
+	}
+	return h.Show(pc, web.StatusOf(result.err), page)
+}

@@ -1,0 +1,164 @@
+package institutions
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/risk"
+)
+
+// The page reads the file that an institution has sent, and approves it once the CA has signed it.
+
+func requestForm(l web.Locale) []web.Field {
+	votes := []web.Option{{Text: l.Translate("no")}, {Value: "yes", Text: l.Translate("yes")}}
+	return []web.Field{
+		{Name: "fingerprint", Label: "The 32 digits that its sender has read to you"},
+		{Name: "vetted", Label: "How a new institution was vetted"},
+		{Name: "voter", Label: "A new node gets a vote", Options: votes},
+	}
+}
+
+type requestView struct {
+	Form     []web.Field
+	Unsigned *web.Plan // what a request asks for that the CA has not signed
+	HasNode  bool
+	Answer   *answeredRequest
+	Number   string // of Answer
+	Error    *web.ErrorView
+}
+
+type answeredRequest struct {
+	joining.Answer
+	Institution string
+	CopyErr     error
+}
+
+func (h *Handlers) requestPage(pc *web.Page) error { return h.showRequest(pc, nil) }
+
+func (h *Handlers) showRequest(pc *web.Page, formErr error) error {
+	return renderRequest(pc, requestView{Form: pc.Filled(requestForm(pc.Locale)...)}, formErr)
+}
+
+func renderRequest(pc *web.Page, page requestView, formErr error) error {
+	page.Error = pc.ExplainError(formErr)
+	return pc.Render(web.StatusOf(formErr), "request.html", "An institution's request", "", page)
+}
+
+func submittedRequest(pc *web.Page) (*joining.Request, error) {
+	if len(pc.File.Content) == 0 {
+		return nil, web.ErrNoFile
+	}
+	request, err := joining.ParseRequest(pc.File.Content)
+	if err != nil {
+		return nil, fmt.Errorf("file: %w", err)
+	}
+	return request, request.Fingerprint().Verify(pc.PostForm.Get("fingerprint"))
+}
+
+var requestKinds = map[joining.Kind]web.Phrase{
+	joining.NewInstitution: web.Phrase("To join the network"),
+	joining.NewNode:        web.Phrase("A further node"),
+	joining.NewProgram:     web.Phrase("A certificate for a desk or a program"),
+	joining.Renewal:        web.Phrase("Another year for a certificate"),
+}
+
+func describeRequest(pc *web.Page, r *joining.Request) *web.Plan {
+	plan := &web.Plan{}
+	plan.Add(pc.Translate("It calls itself"), r.Institution)
+	plan.Add(pc.Translate("It asks for"), pc.JoinWords(pc.Translate(string(requestKinds[r.Kind])), r.Program))
+	plan.Add(pc.Translate("Addresses"), pc.JoinWords(append([]string{r.Raft, r.API, r.HTTP}, r.Hosts...)...))
+	for _, certificate := range r.Certificates {
+		grant := joining.GrantOf(certificate)
+		plan.Add(pc.Translate("It gets the certificate"), strings.Join(append([]string{grant.String()}, grant.Hosts...), " "))
+	}
+	return plan
+}
+
+func (h *Handlers) review(pc *web.Page, request *joining.Request) (approval *joining.Approval, vetted string, err error) {
+	node, err := h.Client()
+	if err != nil {
+		return nil, "", err
+	}
+	suffrage := risk.NonVoter
+	if pc.PostForm.Get("voter") == "yes" {
+		suffrage = risk.Voter
+	}
+	if approval, err = joining.Review(pc.Context(), node, h.InstitutionNamesPath, request, suffrage); err != nil {
+		return nil, "", err
+	}
+	vetted = cmp.Or(strings.Join(strings.Fields(pc.PostForm.Get("vetted")), " "), approval.EarlierVetting())
+	if request.Kind == joining.NewInstitution && vetted == "" {
+		return nil, "", web.Errorf("vetted: is missing; a new institution gets the token key and every listing, so say how it was vetted")
+	}
+	return approval, vetted, nil
+}
+
+func (h *Handlers) previewRequest(pc *web.Page) error {
+	request, err := submittedRequest(pc)
+	if err != nil {
+		return err
+	}
+	plan := describeRequest(pc, request)
+	if len(request.Certificates) == 0 {
+		return renderRequest(pc, requestView{Unsigned: plan, HasNode: request.Kind.HasNode()}, nil)
+	}
+	approval, vetted, err := h.review(pc, request)
+	if err != nil {
+		return err
+	}
+	plan.Add(pc.Translate("How a new institution was vetted"), vetted)
+	if node := approval.Node; node != nil {
+		line := pc.Translate("The node %s gets the token key and every listing, but no vote.", node.Name)
+		if node.Suffrage == risk.Voter {
+			line = pc.Translate("The node %s gets the token key, every listing and a vote.", node.Name)
+		}
+		plan.Lines = []string{line}
+	}
+	if approval.IsRegistered {
+		plan.Lines = append(plan.Lines, pc.Translate("this request was approved before, and its node stays as it is"))
+	}
+	return pc.ShowPlan(web.Confirmation{
+		Plan: plan, Title: "An institution's request", BackURL: "institutions",
+		ButtonText: pc.Translate("Approve it, and hand this out"),
+	})
+}
+
+func (h *Handlers) approveRequest(pc *web.Page) error {
+	request, err := submittedRequest(pc)
+	if err != nil {
+		return err
+	}
+	approval, vetted, err := h.review(pc, request)
+	if err != nil {
+		return err
+	}
+	author, err := pc.Author()
+	if err != nil {
+		return err
+	}
+	answered := &answeredRequest{Institution: request.Terms().Institution}
+	for _, certificate := range request.Certificates {
+		answered.CopyErr = cmp.Or(answered.CopyErr, joining.SaveIssued(h.Node.Profile().CA, certificate))
+	}
+	if answered.Answer, err = approval.Answer(pc.Context(), author, vetted); err != nil {
+		return err
+	}
+	number := h.Tasks.Start(func(context.Context, *web.Task) (any, error) { return answered, nil })
+	return pc.Redirect("answers/" + strconv.Itoa(number))
+}
+
+func (h *Handlers) answerPage(pc *web.Page) error {
+	answered, err := web.TaskResult[*answeredRequest](pc, "number", "An institution's request")
+	switch {
+	case answered == nil:
+		return err
+	case pc.URL.Query().Has("file"):
+		return pc.SendFile("answer.txt", answered.Text())
+	}
+	return renderRequest(pc, requestView{Answer: answered, Number: pc.PathValue("number")}, nil)
+}

@@ -1,0 +1,170 @@
+package listings
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/ledgercount"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// The uploads of an institution are read from the ledger, because nodes do not index listings by reporter.
+
+const (
+	uploadsView    = "uploads"
+	uploadDays     = 30
+	uploadsPerPage = 20
+	maxNamedTypes  = 3
+)
+
+type uploadsPage struct {
+	web.Table[uploadRow]
+	Views     []web.ViewLink
+	IsLoading bool
+	IsOwn     bool
+	Open      *uploadRow // the upload whose listings are shown
+	Listings  []ListingRow
+}
+
+type uploadRow struct {
+	*ledgercount.Upload
+	Title, Content string
+	URL, UndoURL   string
+}
+
+func (h *Handlers) readUploads(pc *web.Page, reporter string) (uploads []*ledgercount.Upload, isLoading bool, err error) {
+	id, err := risk.ParseID(reporter)
+	if err != nil {
+		return nil, false, err
+	}
+	stored, _ := h.uploadCounters.LoadOrStore(id, &ledgercount.Counter{Reporter: id})
+	counter := stored.(*ledgercount.Counter)
+	since := web.StartOfDay(pc.Now()).AddDate(0, 0, -uploadDays).UnixMilli()
+	counter.StartReading(h.Tasks.Context, h.Tasks.Running.Go, since, h.OpenLedgerReader)
+	state := counter.WaitForCounts(since, web.BriefWait)
+	return state.Uploads(), !state.ReachedOldest || !state.ReachedNewest, state.Err
+}
+
+// showUploads reports whether it has responded. It does not if the user has chosen no view, and there is
+// no upload to show.
+func (h *Handlers) showUploads(pc *web.Page, request *apiv1.FindListingsRequest) (isShown bool, err error) {
+	query := pc.URL.Query()
+	uploads, isLoading, err := h.readUploads(pc, request.Reporter)
+	if !query.Has("view") && (err != nil || len(uploads) == 0 && !isLoading) {
+		return false, nil
+	}
+	if err != nil {
+		return true, err
+	}
+	query.Set("view", uploadsView)
+	pc.URL.RawQuery = query.Encode() // for the links to other pages
+	otherName := h.otherReporterName(pc, request)
+	page := &uploadsPage{Views: listingViews(pc, uploadsView), IsLoading: isLoading, IsOwn: otherName == ""}
+	toRow := func(u *ledgercount.Upload) uploadRow { return newUploadRow(pc, u, isLoading) }
+	isOpen := func(u *ledgercount.Upload) bool { return strconv.FormatUint(u.From, 10) == query.Get("open") }
+	if index := slices.IndexFunc(uploads, isOpen); index >= 0 {
+		page.Open = new(toRow(uploads[index]))
+		err = h.addListingsOfUpload(pc, page)
+	} else {
+		table := web.NewTable(pc, "listings", uploads)
+		err = table.SelectPage(uploadsPerPage)
+		page.Table = web.MapRows(table, toRow)
+	}
+	if err != nil {
+		return true, err
+	}
+	return true, pc.Render(http.StatusOK, "uploads.html", listingsTitle(pc, otherName), web.URL("listings", query), page)
+}
+
+// newUploadRow has no links while the ledger is being read, because the upload may begin earlier.
+func newUploadRow(pc *web.Page, u *ledgercount.Upload, isLoading bool) uploadRow {
+	row := uploadRow{Upload: u, Title: pc.WithCount(web.Phrase("An upload of %d records"), u.Changes())}
+	if u.IsSingles {
+		row.Title = pc.WithCount(web.Phrase("%d records, sent one by one"), u.Changes())
+	}
+	var words []string
+	for _, kind := range u.Kinds {
+		words = append(words, pc.SubjectLabel("", kind.String()))
+	}
+	for _, code := range u.Codes[:min(len(u.Codes), maxNamedTypes)] {
+		words = append(words, pc.RiskTypeName(uint32(code)))
+	}
+	if len(u.Codes) > maxNamedTypes {
+		words = append(words, "…")
+	}
+	row.Content = strings.Join(words, " · ")
+	if isLoading {
+		return row
+	}
+	reporter := pc.URL.Query().Get("reporter")
+	query := url.Values{"view": {uploadsView}, "open": {strconv.FormatUint(u.From, 10)}, "reporter": {reporter}}
+	row.URL = web.URL("listings", web.NormalizeQuery(query))
+	if !u.IsSingles && u.Undone < u.Changes() && pc.Session.CanWrite() {
+		row.UndoURL = web.UndoURL(u.From, u.To, reporter)
+	}
+	return row
+}
+
+func (h *Handlers) addListingsOfUpload(pc *web.Page, page *uploadsPage) error {
+	ids := make([]risk.ListingID, 0, page.Open.Added)
+	for _, command := range page.Open.Commands {
+		for _, item := range command.Listed {
+			ids = append(ids, risk.ListingID{Leaf: command.Leaf, Item: item})
+		}
+	}
+	if page.Open.IsSingles {
+		slices.Reverse(ids)
+	}
+	table := web.NewTable(pc, "listings", ids)
+	if err := table.SelectPage(web.RowsPerPage); err != nil {
+		return err
+	}
+	page.Paging = table.Paging
+	log, err := h.OpenLedgerReader()
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	bodies := map[uint64][]risk.Body{}
+	for _, id := range table.Rows {
+		if bodies[id.Leaf] == nil {
+			if bodies[id.Leaf], err = log.Bodies(pc.Context(), id.Leaf); err != nil {
+				return err
+			}
+		}
+		listing, err := h.listingInBodies(pc, id, bodies[id.Leaf], page.Open.Kinds)
+		if err != nil {
+			return err
+		}
+		if listing != nil {
+			page.Listings = append(page.Listings, h.NewListingRow(pc, listing, nil))
+		}
+	}
+	return nil
+}
+
+// listingInBodies returns nil once the listing's text is deleted.
+func (h *Handlers) listingInBodies(pc *web.Page, id risk.ListingID, bodies []risk.Body, kinds []risk.Kind) (*apiv1.Listing, error) {
+	if int(id.Item) >= len(bodies) || bodies[id.Item].Erased() {
+		return nil, nil
+	}
+	body, err := risk.DecodeListingBody(bodies[id.Item].Data)
+	if err != nil {
+		return nil, err
+	}
+	for _, kind := range kinds {
+		listings, err := h.Node.ListingsOf(pc.Context(), kind.String(), []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}})
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == id.String() }); i >= 0 {
+			return listings[i], nil
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,198 @@
+package rulesets
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/width"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// valueKind says how the value of a comparison is typed.
+type valueKind int
+
+const (
+	wholeNumber valueKind = iota
+	money
+	word
+	yesOrNo
+)
+
+// formFact is a fact that the form for a new rule offers. Other facts need the text editor.
+type formFact struct {
+	Name, Label string
+	Values      []web.Option // empty if there are too many to list
+	kind        valueKind
+}
+
+type factGroup struct {
+	Label string
+	Facts []formFact
+}
+
+func factGroups(l web.Locale, declared []*rules.Declaration) []factGroup {
+	groups := []factGroup{{l.Translate("The payment"), []formFact{
+		{Name: "payment.amount", Label: l.Translate("Amount"), kind: money},
+		wordFact(l, "payment.channel", l.Translate("Channel"), risk.Channels.Words()),
+		wordFact(l, "payment.scene", l.Translate("Scene"), risk.Scenes.Words()),
+		{Name: "payment.mcc", Label: l.Translate("Merchant category code"), kind: word},
+		{Name: "payment.country", Label: l.Translate("Country of acceptance"), kind: word},
+		{Name: "payment.payer_country", Label: l.Translate("Country of the payer's account"), kind: word},
+		{Name: "payment.hour", Label: l.Translate("Hour of the day, 0 to 23")},
+		{Name: "payment.weekday", Label: l.Translate("Day of the week, 1 is Monday")},
+	}},
+		subjectFacts(l, "payer", l.SubjectLabel("payer", "")),
+		subjectFacts(l, "payee", l.SubjectLabel("payee", "")),
+		subjectFacts(l, "device", l.SubjectLabel("", "device")),
+	}
+	if len(declared) == 0 {
+		return groups
+	}
+	own := factGroup{Label: l.Translate("Our own facts")}
+	for _, d := range declared {
+		fact := formFact{Name: risk.FactPrefix + d.Name, Label: cmp.Or(l.Localize(d.MeaningEN, d.MeaningZH), d.Name)}
+		if words, isList := strings.CutPrefix(d.Type(), "["); isList {
+			fact = wordFact(l, fact.Name, fact.Label, strings.Split(strings.TrimSuffix(words, "]"), ", "))
+		} else if d.Type() == "bool" {
+			fact = boolFact(l, fact.Name, fact.Label)
+		}
+		own.Facts = append(own.Facts, fact)
+	}
+	return append(groups, own)
+}
+
+func wordFact(l web.Locale, name, label string, words []string) formFact {
+	fact := formFact{Name: name, Label: label, kind: word}
+	for _, value := range words {
+		fact.Values = append(fact.Values, web.Option{Value: value, Text: l.TermLabel(value)})
+	}
+	return fact
+}
+
+func boolFact(l web.Locale, name, label string) formFact {
+	values := []web.Option{{Value: "true", Text: l.Translate("yes")}, {Value: "false", Text: l.Translate("no")}}
+	return formFact{Name: name, Label: label, Values: values, kind: yesOrNo}
+}
+
+func subjectFacts(l web.Locale, subject, who string) factGroup {
+	facts := []formFact{
+		boolFact(l, subject+".listed", l.Translate("%s: is listed", who)),
+		{Name: subject + ".reporters", Label: l.Translate("%s: institutions that report it", who)},
+	}
+	for _, window := range []web.Option{
+		{Value: "10m", Text: l.Translate("{window}10 minutes")},
+		{Value: "1h", Text: l.Translate("{window}an hour")},
+		{Value: "24h", Text: l.Translate("{window}24 hours")},
+		{Value: "7d", Text: l.Translate("{window}7 days")},
+	} {
+		facts = append(facts,
+			formFact{Name: subject + ".count_" + window.Value, Label: l.Translate("%s: payments in %s", who, window.Text)},
+			formFact{Name: subject + ".amount_" + window.Value, Label: l.Translate("%s: total amount in %s", who, window.Text), kind: money},
+			formFact{Name: subject + ".parties_" + window.Value, Label: l.Translate("%s: different counterparties in %s", who, window.Text)})
+	}
+	return factGroup{who, facts}
+}
+
+func operators(l web.Locale) []web.Option {
+	return []web.Option{
+		{Value: "==", Text: l.Translate("{comparison}is")},
+		{Value: "!=", Text: l.Translate("{comparison}is not")},
+		{Value: ">", Text: l.Translate("{comparison}is more than")},
+		{Value: ">=", Text: l.Translate("{comparison}is at least")},
+		{Value: "<", Text: l.Translate("{comparison}is less than")},
+		{Value: "<=", Text: l.Translate("{comparison}is at most")},
+	}
+}
+
+// comparison is a row of the form.
+type comparison struct {
+	Number                int
+	Fact, Operator, Value string
+}
+
+// condition returns the CEL in which all comparisons hold. Nothing that is typed becomes code.
+func condition(rows []comparison, groups []factGroup, currency string) (string, error) {
+	facts := map[string]formFact{}
+	for _, group := range groups {
+		for _, fact := range group.Facts {
+			facts[fact.Name] = fact
+		}
+	}
+	var terms []string
+	hasMoney := false
+	for _, row := range rows {
+		if row.Fact == "" && row.Value == "" {
+			continue
+		}
+		term, err := row.term(facts[row.Fact], currency)
+		if err != nil {
+			return "", web.Errorf("Comparison %d: %w", row.Number, err)
+		}
+		terms = append(terms, term)
+		hasMoney = hasMoney || facts[row.Fact].kind == money
+	}
+	if len(terms) == 0 {
+		return "", web.Errorf("fact: is missing; fill in at least one comparison")
+	}
+	if hasMoney { // an amount means nothing without it
+		terms = append(terms, "payment.currency == "+strconv.Quote(currency))
+	}
+	return strings.Join(terms, " && "), nil
+}
+
+func (c comparison) term(fact formFact, currency string) (string, error) {
+	isOffered := slices.ContainsFunc(operators(web.Locale{}), func(o web.Option) bool { return o.Value == c.Operator })
+	if fact.Name == "" || c.Value == "" || !isOffered {
+		return "", web.Errorf("a part is missing; choose what to compare, and type a value")
+	}
+	if isOrder := c.Operator != "==" && c.Operator != "!="; isOrder && (fact.kind == word || fact.kind == yesOrNo) {
+		return "", web.Errorf("“%s” is no number; choose “is” or “is not”", fact.Label)
+	}
+	literal, err := fact.literal(c.Value, currency)
+	term := fact.Name + " " + c.Operator + " " + literal
+	isTime := fact.Name == "payment.hour" || fact.Name == "payment.weekday"
+	switch {
+	case fact.kind == yesOrNo && (literal == "true") == (c.Operator == "=="):
+		return fact.Name, err
+	case fact.kind == yesOrNo:
+		return "!" + fact.Name, err
+	case fact.kind == word && c.Operator == "!=" && strings.HasPrefix(fact.Name, "payment."): // a payment may lack the field
+		return fact.Name + ` != "" && ` + term, err
+	case isTime && (c.Operator[0] == '<' || c.Operator == "!="): // an unknown time is -1
+		return fact.Name + " >= 0 && " + term, err
+	}
+	return term, err
+}
+
+func (f formFact) literal(typed, currency string) (string, error) {
+	switch {
+	case f.kind == money:
+		minor, err := client.Money(typed, currency)
+		return strconv.FormatInt(minor, 10), err
+	case f.kind == wholeNumber:
+		number, err := strconv.ParseInt(width.Narrow.String(typed), 10, 64)
+		if err != nil {
+			return "", web.Errorf("the value must be a whole number, such as 10")
+		}
+		return strconv.FormatInt(number, 10), nil
+	case len(f.Values) == 0:
+		return strconv.Quote(strings.ToUpper(width.Narrow.String(typed))), nil
+	}
+	var texts []string
+	for _, value := range f.Values {
+		switch isTyped := strings.EqualFold(typed, value.Value) || strings.EqualFold(typed, value.Text); {
+		case isTyped && f.kind == yesOrNo:
+			return value.Value, nil
+		case isTyped:
+			return strconv.Quote(value.Value), nil
+		}
+		texts = append(texts, value.Text)
+	}
+	return "", web.Errorf("the value must be one of: %s", strings.Join(texts, ", "))
+}

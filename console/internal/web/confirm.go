@@ -1,0 +1,74 @@
+package web
+
+import (
+	"crypto/rand"
+	"maps"
+	"net/http"
+	"net/url"
+)
+
+// Confirmed is the usual value of [Change.ConfirmedBy].
+const Confirmed = "confirm"
+
+// keptForm is a form whose plan the user is reading. A browser cannot send a file a second time.
+type keptForm struct {
+	id, path string
+	values   url.Values
+	file     File
+}
+
+// Confirmation is the page on which the user reads a plan.
+type Confirmation struct {
+	*Plan
+	Title, ButtonText, BackURL string
+	PostURL, FormID            string // set by ShowPlan
+}
+
+// ShowPlan is for [Change.Preview]. Its button submits exactly the
+// form that was planned.
+func (pc *Page) ShowPlan(page Confirmation) error {
+	page.PostURL, page.FormID = pc.URL.Path, pc.keepForm()
+	if pc.access.NeedsSecond {
+		page.ButtonText = pc.Translate("Propose it")
+	}
+	return pc.Render(http.StatusOK, "plan.html", page.Title, "", page)
+}
+
+// keepForm replaces the last form of this route, so that few files stay in memory.
+func (pc *Page) keepForm() (id string) {
+	kept := &keptForm{id: rand.Text(), path: pc.URL.Path, values: maps.Clone(pc.PostForm), file: pc.File}
+	pc.Session.keptForms.Store(pc.Pattern, kept)
+	return kept.id
+}
+
+// takeKeptForm returns a form once.
+func (pc *Page) takeKeptForm(id string) (*keptForm, error) {
+	stored, _ := pc.Session.keptForms.Load(pc.Pattern)
+	kept, _ := stored.(*keptForm)
+	if kept == nil || kept.id != id || kept.path != pc.URL.Path || !pc.Session.keptForms.CompareAndDelete(pc.Pattern, kept) {
+		return nil, Errorf("form: was already sent, or a newer one has replaced it; look at the result, and fill it in again if needed")
+	}
+	return kept, nil
+}
+
+func (pc *Page) restoreKeptForm(id, confirmedBy string) error {
+	kept, err := pc.takeKeptForm(id)
+	if err == nil {
+		pc.PostForm, pc.File = kept.values, kept.file
+		pc.PostForm.Set("do", confirmedBy)
+	}
+	return err
+}
+
+// restoreKeptFile gives a corrected form the file that it had before; see the template "keptfile".
+func (pc *Page) restoreKeptFile() error {
+	id := pc.PostForm.Get("kept_file")
+	if id == "" || len(pc.File.Content) > 0 {
+		return nil
+	}
+	kept, err := pc.takeKeptForm(id)
+	if err == nil {
+		pc.File = kept.file
+	}
+	return err
+}
