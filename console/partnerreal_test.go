@@ -43,7 +43,7 @@ func TestHoldLifecycle(t *testing.T) {
 	wantTexts(t, acquirer.post(200, holdURL, "act", "refused", "refused-words", "send the document"), "send the document")
 	wantTexts(t, acquirer.post(200, holdURL, "act", "released", "released-reason", "delivered"), "the goods were delivered")
 	wallet.waitForText(holdURL, "the goods were delivered")
-	wantTexts(t, wallet.waitForText("inbox?all=no", "A hold that you have asked for has ended"), "Released to the merchant")
+	wantTexts(t, wallet.waitForText("inbox?what=notices", "A hold that you have asked for has ended"), "Released to the merchant")
 	wantTexts(t, wallet.get(200, "holds/partners.csv"), "member-2,Requests to partners,1,0,0,1,0")
 }
 
@@ -58,7 +58,7 @@ func TestWarningLifecycle(t *testing.T) {
 	wallet.waitForText(warningURL, "Under review")
 	wantTexts(t, acquirer.post(200, warningURL, "result", "3", "words", "the merchant is closed"), "Settled: action was taken")
 	wantTexts(t, wallet.waitForText(warningURL, "Settled: action was taken"), "the merchant is closed")
-	wallet.waitForText("inbox?all=no", "Your warning was answered")
+	wallet.waitForText("inbox?what=notices", "Your warning was answered")
 	wantTexts(t, acquirer.get(200, "inbox?all=yes"), "A partner warns of orders")
 
 	wantTexts(t, acquirer.post(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "500", "hours", "24"), "500.00 CNY", "End automatic approval")

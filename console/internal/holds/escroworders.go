@@ -58,6 +58,12 @@ func (h *Handlers) submittedOrders(pc *web.Page) (n *newOrders, err error) {
 		return n, err
 	}
 	rows, err := pc.OpenTable(n.OpenRows)
+	if err != nil && n.PaidBy == "" {
+		n.PaidBy = "other"
+		if _, err := pc.OpenTable(n.OpenRows); err == nil {
+			return nil, web.Errorf("paid_by: the file does not name it; choose it in the form")
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
