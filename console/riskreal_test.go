@@ -23,8 +23,8 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 	}
 	wantTexts(t, page, "The report is done", "Newly listed</dt><dd>2", "Lines with errors")
 
-	wantTexts(t, web.get(200, "listings?view=ending"), "There are none", "All current listings: ", "listings?view=all")
-	wantTexts(t, web.get(200, "listings"), "case 17, ring", "/lift?subject=") // the CSV file has "ring" in its note column
+	wantTexts(t, web.get(200, "listings?view=ending"), "No listing matches", "All current listings: ", "listings?view=all")
+	wantTexts(t, web.get(200, "listings?view=newest"), "case 17, ring", "/lift?subject=") // the CSV file has "ring" in its note column
 	for page := web.post(200, "search", "q", "13800138001"); strings.Contains(page, `id="live"`); {
 		page = web.get(200, "search/0")
 	}
