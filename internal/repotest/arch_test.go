@@ -78,6 +78,7 @@ var rooms = map[string][]string{
 	"internal/paths":             {},
 	"internal/savednodes":        {"internal/durable", "settings"},
 	"internal/ordertable":        {"api/v1", "client", "client/listfile", "escrow", "fields", "internal/tally"},
+	"bench/sharing":              {"explain"},
 	"node/internal/countersync":  {"api/v1", "risk", "check", "node/env", "node/internal/siblings"},
 	"node/internal/siblings":     {"api/v1", "risk", "node/env", "node/internal/owndata", "internal/loop"},
 	"node/internal/backups":      {"api/v1", "internal/backup", "node/env", "node/internal/owndata", "node/wire", "internal/loop"},
