@@ -40,8 +40,8 @@ type Profile struct {
 	// Reporter. The hub, which operates the network, needs several signatures for some commands.
 	CosigningKeys []string `yaml:"cosigning_keys"`
 	// SealingKeys are the paths of the keys that decrypt the texts of complaints sent to the
-	// institution. The newest key comes first. Keep each older key until all complaints encrypted
-	// with it are closed.
+	// institution. The newest key comes first. Keep older keys, because older complaints and closed
+	// days need them.
 	SealingKeys []string `yaml:"sealing_keys"`
 	// Institution is the name of the client's institution.
 	Institution string `yaml:"institution"`

@@ -182,7 +182,7 @@ audit:
     cure: "Run `risknet audit verify --state` against both; tell the hub"
   - says: "`leaf … is command … in our name, and we did not send it`"
     means: "Somebody has one of your signing keys, or the outbox is incomplete"
-    cure: "Check that every machine that signs for you writes to this outbox: share one file, or run the monitor with each machine's profile. If the outbox is complete, run `risknet key retire`"
+    cure: "Add `--also-outbox` for each other program that signs for you, such as the desk. If the alarm stays, run `risknet key retire`"
   - says: "`none of the … leaves in our name is in the outbox`"
     means: "Most likely it is the wrong file"
     cure: "Name the right one with `--outbox`"
