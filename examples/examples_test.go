@@ -85,7 +85,7 @@ func TestNodeJSPassesOverADeadNode(t *testing.T) {
 	n.testnet("kill", "n2")
 	_, _ = fmt.Fprintf(p.stdin, "A 1 %[1]s\nB 1 %[1]s\n", goodMerchant)
 	for verdicts := 0; verdicts < 2; {
-		if !strings.HasPrefix(<-p.lines, "127.") {
+		if line := <-p.lines; strings.HasPrefix(line, "A: ") || strings.HasPrefix(line, "B: ") {
 			verdicts++
 		}
 	}
