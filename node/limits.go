@@ -76,7 +76,7 @@ func (d *descriptorReserve) measure() (maxConnections int) {
 }
 
 // neededMemoryBytes covers the highest resident memory of any node in the fault matrix, which has
-// small lists (testnet/chaos/results.md). Large imports need more.
+// small lists (docs/results/reliability.md). Large imports need more.
 const neededMemoryBytes = 512 << 20
 
 // warnOfLowLimits logs the limits of the machine that are too low for everyday work.

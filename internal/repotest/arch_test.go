@@ -238,7 +238,7 @@ var libraries = map[string][]string{
 	"github.com/nyaruka/phonenumbers":     {"token"},
 	"github.com/xuri/excelize":            {"figures/workbook", "internal/tables"},
 	"go.yaml.in/yaml":                     {"settings", "rules", "enrol", "internal/joining", "testnet", "testnet/frozen", "cmd/risknet/internal/rules", "console/internal/rulesets"},
-	"gonum.org/v1/plot":                   {"replay", "bench/compare", "bench/growth", "cmd/risknet/internal/try"},
+	"gonum.org/v1/plot":                   {"replay", "bench/compare", "bench/growth", "cmd/risknet/internal/try", "testnet/chaos"},
 }
 
 // forbidden calls, by package: what would make two replicas differ, or a read wait.

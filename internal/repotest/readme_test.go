@@ -57,8 +57,6 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 var (
 	// speedRow matches a row of docs/results/speed.md, whose last cell names rows of the full report.
 	speedRow = regexp.MustCompile("(?m)^\\|[^|\n]+\\|([^|\n]+)\\| (`[^|\n]+`) \\|$")
-	// reliabilityRow matches a row of docs/results/reliability.md.
-	reliabilityRow = regexp.MustCompile(`(?m)^\|[^|\n]+\|([^|\n]+)\|$`)
 )
 
 // The programs that measure write full reports. The manual must follow a new measurement.
@@ -82,10 +80,7 @@ func TestResultsMatchTheFullReports(t *testing.T) {
 		}
 		compare("docs/results/speed.md", row[1], strings.Join(ourResults, " "))
 	}
-	for _, row := range reliabilityRow.FindAllStringSubmatch(readText(t, "docs/results/reliability.md"), -1) {
-		compare("docs/results/reliability.md", row[1], readText(t, "testnet/chaos/results.md"))
-	}
-	if compared < 20 {
+	if compared < 15 {
 		t.Errorf("only %d figures were found; the patterns are broken", compared)
 	}
 }

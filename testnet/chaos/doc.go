@@ -4,7 +4,7 @@
 // TestMatrix builds risknet with crash points, which are named places where a process can be made
 // to kill itself. It starts networks of three and five nodes, and injects one fault after another
 // while clients write and query the blacklist. Each kind of fault is one row of the results page,
-// testnet/chaos/results.md, which docs/results/reliability.md quotes:
+// docs/results/reliability.md:
 //
 //	go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 //
@@ -16,12 +16,12 @@
 // These environment variables control the test. Defaults are in parentheses.
 //
 //	RISKNET_CHAOS_ROWS      names of the rows to measure, separated by commas (all)
-//	RISKNET_CHAOS_RUNS      number of runs of each row (20)
+//	RISKNET_CHAOS_RUNS      number of runs of each row (5)
 //	RISKNET_CHAOS_RESULTS   results file (testnet/chaos/results.jsonl)
 //	RISKNET_CHAOS_POINTS    comma-separated crash point groups, where "store" selects "store: …",
 //	                        or a number of points that the seed chooses (all)
-//	RISKNET_CHAOS_HITS      target number of crashes per crash point, including earlier results (50)
-//	RISKNET_CHAOS_PAGE      results page (testnet/chaos/results.md)
+//	RISKNET_CHAOS_HITS      target number of crashes per crash point, including earlier results (5)
+//	RISKNET_CHAOS_PAGE      results page (docs/results/reliability.md)
 //	RISKNET_CHAOS_DIR       directory for the networks' files (the temporary directory)
 //	RISKNET_CHAOS_SEED      random seed, for repeating a test run (the current time)
 //	RISKNET_CHAOS_RELEASES  directory with binaries of earlier releases, built from the

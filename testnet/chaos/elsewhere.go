@@ -82,62 +82,11 @@ func readLines(file string, read func([]byte) (Result, error)) ([]Result, error)
 	return Merge(all), lines.Err()
 }
 
-func writeSimulationTable(page *strings.Builder, rows []Result) {
-	judged := []Invariant{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "I8", "I9", "I10", "LIN"}
-	head, days, violations := false, 0.0, 0
-	for i := range rows {
-		r := &rows[i]
-		if !strings.HasPrefix(r.Row, simulated) {
-			continue
-		}
-		if !head {
-			head = true
-			page.WriteString("\n## On fake time\n\nThe same node code in one process, over a network in memory and on a clock that jumps to the next event (`testnet/sim`, which says what its model can and cannot do). A seed repeats its scenario.\n\n| fault | runs | simulated hours | checks |")
-			for _, name := range judged {
-				fmt.Fprintf(page, " %s |", name)
-			}
-			page.WriteString("\n|---|---|---|---|" + strings.Repeat("---|", len(judged)) + "\n")
-		}
-		fmt.Fprintf(page, "| %s | %d | %.1f | %d |", r.What, r.Runs, r.Simulated/3600, r.Answers)
-		for _, name := range judged {
-			fmt.Fprintf(page, " %d |", r.Broken[name])
-			violations += r.Broken[name]
-		}
-		page.WriteString("\n")
-		days += r.Simulated / 86400
+func writeOtherTests(page *strings.Builder, rows []Result) {
+	if sum := sumOf(rows, simulated); sum.Runs > 0 {
+		fmt.Fprintf(page, "- The same code on a simulated network and clock: %.1f hours, %d violations.\n", sum.Simulated/3600, sum.violationCount())
 	}
-	if head {
-		fmt.Fprintf(page, "\n%.2f simulated cluster-days, %d violations.\n", days, violations)
-	}
-}
-
-// The outcomes of a damaged file, as the store's test names them.
-var outcomes = []string{"refused at open", "refused when asked", "refused when installed", "the same answers",
-	"goes on from what was synced, or later", "violation"}
-
-func writeDamageTable(page *strings.Builder, rows []Result) {
-	head, total, violations := false, 0, 0
-	for i := range rows {
-		r := &rows[i]
-		if !strings.HasPrefix(r.Row, damage) {
-			continue
-		}
-		if !head {
-			head = true
-			page.WriteString("\n## Damaged files\n\nOne bit turned or the tail cut off, at random, in a file of a state that is closed; then it is opened, every listing, leaf and record is asked for, and more is applied (`store`, TestDamageIsRefusedOrHarmless). The log's files have their own test in `consensus`, the anchor's in `node`; the rows above damage files of stopped nodes.\n\n| file | runs |")
-			for _, name := range outcomes {
-				fmt.Fprintf(page, " %s |", name)
-			}
-			page.WriteString("\n|---|---|" + strings.Repeat("---|", len(outcomes)) + "\n")
-		}
-		fmt.Fprintf(page, "| %s | %d |", r.What, r.Runs)
-		for _, name := range outcomes {
-			fmt.Fprintf(page, " %d |", r.Outcomes[name])
-		}
-		page.WriteString("\n")
-		total, violations = total+r.Runs, violations+r.Outcomes["violation"]
-	}
-	if head {
-		fmt.Fprintf(page, "\n%d damages, %d violations.\n", total, violations)
+	if sum := sumOf(rows, damage); sum.Runs > 0 {
+		fmt.Fprintf(page, "- A flipped bit or a cut-off end in a file of the state: %d files, %d violations.\n", sum.Runs, sum.violationCount())
 	}
 }

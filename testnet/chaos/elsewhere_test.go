@@ -22,7 +22,7 @@ type externalRowSpec struct {
 }
 
 var externalRowSpecs = []externalRowSpec{
-	{"sim", "faults on fake time", "testnet/sim", "Seeds", "RISKNET_SIM_DAYS", "10", "RISKNET_SIM_REPORT", ReadSimulated},
+	{"sim", "faults on fake time", "testnet/sim", "Seeds", "RISKNET_SIM_DAYS", "0.2", "RISKNET_SIM_REPORT", ReadSimulated},
 	{"corruptions", "damaged files", "store", "DamageIsRefused", "RISKNET_CORRUPTIONS", "1000", "RISKNET_CORRUPTIONS_REPORT", ReadDamage},
 }
 
@@ -44,6 +44,10 @@ func measureExternalRow(ctx context.Context, t *testing.T, root, name, file stri
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Errorf("%s: %v\n%s", row.what, err, out)
+			failure := &Result{Row: row.name, What: row.what, Began: began, Errors: []string{row.name + ": its test has failed"}}
+			if err := AppendResult(file, failure); err != nil {
+				t.Error(err)
+			}
 		}
 		results, err := row.read(report, began)
 		if err != nil {

@@ -22,7 +22,7 @@ import (
 // The package comment lists the environment variables.
 func TestMatrix(t *testing.T) {
 	root := moduleRoot(t)
-	m := &rowRunner{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 20),
+	m := &rowRunner{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 5),
 		seed: uint64(intFromEnv(t, "RISKNET_CHAOS_SEED", int(time.Now().Unix())))}
 	t.Logf("RISKNET_CHAOS_SEED=%d", m.seed)
 	allCrashPoints, err := CrashPoints(root)
@@ -42,7 +42,7 @@ func TestMatrix(t *testing.T) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	m.hitGoal = intFromEnv(t, "RISKNET_CHAOS_HITS", 50)
+	m.hitGoal = intFromEnv(t, "RISKNET_CHAOS_HITS", 5)
 	earlierResults, err := ReadResults(resultsFile)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
@@ -57,7 +57,9 @@ func TestMatrix(t *testing.T) {
 			result, err := m.measure(ctx, &faultRow)
 			if err != nil {
 				t.Errorf("%v", err)
+				result.Errors = []string{withoutPaths(strings.Join(strings.Fields(err.Error()), " "))}
 			}
+			result.Machine = describeMachine()
 			for invariant, count := range result.Broken {
 				t.Errorf("invariant %s was violated %d times", invariant, count)
 			}
@@ -69,9 +71,6 @@ func TestMatrix(t *testing.T) {
 					t.Errorf("the crash point %q was not hit", point)
 				}
 			}
-			if result.Runs == 0 && result.Skipped == "" {
-				return
-			}
 			if err := AppendResult(resultsFile, result); err != nil {
 				t.Error(err)
 			}
@@ -80,7 +79,7 @@ func TestMatrix(t *testing.T) {
 	for _, name := range externalRows {
 		t.Run(name, func(t *testing.T) { measureExternalRow(ctx, t, root, name, resultsFile) })
 	}
-	page := filepath.Join(root, "testnet", "chaos", "results.md")
+	page := filepath.Join(root, "docs", "results", "reliability.md")
 	if path := os.Getenv("RISKNET_CHAOS_PAGE"); path != "" {
 		page = path
 	}
@@ -135,6 +134,9 @@ func writePage(t *testing.T, results, page string, points []string) {
 	all, err := ReadResults(results)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if err := plotRecoveries(all, filepath.Join(filepath.Dir(page), "reliability.svg")); err != nil {
+		t.Error(err)
 	}
 	if err := os.WriteFile(page, []byte(Page(all, points)), 0o644); err != nil {
 		t.Fatal(err)

@@ -2,25 +2,18 @@ package chaos
 
 import (
 	"fmt"
-	"maps"
-	"runtime"
 	"slices"
 	"strings"
-	"time"
 )
 
-// pageHead is the introduction of the results page.
-const pageHead = `# Reliability
-
-The manual has [a summary](../../docs/results/reliability.md) of this report.
-
-One command runs networks of real processes, injects faults, continuously verifies the invariants below, and writes this page:
+const methodText = `
+## Method
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 
-In every run, writers on several nodes add and remove blacklist entries (listings), and a reader on each node sends checks. Some checks require a minimum size of the ledger, the replicated log of commands. A fault is injected and then removed, and the network must recover within 30 s. Then every node is compared with every acknowledgement and with every other node. [DESIGN.md](../../DESIGN.md#how-a-node-survives) explains how nodes survive the faults.
+This command has written this page, on %s. It adds to the [raw results](../../testnet/chaos/results.jsonl), which have the seeds; delete them to measure anew.
 
-The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated cluster-days and 1,000 damaged files, without a violation. Results accumulate each time the command is run. A fault that is missing from the table, or has fewer runs, has not been fully measured yet. The tables have runs of programs before v0.3.0, and the notes name the runs that they leave out. The script .ci/faults runs each fault once on today's program, and does not change this page.
+Three or five real nodes run on one machine. Writers add and lift listings, and a reader at each node sends checks. A fault is injected and removed. Then each node is compared with every acknowledgement, and with the other nodes. A violation breaks one of these:
 
 | | invariant |
 |---|---|
@@ -32,7 +25,7 @@ The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated clus
 | I6 | each answer reports the true ledger size, root and age of its data; if the data is too old, the answer is marked stale and its advice is at least as strict as the stale.advice setting |
 | I7 | a subject listed at size N is never reported as clear at size N or later, until its listing is lifted; a lifted listing never returns |
 | I8 | memory, disk, goroutines and descriptors are bounded |
-| I9 | healthy within 30 s after the fault ends |
+| I9 | healthy within 30 s after the fault ends, unless most voters have damaged data, which needs an operator |
 | I10 | the ledger only grows, and never has two different roots at one size |
 | LIN | per subject, writes and reads at the newest size are linearizable (porcupine) |
 | AVA | a node that the fault did not target answers every check |
@@ -42,117 +35,106 @@ The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated clus
 // Page renders the results as Markdown. points lists all crash points, the places in the
 // source where a test can make a process kill itself.
 func Page(all []Result, points []string) string {
-	var rows, externalRows []Result
-	for _, r := range Merge(all) {
-		if r.isFromOtherTest() {
-			externalRows = append(externalRows, r)
-		} else {
-			rows = append(rows, r)
-		}
-	}
+	rows := Merge(all)
+	realRows := slices.DeleteFunc(slices.Clone(rows), func(r Result) bool { return r.isFromOtherTest() })
+	total := sumOf(realRows, "")
 	var page strings.Builder
-	page.WriteString(pageHead)
-	page.WriteString("\n## Fault × invariant × runs × violations\n\n")
-	writeFaultTable(&page, rows)
-	writeMeasurementTable(&page, rows)
-	writeFailoverTimes(&page, rows)
-	writeCrashPointTable(&page, rows, points)
-	writeSimulationTable(&page, externalRows)
-	writeDamageTable(&page, externalRows)
-	writeNotes(&page, rows)
+	fmt.Fprintf(&page, "# Reliability\n\nNetworks with injected faults had **%d runs, with %d violations** of the [invariants](#method). Every run that was begun is counted; %d could not be completed.\n\n",
+		total.Runs, total.violationCount(), len(total.Errors))
+	page.WriteString("A network is healthy when all nodes agree and a new report is accepted. The times count from the end of the fault, and leave out the start of a killed node.\n\n")
+	writeFaultTable(&page, realRows)
+	page.WriteString("\n![time until the network is healthy, for each run](reliability.svg)\n\n")
+	writeUnrecovered(&page, realRows)
+	writeTotals(&page, &total, points)
+	writeOtherTests(&page, rows)
+	writeFailures(&page, rows)
+	fmt.Fprintf(&page, methodText, describeMachines(all))
 	return page.String()
 }
 
-// writeFaultTable writes the number of violations for each fault and invariant.
+// sumOf adds up the rows whose names begin with prefix.
+func sumOf(rows []Result, prefix string) (sum Result) {
+	for i := range rows {
+		if strings.HasPrefix(rows[i].Row, prefix) {
+			sum.add(&rows[i])
+		}
+	}
+	return sum
+}
+
+func (r *Result) violationCount() int {
+	count := r.Outcomes["violation"]
+	for _, n := range r.Broken {
+		count += n
+	}
+	return count
+}
+
 func writeFaultTable(page *strings.Builder, rows []Result) {
-	page.WriteString("| fault | nodes | runs |")
-	for _, i := range Invariants {
-		fmt.Fprintf(page, " %s |", i)
-	}
-	page.WriteString("\n|---|---|---|" + strings.Repeat("---|", len(Invariants)) + "\n")
-	total, runs := 0, 0
+	page.WriteString("| fault | row | runs | violations | healthy after, median | longest |\n|---|---|---|---|---|---|\n")
 	for i := range rows {
 		r := &rows[i]
-		if r.Skipped != "" {
-			fmt.Fprintf(page, "| %s | %d | not run |%s\n", r.What, r.Nodes, strings.Repeat(" – |", len(Invariants)))
-			continue
+		switch {
+		case r.Skipped != "":
+			fmt.Fprintf(page, "| %s | %s | not run: %s | | | |\n", r.What, r.Row, r.Skipped)
+		case len(r.HealMillis) == 0:
+			fmt.Fprintf(page, "| %s | %s | %d | %d | | |\n", r.What, r.Row, r.Runs, r.violationCount())
+		default:
+			fmt.Fprintf(page, "| %s | %s | %d | %d | %s | %s |\n", r.What, r.Row, r.Runs, r.violationCount(),
+				formatMillis(Percentile(r.HealMillis, 0.5)), formatMillis(Percentile(r.HealMillis, 1)))
 		}
-		fmt.Fprintf(page, "| %s | %d | %d |", r.What, r.Nodes, r.Runs)
-		for _, i := range Invariants {
-			fmt.Fprintf(page, " %d |", r.Broken[i])
-			total += r.Broken[i]
-		}
-		page.WriteString("\n")
-		runs += r.Runs
 	}
-	fmt.Fprintf(page, "\n%d runs, %d violations.\n", runs, total)
 }
 
-// writeMeasurementTable writes the amount of load, the recovery times and the peak resource use.
-func writeMeasurementTable(page *strings.Builder, rows []Result) {
-	page.WriteString("\n## Load, recovery time and resource use\n\n| fault | acknowledged changes | answers verified | operations tested for linearizability | healthy after p50 / max | resident MiB | goroutines | descriptors | disk MiB |\n|---|---|---|---|---|---|---|---|---|\n")
+func formatMillis(millis int64) string { return fmt.Sprintf("%.2f s", float64(millis)/1000) }
+
+// writeUnrecovered names the runs that the table has no time for.
+func writeUnrecovered(page *strings.Builder, rows []Result) {
 	for i := range rows {
 		r := &rows[i]
-		if r.Skipped != "" {
-			continue
+		if count := r.Runs - len(r.HealMillis); count > 0 {
+			fmt.Fprintf(page, "- **In %d of %d runs of `%s`, the network did not recover by itself.** Its answers were verified, but its data was not compared.\n", count, r.Runs, r.Row)
 		}
-		fmt.Fprintf(page, "| %s | %d | %d | %d | %s / %s | %d | %d | %d | %d |\n", r.What, r.Acked, r.Answers, r.Operations,
-			formatMillis(Percentile(r.HealMillis, 0.5)), formatMillis(Percentile(r.HealMillis, 1)), r.Peaks.ResidentMiB, r.Peaks.Goroutines, r.Peaks.Descriptors, r.Peaks.DiskMiB)
-	}
-	page.WriteString("\nMemory, goroutines, descriptors and disk are the peak values across all processes.\n")
-}
-
-func formatMillis(millis int64) string {
-	return (time.Duration(millis) * time.Millisecond).Round(10 * time.Millisecond).String()
-}
-
-// writeFailoverTimes writes how long writes were interrupted after a leader was killed.
-func writeFailoverTimes(page *strings.Builder, rows []Result) {
-	var list []int64
-	for i := range rows {
-		list = append(list, rows[i].Failover...)
-	}
-	if len(list) == 0 {
-		return
-	}
-	fmt.Fprintf(page, "\n## A leader is killed under load\n\nTime from the kill until a newly started write is acknowledged, over %d kills: p50 %s, p99 %s, longest %s (the aim is p99 ≤ 3 s). The other nodes kept answering checks (AVA).\n",
-		len(list), formatMillis(Percentile(list, 0.5)), formatMillis(Percentile(list, 0.99)), formatMillis(Percentile(list, 1)))
-}
-
-func writeCrashPointTable(page *strings.Builder, rows []Result, points []string) {
-	hits, unreachedReasons := map[string]int{}, map[string]string{}
-	for i := range rows {
-		hits = addCounts(hits, rows[i].Hits)
-		maps.Copy(unreachedReasons, rows[i].Unreached)
-	}
-	page.WriteString("\n## Crash points\n\nEach crash point appears once in the source, just before or after a durable step. A hit means that a process killed itself there with SIGKILL. Runs with hits are verified like all other runs.\n\n| crash point | hits | |\n|---|---|---|\n")
-	for _, point := range points {
-		note := unreachedReasons[point]
-		if hits[point] > 0 {
-			note = ""
-		}
-		fmt.Fprintf(page, "| %s | %d | %s |\n", point, hits[point], note)
-	}
-	if len(points) == 0 {
-		page.WriteString("| none in this source | | |\n")
 	}
 }
 
-func writeNotes(page *strings.Builder, rows []Result) {
-	page.WriteString("\n## Notes\n\n")
+func writeTotals(page *strings.Builder, total *Result, points []string) {
+	fmt.Fprintf(page, "- %d acknowledged changes and %d answers were verified. No process used more than %d MiB.\n", total.Acked, total.Answers, total.Peaks.ResidentMiB)
+	if times := total.Failover; len(times) > 0 {
+		fmt.Fprintf(page, "- After %d kills of the leader, reports were accepted again within %s (median), and %s at most.\n",
+			len(times), formatMillis(Percentile(times, 0.5)), formatMillis(Percentile(times, 1)))
+	}
+	if len(points) > 0 {
+		rarest := slices.MinFunc(points, func(a, b string) int { return total.Hits[a] - total.Hits[b] })
+		fmt.Fprintf(page, "- A crash point lies just before or after a write to disk. A process was killed at each of the %d at least %d times.\n", len(points), total.Hits[rarest])
+	}
+	page.WriteString("- A node may end if its disk fails or is filled to the last byte, if it has no file descriptor left, or if it finds another node's data. The test expects that, and starts it again.\n")
+}
+
+func writeFailures(page *strings.Builder, rows []Result) {
+	var list strings.Builder
 	for i := range rows {
 		r := &rows[i]
-		if r.Skipped != "" {
-			fmt.Fprintf(page, "- **%s** was not run here: %s.\n", r.What, r.Skipped)
-		}
-		for _, note := range r.Notes[:min(1, len(r.Notes))] {
-			fmt.Fprintf(page, "- **%s**: %s.\n", r.What, note)
-		}
 		for _, v := range firstPerInvariant(r.Violations) {
-			fmt.Fprintf(page, "- **%s**: violation of %s on %s: %s.\n", r.What, v.Invariant, v.Node, v.Text)
+			fmt.Fprintf(&list, "- %s: violation of %s on %s: %s.\n", r.Row, v.Invariant, v.Node, withoutPaths(v.Text))
+		}
+		for _, text := range r.Errors {
+			fmt.Fprintf(&list, "- %s.\n", text)
 		}
 	}
-	fmt.Fprintf(page, "- Linux, all processes on one machine with %d cores; the seeds are in the results file.\n", runtime.NumCPU())
+	if list.Len() > 0 {
+		page.WriteString("\n## Failed runs\n\n" + list.String())
+	}
+}
+
+func describeMachines(all []Result) string {
+	var machines []string
+	for i := range all {
+		if machine := all[i].Machine; machine != "" && !slices.Contains(machines, machine) {
+			machines = append(machines, machine)
+		}
+	}
+	return strings.Join(machines, " and ")
 }
 
 // firstPerInvariant returns the first violation of each invariant. The page shows only these. The

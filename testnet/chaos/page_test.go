@@ -1,6 +1,8 @@
 package chaos
 
 import (
+	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +15,7 @@ func TestRowsMeasuredInSeveralGoesAreOneRowOfThePage(t *testing.T) {
 	for _, r := range []Result{
 		{Row: "kill", What: "SIGKILL", Nodes: 3, Runs: 20, HealMillis: []int64{100, 900}, Hits: map[string]int{"store: a": 2}},
 		{Row: "disk", What: "full disk", Skipped: "no loop devices"},
+		{Row: "kill", What: "SIGKILL", Runs: 1, Errors: []string{"kill: run 1: no start"}},
 		{Row: "kill", What: "SIGKILL", Nodes: 3, Runs: 5, Broken: map[Invariant]int{NeverClear: 3}, Hits: map[string]int{"store: a": 1},
 			Violations: []Violation{{Invariant: NeverClear, Node: "n2", Text: "x was answered clear"}}, Failover: []int64{1500}},
 	} {
@@ -26,10 +29,9 @@ func TestRowsMeasuredInSeveralGoesAreOneRowOfThePage(t *testing.T) {
 	}
 	page := Page(all, []string{"store: a", "store: b"})
 	for _, want := range []string{
-		"| SIGKILL | 3 | 25 | 0 | 0 | 0 | 0 | 0 | 0 | 3 | 0 | 0 | 0 | 0 | 0 | 0 |",
-		"25 runs, 3 violations.", "| store: a | 3 |", "| store: b | 0 |",
-		"**full disk** was not run here: no loop devices.", "over 1 kills: p50 1.5s",
-		"violation of I7 on n2: x was answered clear", "900ms / 900ms",
+		"| SIGKILL | kill | 26 | 3 | 0.90 s | 0.90 s |", "26 runs, with 3 violations", "1 could not be completed", "- kill: run 1: no start.",
+		"In 24 of 26 runs of `kill`, the network did not recover",
+		"each of the 2 at least 0 times", "not run: no loop devices", "within 1.50 s", "violation of I7 on n2: x was answered clear",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
@@ -66,5 +68,16 @@ func TestCrashPointsAreFoundInTheSource(t *testing.T) {
 	points, err := CrashPoints(dir)
 	if err != nil || !slices.Equal(points, []string{"store: a", "store: b"}) {
 		t.Errorf("points: %v, %v", points, err)
+	}
+}
+
+func TestThePageHasTheRawResults(t *testing.T) {
+	all, resultsErr := ReadResults("results.jsonl")
+	page, pageErr := os.ReadFile("../../docs/results/reliability.md")
+	if err := errors.Join(resultsErr, pageErr); err != nil {
+		t.Fatal(err)
+	}
+	if want := Page(all, slices.Sorted(maps.Keys(sumOf(all, "").Hits))); string(page) != want {
+		t.Errorf("reliability.md differs from the raw results; TestMatrix with RISKNET_CHAOS_ROWS=page writes:\n%s", want)
 	}
 }

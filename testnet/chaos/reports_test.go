@@ -33,12 +33,8 @@ func TestWhatOtherRoomsMeasureStandsOnThePage(t *testing.T) {
 	}
 	page := Page(append(sim, damage...), nil)
 	for _, want := range []string{
-		"| pause | 2 | 36.0 | 16 | 0 | 0 | 0 | 0 | 0 | 0 | 0 | 0 | 0 | 0 | 0 |",
-		"| skew | 1 | 12.0 | 8 | 0 | 0 | 0 | 0 | 0 | 0 | 2 | 0 | 0 | 0 | 1 |",
-		"2.00 simulated cluster-days, 3 violations.",
-		"| .sst | 42 | 42 | 0 | 0 | 0 | 0 | 0 |",
-		"| .mem | 1 | 0 | 0 | 0 | 0 | 0 | 1 |",
-		"43 damages, 1 violations.",
+		"48.0 hours, 3 violations.",
+		"43 files, 1 violations.",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)

@@ -33,8 +33,11 @@ type Result struct {
 	Simulated  float64           `json:"simulated_s,omitzero"` // seconds of fake time
 	Outcomes   map[string]int    `json:"outcomes,omitempty"`   // of damage to a file
 	Skipped    string            `json:"skipped,omitempty"`    // why this machine cannot run the row
-	Notes      []string          `json:"notes,omitempty"`      // what a reader of the page should know
+	Notes      []string          `json:"notes,omitempty"`      // how nodes have ended
 	Unreached  map[string]string `json:"unreached,omitzero"`   // crash points that were not hit, and why
+
+	Errors  []string `json:"errors,omitempty"` // why runs could not be completed
+	Machine string   `json:"machine,omitempty"`
 }
 
 // Peaks are the largest figures that a process showed.
@@ -117,6 +120,7 @@ func (r *Result) add(o *Result) {
 	r.Seconds, r.Runs = r.Seconds+o.Seconds, r.Runs+o.Runs
 	r.Acked, r.Answers, r.Operations = r.Acked+o.Acked, r.Answers+o.Answers, r.Operations+o.Operations
 	r.Images += o.Images
+	r.Errors = slices.Concat(r.Errors, o.Errors)
 	r.Simulated += o.Simulated
 	r.Outcomes = addCounts(r.Outcomes, o.Outcomes)
 	r.Broken = addCounts(r.Broken, o.Broken)
@@ -133,7 +137,7 @@ func (r *Result) add(o *Result) {
 	}
 }
 
-// note says something to the reader of the page, once.
+// note adds a text to Notes, once.
 func (r *Result) note(format string, args ...any) {
 	if text := withoutPaths(fmt.Sprintf(format, args...)); !slices.Contains(r.Notes, text) && len(r.Notes) < 12 {
 		r.Notes = append(r.Notes, text)

@@ -43,7 +43,7 @@ func rows() []row {
 		{name: "damaged-most", description: "bits of stopped nodes' files are turned, on all nodes but one", options: threeVoters, fault: damageMostNodes},
 		{name: "full-disk", description: "a node's disk fills up until half of its reserve is left", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fullDisk},
 		{name: "last-byte", description: "a node's disk is filled to the last byte by somebody else", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fillDiskCompletely},
-		{name: "older-program", description: "a program of an earlier release is started again, after the protocol was raised", options: networkOptions{nodes: 3, voters: 3, protocol: 2}, checkSupport: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
+		{name: "older-program", description: "a program that is too old for the network is started by mistake", options: networkOptions{nodes: 3, voters: 3, protocol: 2}, checkSupport: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
 		{name: "bad-disk", description: "EIO or ENOSPC of a node's writes and syncs", options: threeVoters, checkSupport: canTrace, fault: badDisk},
 		{name: "slow-disks", description: "each fsync of all voters takes 200 or 500 ms, and the leader is killed", options: threeVoters, checkSupport: canTrace, fault: slowDownDisks},
 		{name: "link-gaps", description: "ten gaps of 300 ms in the leader's link, which must cost no election", options: threeVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: interruptLink},
@@ -102,19 +102,18 @@ func killAll(ctx context.Context, r *rig) error {
 	return r.startNodes(ctx, r.names()...)
 }
 
-// pauseOne suspends a random node with SIGSTOP for 1 to 6 seconds. In every tenth run, the pause
-// lasts up to a minute.
+// pauseOne suspends a random node for a few seconds, and in every fifth run for a minute.
 func pauseOne(ctx context.Context, r *rig) error {
 	name := r.randomNode()
-	longest := 6 * time.Second
-	if r.run%10 == 0 {
-		longest = 60 * time.Second
+	duration := r.randomDuration(time.Second, 6*time.Second)
+	if r.run%5 == 0 {
+		duration = time.Minute
 	}
 	r.expectFailures(name)
 	if err := r.Pause(name); err != nil {
 		return err
 	}
-	wait(ctx, r.randomDuration(time.Second, longest))
+	wait(ctx, duration)
 	if err := r.Resume(name); err != nil {
 		return err
 	}

@@ -110,6 +110,7 @@ func (m *rowRunner) measure(ctx context.Context, faultRow *row) (*Result, error)
 // runOnce performs one run, first starting a network if needed. After an error or a violated
 // invariant, it stops the network and keeps its files. The next run then starts a new network.
 func (m *rowRunner) runOnce(ctx context.Context, faultRow *row, r *rig, opts networkOptions) error {
+	r.result.Runs++
 	if r.network == nil {
 		dir := filepath.Join(r.dir, fmt.Sprintf("net-%d", r.run))
 		n, err := startNetwork(ctx, m.program, dir, opts)
@@ -120,9 +121,6 @@ func (m *rowRunner) runOnce(ctx context.Context, faultRow *row, r *rig, opts net
 	}
 	began := time.Now()
 	err := m.injectAndVerify(ctx, faultRow, r)
-	if ctx.Err() == nil {
-		r.result.Runs++
-	}
 	_, broken := r.witness.Violations()
 	m.logf("%s: run %d of %d: %s, violations %v, writers failed %d times%s", faultRow.name, r.run, m.runs,
 		time.Since(began).Round(time.Millisecond), broken, len(r.load.failures), describeFirstFailure(r.load.failures))

@@ -43,7 +43,7 @@ const healLimit = 30 * time.Second
 
 // Play runs the scenario. It must be called inside a testing/synctest bubble. An error means that
 // the setup failed or the scenario could not be carried out. Violated invariants are in the result,
-// under labels such as "I9" that testnet/chaos/results.md explains.
+// under labels such as "I9" that docs/results/reliability.md explains.
 func (r Run) Play() (result *Result, err error) {
 	s := r.Scenario
 	w, err := newWorld(settings{seed: r.Seed, dir: r.Dir, nodes: s.Nodes, voters: s.Voters, log: r.Log, tune: r.Tune})

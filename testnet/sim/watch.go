@@ -10,7 +10,7 @@ import (
 )
 
 // monitor verifies the invariants that must hold at every moment of a simulation, and collects all
-// violations. testnet/chaos/results.md explains their labels, such as "I9".
+// violations. docs/results/reliability.md explains their labels, such as "I9".
 type monitor struct {
 	world *World
 	// heads maps each ledger size to the hashes first seen at it. The ledger is the replicated
