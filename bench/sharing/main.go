@@ -1,4 +1,4 @@
-// Command sharing measures what sharing is worth, and writes docs/results/sharing.md with its plot:
+// Command sharing measures the benefit of sharing, and writes docs/results/sharing.md with its plot:
 //
 //	go build ./cmd/risknet && go run ./bench/sharing ./risknet APRIL MAY JUNE JULY
 //

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// escrowOrderForm has one order, or what a file lacks.
+// escrowOrderForm has the fields of one order. They also fill the missing columns of a file.
 var escrowOrderForm = []web.Field{
 	{Name: "order", Label: "Or one order"},
 	{Name: "amount", Label: "Amount", Example: "12.50"},

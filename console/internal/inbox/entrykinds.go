@@ -526,7 +526,7 @@ var hubNoticeKinds = []string{"partner_suspended", "partner_exited"}
 // noticeFilter is the value of the "what" query parameter that makes the inbox show notices.
 const noticeFilter = "notices"
 
-// mineFilter selects what the user has taken.
+// mineFilter selects the entries that the user has taken.
 const mineFilter = "mine"
 
 func (h *Handlers) isNotice(e *apiv1.InboxEntry) bool {

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// manyResult says what became of the entries that the user has chosen.
+// manyResult is the result of an action on several entries.
 type manyResult struct {
 	changed       int
 	takenByOthers int
@@ -62,7 +62,7 @@ func (h *Handlers) chosenEntries(pc *web.Page) ([]*apiv1.InboxEntry, error) {
 	if err != nil {
 		return nil, err
 	}
-	// "All" leaves out what has arrived or changed since the page was made, because nobody has seen it.
+	// "All" leaves out entries that are newer than the page or have changed, because nobody has seen them.
 	newestShown, _ := strconv.ParseUint(pc.PostForm.Get("all_until"), 10, 64)
 	filter := pc.URL.Query().Get("what")
 	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool {

@@ -25,7 +25,7 @@ func requestForm(l web.Locale) []web.Field {
 
 type requestView struct {
 	Form     []web.Field
-	Unsigned *web.Plan // what a request asks for that the CA has not signed
+	Unsigned *web.Plan // the contents of a request that the CA has not signed
 	HasNode  bool
 	Answer   *answeredRequest
 	Number   string // of Answer

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Command is what one command of [Counter.Reporter] has done to listings.
+// Command describes the changes to listings by one command of [Counter.Reporter].
 type Command struct {
 	Leaf   uint64
 	AtMs   int64
@@ -59,7 +59,7 @@ func (c *Counts) addCommandOf(reporter risk.ID, index uint64, leaf *risk.Leaf, c
 	c.commands = append(c.commands, out)
 }
 
-// suspension counts what one command has suspended of the listings of one leaf. Resuming is negative.
+// suspension counts the listings of one leaf that one command has suspended. Resuming is negative.
 type suspension struct {
 	leaf  uint64
 	count int

@@ -181,7 +181,7 @@ func (h *Handlers) undo(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	request.SkipsPreview = true // the undo itself finds what cannot be undone
+	request.SkipsPreview = true // the undo itself finds the changes that cannot be undone
 	work := func(ctx context.Context, task *web.Task) (_ any, err error) {
 		out := &undoTask{request: request, Result: &client.UndoResult{}, Act: act}
 		if out.Undo, err = request.plan(ctx, pc.Locale, task); err != nil {

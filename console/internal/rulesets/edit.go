@@ -178,7 +178,7 @@ func (h *Handlers) publishSource(pc *web.Page, source []byte) (uint32, error) {
 	return version, nil
 }
 
-// refuseOutdatedText keeps the form for a new rule from dropping what a colleague has put in force meanwhile.
+// refuseOutdatedText keeps the form for a new rule from dropping rules that a colleague has activated meanwhile.
 func (h *Handlers) refuseOutdatedText(pc *web.Page) error {
 	after := pc.PostForm.Get("after")
 	if after == "" {

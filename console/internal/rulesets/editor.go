@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// editor is the text of a rule set, with what is wrong at its lines.
+// editor is the text of a rule set, with the errors of each line.
 type editor struct {
 	Source   string
 	Problems []ruleProblem
@@ -63,7 +63,7 @@ func (e *editor) newProblem(line, column int, rule, text string) ruleProblem {
 	return view
 }
 
-// problemText returns what is wrong, without the place.
+// problemText returns the error message without its position.
 func problemText(l web.Locale, p *rules.Problem) string {
 	placeless := *p
 	placeless.Rule, placeless.Line, placeless.Column = "", 0, 0

@@ -173,7 +173,7 @@ func appendRule(source []byte, rule *ruleText) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// withoutLines words problems for somebody who does not see the text.
+// withoutLines leaves line numbers out of errors, because the form does not show the text.
 func withoutLines(l web.Locale, err error) error {
 	if problems, ok := errors.AsType[rules.Problems](err); ok {
 		return web.Errorf("The rule cannot run: %s", problemText(l, problems[0]))

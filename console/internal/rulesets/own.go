@@ -146,7 +146,7 @@ func planNewOwnSet(pc *web.Page, plan *web.Plan, source []byte) error {
 	return nil
 }
 
-// previewOwnRules goes on with the text, tries it, or shows what it would change.
+// previewOwnRules shows the editor, a trial of the rules, or their changes.
 func (h *Handlers) previewOwnRules(pc *web.Page) error {
 	source := submittedSource(pc)
 	switch pc.PostForm.Get("do") {

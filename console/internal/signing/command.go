@@ -31,7 +31,7 @@ type Command struct {
 	HiddenFields   []web.Field // all of the command's parameters
 	EditableFields []web.Field
 	Steps          []web.ViewLink // other commands that the user can choose instead
-	Hint           string         // what the user has to fill in
+	Hint           string         // names the values that the user has to fill in
 	ExtraWarnings  []string       // shown after the warnings from package explain
 	Err            error
 	AfterSend      func(context.Context) error // optional; called once the command is accepted

@@ -155,7 +155,7 @@ func (pc *Page) readFormFile(name string, limit int64) (text []byte, filename st
 	return text, header.Filename, err
 }
 
-// Filled returns a copy of fields with what the user has entered. Other fields keep their defaults.
+// Filled returns a copy of fields with the submitted values. Other fields keep their defaults.
 func (pc *Page) Filled(fields ...Field) []Field {
 	filled, input := slices.Clone(fields), pc.Input()
 	for i, f := range filled {
@@ -199,7 +199,7 @@ func (pc *Page) OpenTable(open func(io.Reader, client.RowOptions) (*client.RowRe
 	return open(bytes.NewReader(pc.File.Content), options)
 }
 
-// TableNotes says what was left out of a table that has been read, and what was assumed.
+// TableNotes lists the skipped parts of a table, and the assumptions made in reading it.
 func (l Locale) TableNotes(rows *client.RowReader) (notes []string) {
 	skipped := rows.SkippedByReason()
 	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
