@@ -2,6 +2,7 @@ package rulesets
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,26 @@ type formFact struct {
 	Name, Label string
 	Values      []web.Option // empty if there are too many to list
 	kind        valueKind
+	presence    presenceTest
+}
+
+// presenceTest tells a fact's real values from the one that it has if a check lacks it. It is zero
+// if there is no such value.
+type presenceTest struct {
+	suffix    string   // CEL that follows the fact's name
+	operators []string // the comparisons that would match a missing fact
+}
+
+func atLeast(lowest int64) presenceTest {
+	return presenceTest{fmt.Sprintf(" >= %d", lowest), []string{"!=", "<", "<="}}
+}
+
+func atMost(highest int64) presenceTest {
+	return presenceTest{fmt.Sprintf(" <= %d", highest), []string{"!=", ">", ">="}}
+}
+
+func otherThan(missing string) presenceTest {
+	return presenceTest{" != " + strconv.Quote(missing), []string{"!="}}
 }
 
 type factGroup struct {
@@ -39,13 +60,13 @@ type factGroup struct {
 func factGroups(l web.Locale, declared []*rules.Declaration) []factGroup {
 	groups := []factGroup{{l.Translate("The payment"), []formFact{
 		{Name: "payment.amount", Label: l.Translate("Amount"), kind: money},
-		wordFact(l, "payment.channel", l.Translate("Channel"), risk.Channels.Words()),
-		wordFact(l, "payment.scene", l.Translate("Scene"), risk.Scenes.Words()),
-		{Name: "payment.mcc", Label: l.Translate("Merchant category code"), kind: word},
-		{Name: "payment.country", Label: l.Translate("Country of acceptance"), kind: word},
-		{Name: "payment.payer_country", Label: l.Translate("Country of the payer's account"), kind: word},
-		{Name: "payment.hour", Label: l.Translate("Hour of the day, 0 to 23")},
-		{Name: "payment.weekday", Label: l.Translate("Day of the week, 1 is Monday")},
+		wordFact(l, "payment.channel", l.Translate("Channel"), risk.Channels.Words(), ""),
+		wordFact(l, "payment.scene", l.Translate("Scene"), risk.Scenes.Words(), ""),
+		{Name: "payment.mcc", Label: l.Translate("Merchant category code"), kind: word, presence: otherThan("")},
+		{Name: "payment.country", Label: l.Translate("Country of acceptance"), kind: word, presence: otherThan("")},
+		{Name: "payment.payer_country", Label: l.Translate("Country of the payer's account"), kind: word, presence: otherThan("")},
+		{Name: "payment.hour", Label: l.Translate("Hour of the day, 0 to 23"), presence: atLeast(0)},
+		{Name: "payment.weekday", Label: l.Translate("Day of the week, 1 is Monday"), presence: atLeast(0)},
 	}},
 		subjectFacts(l, "payer", l.SubjectLabel("payer", "")),
 		subjectFacts(l, "payee", l.SubjectLabel("payee", "")),
@@ -56,19 +77,36 @@ func factGroups(l web.Locale, declared []*rules.Declaration) []factGroup {
 	}
 	own := factGroup{Label: l.Translate("Our own facts")}
 	for _, d := range declared {
-		fact := formFact{Name: risk.FactPrefix + d.Name, Label: cmp.Or(l.Localize(d.MeaningEN, d.MeaningZH), d.Name)}
-		if words, isList := strings.CutPrefix(d.Type(), "["); isList {
-			fact = wordFact(l, fact.Name, fact.Label, strings.Split(strings.TrimSuffix(words, "]"), ", "))
-		} else if d.Type() == "bool" {
-			fact = boolFact(l, fact.Name, fact.Label)
-		}
-		own.Facts = append(own.Facts, fact)
+		own.Facts = append(own.Facts, ownFact(l, d))
 	}
 	return append(groups, own)
 }
 
-func wordFact(l web.Locale, name, label string, words []string) formFact {
+func ownFact(l web.Locale, d *rules.Declaration) formFact {
+	name, label := risk.FactPrefix+d.Name, cmp.Or(l.Localize(d.MeaningEN, d.MeaningZH), d.Name)
+	if words, isList := strings.CutPrefix(d.Type(), "["); isList {
+		return wordFact(l, name, label, strings.Split(strings.TrimSuffix(words, "]"), ", "), d.Default())
+	}
+	if d.Type() == "bool" {
+		return boolFact(l, name, label)
+	}
+	var lowest, highest, missing int64
+	_, _ = fmt.Sscanf(d.Type()+" "+d.Default(), "%d..%d %d", &lowest, &highest, &missing) // the set has compiled
+	fact := formFact{Name: name, Label: label}
+	switch {
+	case missing < lowest:
+		fact.presence = atLeast(lowest)
+	case missing > highest:
+		fact.presence = atMost(highest)
+	}
+	return fact
+}
+
+func wordFact(l web.Locale, name, label string, words []string, missing string) formFact {
 	fact := formFact{Name: name, Label: label, kind: word}
+	if !slices.Contains(words, missing) {
+		fact.presence = otherThan(missing)
+	}
 	for _, value := range words {
 		fact.Values = append(fact.Values, web.Option{Value: value, Text: l.TermLabel(value)})
 	}
@@ -156,16 +194,13 @@ func (c comparison) term(fact formFact, currency string) (string, error) {
 	}
 	literal, err := fact.literal(c.Value, currency)
 	term := fact.Name + " " + c.Operator + " " + literal
-	isTime := fact.Name == "payment.hour" || fact.Name == "payment.weekday"
 	switch {
 	case fact.kind == yesOrNo && (literal == "true") == (c.Operator == "=="):
 		return fact.Name, err
 	case fact.kind == yesOrNo:
 		return "!" + fact.Name, err
-	case fact.kind == word && c.Operator == "!=" && strings.HasPrefix(fact.Name, "payment."): // a payment may lack the field
-		return fact.Name + ` != "" && ` + term, err
-	case isTime && (c.Operator[0] == '<' || c.Operator == "!="): // an unknown time is -1
-		return fact.Name + " >= 0 && " + term, err
+	case slices.Contains(fact.presence.operators, c.Operator):
+		return fact.Name + fact.presence.suffix + " && " + term, err
 	}
 	return term, err
 }

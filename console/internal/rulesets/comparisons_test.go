@@ -13,6 +13,8 @@ on_error: {pre: step_up, in: step_up, post: observe}
 rules: []
 facts:
   age: {type: 0..400, default: -1, meaning: {en: age, zh: 账龄}}
+  rank: {type: -9..9, default: 99, meaning: {en: rank, zh: 排名}}
+  tries: {type: 0..9, default: 0, meaning: {en: tries, zh: 次数}}
   kyc: {type: [none, full], default: unknown, meaning: {en: level, zh: 等级}}
   first: {type: bool, default: false, meaning: {en: first, zh: 首笔}}
 `
@@ -55,6 +57,29 @@ func TestTypedTextDoesNotBecomeCode(t *testing.T) {
 	} {
 		got, err := condition([]comparison{row}, factGroups(web.Locale{}, nil), "CNY")
 		if got != want || (err != nil) != (want == "") {
+			t.Errorf("%v: got %q, %v; want %q", row, got, err, want)
+		}
+	}
+}
+
+func TestAComparisonDoesNotMatchAMissingFact(t *testing.T) {
+	program, err := rules.CompileOwn([]byte(setWithFacts))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for row, want := range map[comparison]string{
+		{1, "facts.age", "<", "7"}:       "facts.age >= 0 && facts.age < 7",
+		{1, "facts.age", "!=", "7"}:      "facts.age >= 0 && facts.age != 7",
+		{1, "facts.age", ">", "7"}:       "facts.age > 7",
+		{1, "facts.age", "==", "-1"}:     "facts.age == -1",
+		{1, "facts.rank", ">=", "7"}:     "facts.rank <= 9 && facts.rank >= 7",
+		{1, "facts.rank", "<", "7"}:      "facts.rank < 7",
+		{1, "facts.tries", "<", "3"}:     "facts.tries < 3", // its default is an ordinary value
+		{1, "facts.kyc", "!=", "full"}:   `facts.kyc != "unknown" && facts.kyc != "full"`,
+		{1, "payment.mcc", "!=", "5411"}: `payment.mcc != "" && payment.mcc != "5411"`,
+	} {
+		got, err := condition([]comparison{row}, factGroups(web.Locale{}, program.Set().Facts), "CNY")
+		if got != want || err != nil {
 			t.Errorf("%v: got %q, %v; want %q", row, got, err, want)
 		}
 	}
