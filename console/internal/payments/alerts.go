@@ -417,12 +417,25 @@ func (g *AlertGroup) id() string { return groupID(g.Newest) }
 
 func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
 
+// paymentKey tells the payments of alerts apart: by transaction id or, without one, by time and amount.
+type paymentKey struct {
+	transaction, currency string
+	checkedAtMs, amount   int64
+}
+
+func paymentKeyOf(a *apiv1.Alert) paymentKey {
+	if a.TransactionId != "" {
+		return paymentKey{transaction: a.TransactionId}
+	}
+	return paymentKey{currency: a.Currency, checkedAtMs: a.CheckedAtMs, amount: a.Amount}
+}
+
 // GroupAlerts groups alerts by cause, newest group first. An alert that a stopped payment can now
 // proceed is dropped if a later alert shows that a listing applies to that payment.
 func GroupAlerts(alerts []*apiv1.Alert) (groups []*AlertGroup) {
 	type payment struct {
-		id, transaction string
-		checkedAtMs     int64
+		groupID string
+		paymentKey
 	}
 	groupsByID := map[string]*AlertGroup{}
 	isSeen := map[payment]bool{}
@@ -443,10 +456,7 @@ func GroupAlerts(alerts []*apiv1.Alert) (groups []*AlertGroup) {
 			groupsByID[id] = g
 			groups = append(groups, g)
 		}
-		p := payment{id, a.TransactionId, 0}
-		if a.TransactionId == "" {
-			p.checkedAtMs = a.CheckedAtMs
-		}
+		p := payment{id, paymentKeyOf(a)}
 		if !isSeen[p] {
 			isSeen[p] = true
 			g.Payments = append(g.Payments, a)

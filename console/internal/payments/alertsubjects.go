@@ -3,7 +3,6 @@ package payments
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -42,13 +41,10 @@ func groupBySubject(groups []*AlertGroup) (subjects [][]*AlertGroup) {
 // mergeGroups returns a group in which each payment of the groups stands once.
 func mergeGroups(groups []*AlertGroup) *AlertGroup {
 	merged := &AlertGroup{Newest: groups[0].Newest}
-	isSeen := map[string]bool{}
+	isSeen := map[paymentKey]bool{}
 	for _, group := range groups {
 		for _, payment := range group.Payments {
-			key := payment.TransactionId
-			if key == "" {
-				key = "\x00" + strconv.FormatInt(payment.CheckedAtMs, 10)
-			}
+			key := paymentKeyOf(payment)
 			if !isSeen[key] {
 				isSeen[key] = true
 				merged.Payments = append(merged.Payments, payment)
