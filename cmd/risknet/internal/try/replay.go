@@ -96,7 +96,7 @@ give the same results on every machine.`,
 	o.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
 	o.life = cli.PeriodFlag(cmd, "life", 28*24*time.Hour,
 		"how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
-	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
+	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the extra rule that stops amounts above 220, which fits only simulated payments")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
 	flags.StringArrayVar(&o.columns, "column", nil, "read a column as a field, written as `name=field`, such as at=time; the fields are time, customer, terminal, amount, fraud and scenario; may be repeated")
