@@ -11,7 +11,7 @@ const methodText = `
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 
-This command has written this page, on %s. It adds to the [raw results](../../testnet/chaos/results.jsonl), which have the seeds; delete them to measure anew.
+This command has written this page, on %s. It adds to the [raw results](../../testnet/chaos/results.jsonl), which have the seeds; delete them to measure anew. [Its options](../../testnet/chaos/doc.go) repeat one row or one seed.
 
 Three or five real nodes run on one machine. Writers add and lift listings, and a reader at each node sends checks. A fault is injected and removed. Then each node is compared with every acknowledgement, and with the other nodes. A violation breaks one of these:
 
@@ -41,7 +41,7 @@ func Page(all []Result, points []string) string {
 	var page strings.Builder
 	fmt.Fprintf(&page, "# Reliability\n\nNetworks with injected faults had **%d runs, with %d violations** of the [invariants](#method). Every run that was begun is counted; %d could not be completed.\n\n",
 		total.Runs, total.violationCount(), len(total.Errors))
-	page.WriteString("A network is healthy when all nodes agree and a new report is accepted. The times count from the end of the fault, and leave out the start of a killed node.\n\n")
+	page.WriteString("A network is healthy when all nodes agree and a new report is accepted. The times count from the end of the fault. A kill or a pause ends when the node reports ready again, so its start and any election are not in the table.\n\n")
 	writeFaultTable(&page, realRows)
 	page.WriteString("\n![time until the network is healthy, for each run](reliability.svg)\n\n")
 	writeUnrecovered(&page, realRows)
@@ -79,6 +79,8 @@ func writeFaultTable(page *strings.Builder, rows []Result) {
 			fmt.Fprintf(page, "| %s | %s | not run: %s | | | |\n", r.What, r.Row, r.Skipped)
 		case len(r.HealMillis) == 0:
 			fmt.Fprintf(page, "| %s | %s | %d | %d | | |\n", r.What, r.Row, r.Runs, r.violationCount())
+		case len(r.HealMillis) < r.Runs:
+			fmt.Fprintf(page, "| %s | %s | %d | %d | only %d recovered | never |\n", r.What, r.Row, r.Runs, r.violationCount(), len(r.HealMillis))
 		default:
 			fmt.Fprintf(page, "| %s | %s | %d | %d | %s | %s |\n", r.What, r.Row, r.Runs, r.violationCount(),
 				formatMillis(Percentile(r.HealMillis, 0.5)), formatMillis(Percentile(r.HealMillis, 1)))

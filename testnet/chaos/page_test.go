@@ -29,7 +29,7 @@ func TestRowsMeasuredInSeveralGoesAreOneRowOfThePage(t *testing.T) {
 	}
 	page := Page(all, []string{"store: a", "store: b"})
 	for _, want := range []string{
-		"| SIGKILL | kill | 26 | 3 | 0.90 s | 0.90 s |", "26 runs, with 3 violations", "1 could not be completed", "- kill: run 1: no start.",
+		"| SIGKILL | kill | 26 | 3 | only 2 recovered | never |", "26 runs, with 3 violations", "1 could not be completed", "- kill: run 1: no start.",
 		"In 24 of 26 runs of `kill`, the network did not recover",
 		"each of the 2 at least 0 times", "not run: no loop devices", "within 1.50 s", "violation of I7 on n2: x was answered clear",
 	} {
