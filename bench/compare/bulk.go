@@ -9,7 +9,7 @@ import (
 
 // badgerPeerName is the peer of what ends in badger: one store that nobody shares, with as
 // many entries of 100 bytes, and nothing of the law, the ledger and the filter.
-const badgerPeerName = "badger alone, once"
+const badgerPeerName = "Badger"
 
 // cuts are settings by which a small network sends images and not its log, as one does
 // that has lived for long.
@@ -28,14 +28,15 @@ func (n *network) takeIn(ctx context.Context, until int) (taken, error) {
 	return taken{time.Since(began).Seconds(), highest()}, err
 }
 
-// millionTrials import a million through consensus, each time into a new network of
-// three, and let one more node into such a network.
-func millionTrials(o options) []trial {
-	imports := trial{rows: []row{
-		{name: "import-1m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.importListingCount), peer: badgerPeerName, unit: "s", maxResult: 20},
-		{name: "import-1m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", maxResult: 1536},
+// importTrial imports a million through consensus, each time into a new network of three.
+func importTrial(o options) trial {
+	return trial{maxRuns: slowTrialRuns, rows: []row{
+		{name: "import-1m", peer: badgerPeerName, unit: "s"},
+		{name: "import-1m-anon", unit: "MiB"},
+		{name: "import-1m-floor", peer: "three Badgers", unit: "s"},
+		{name: "import-1m-floor-one", peer: "three Badgers", unit: "s"},
 	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
-		theirs, err := measureBadger(ctx, o.importListingCount)
+		theirs, err := measureImportPeers(ctx, o.importListingCount)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -46,11 +47,19 @@ func millionTrials(o options) []trial {
 		defer program.remove()
 		defer n.close()
 		t, err := n.takeIn(ctx, o.importListingCount)
-		return valuesByRow{"import-1m": theirs.Load}, valuesByRow{"import-1m": t.seconds, "import-1m-anon": t.anon}, err
+		ours := valuesByRow{"import-1m-anon": t.anon}
+		for name := range theirs {
+			ours[name] = t.seconds
+		}
+		return theirs, ours, err
 	}}
-	return []trial{imports, importLowerBoundTrial(o), joinTrial(&network{size: 3, environment: cuts}, o.importListingCount,
-		row{name: "image-1m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.importListingCount), peer: badgerPeerName, unit: "s", maxResult: 6},
-		row{name: "image-1m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", maxResult: 1536})}
+}
+
+// millionTrials are of three nodes with a million listings.
+func (n *network) millionTrials(o options) []trial {
+	join := joinTrial(n, o.importListingCount, "image-1m", measureBadger)
+	join.maxRuns = slowTrialRuns
+	return n.having(o.importListingCount, n.restTrial("rest-1m"), join)
 }
 
 // fresh starts a network of its own.
@@ -68,25 +77,12 @@ func fresh(ctx context.Context, n *network) (*network, *program, error) {
 
 // joinTrial lets a new node into a network of so many listings, while all others are
 // asked and judged.
-func joinTrial(n *network, count int, seconds, anon row) trial {
+func joinTrial(n *network, count int, name string, measurePeer func(context.Context, int) (badgerTimes, error)) trial {
+	seconds := row{name: name, peer: badgerPeerName, unit: "s"}
+	anon := row{name: name + "-anon", unit: "MiB"}
 	return trial{rows: []row{seconds, anon},
-		prepare: func(ctx context.Context) (func(), error) {
-			if n.client != nil { // somebody else started it
-				return func() {}, nil
-			}
-			_, program, err := fresh(ctx, n)
-			if err != nil {
-				return nil, err
-			}
-			done := func() { n.close(); program.remove() }
-			if err := n.list(ctx, count); err != nil {
-				done()
-				return nil, err
-			}
-			return done, n.idle(ctx)
-		},
 		measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
-			theirs, err := n.besideBadger(ctx, count)
+			theirs, err := measurePeer(ctx, count)
 			if err != nil {
 				return nil, nil, err
 			}

@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strconv"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -24,56 +27,81 @@ func (n *network) sampleAnswer(ctx context.Context) ([]byte, error) {
 	return answer.MarshalVT()
 }
 
-// checkTrials returns the benchmarks of payment checks over gRPC with TLS. Each check has six
-// unlisted subjects, and the node has 100 rules.
-func (n *network) checkTrials(opts options) []trial {
-	streamLatency := row{name: "stream-p99", what: "the same, p99 of a message", peer: echoPeerName, unit: "ms", maxResult: 5}
-	return []trial{
-		n.checkTrial(opts, checkLoads["unary"], row{name: "unary", what: "one call a check, 50 callers", minRatio: 0.8}),
-		n.checkTrial(opts, checkLoads["stream"], row{name: "stream", what: "one message a check, 64 in flight", minResult: 172_000}, streamLatency),
-		n.checkTrial(opts, checkLoads["batch"], row{name: "batch", what: "64 checks a message, tokens given", minResult: 450_000}),
-		n.checkTrial(opts, checkLoads["raw"], row{name: "raw", what: "64 checks a message, raw identifiers", minResult: 200_000}),
-		n.jsonTrial(opts),
+// checkTrial compares the transports, all with TLS. Each check has six unlisted subjects, and the
+// node has 100 rules. One run measures them all, so that their figures can be compared.
+func (n *network) checkTrial(opts options) trial {
+	transports := []string{"json", "unary", "stream", "batch", "raw"}
+	rows := []row{{name: "stream-p99", peer: echoPeerName, unit: "ms"}, {name: "batch-redis", peer: "Redis", unit: "checks/s"}}
+	for _, name := range transports {
+		rows = append(rows, row{name: name, peer: echoPeerName, unit: "checks/s"})
 	}
+	return trial{rows: rows, measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
+		theirs, ours = valuesByRow{}, valuesByRow{}
+		for _, name := range transports {
+			load := checkLoads[name]
+			load.Duration, load.Subjects = opts.runDuration, subjectsPerCheck
+			echo, err := n.loadEcho(ctx, load)
+			if err != nil {
+				return nil, nil, err
+			}
+			node, err := n.sendLoad(ctx, load)
+			if err != nil {
+				return nil, nil, err
+			}
+			theirs.addLoad(name, echo)
+			ours.addLoad(name, node)
+		}
+		ours["batch-redis"] = ours["batch"]
+		rate, err := redisChecksPerSecond(ctx, opts.redisSetSize)
+		if _, isMissing := errors.AsType[errMissing](err); isMissing {
+			return theirs, ours, nil
+		}
+		theirs["batch-redis"] = rate
+		return theirs, ours, err
+	}}
 }
 
 // checkLoads maps the name of a report row to the load generator's settings.
 var checkLoads = map[string]client.Load{
-	"unary": {Mode: "unary"}, "stream": {Mode: "stream", Callers: 16}, "batch": {Mode: "batch"}, "raw": {Mode: "batch", Raw: true},
+	"json":   {Mode: "json", Raw: true},
+	"unary":  {Mode: "unary"},
+	"stream": {Mode: "stream", Callers: 16},
+	"batch":  {Mode: "batch"},
+	"raw":    {Mode: "batch", Raw: true},
 }
 
-const echoPeerName = "a bare gRPC echo"
+const echoPeerName = "echo"
 
-// checkTrial returns a benchmark that sends the same load first to an echo server and then to the
-// node. The throughput row reports checks per second. The optional latency row reports the 99th
-// percentile of a message's round-trip time.
-func (n *network) checkTrial(opts options, baseLoad client.Load, throughput row, latency ...row) trial {
-	throughput.peer, throughput.unit = echoPeerName, "checks/s"
-	baseLoad.Duration, baseLoad.Subjects = opts.runDuration, subjectsPerCheck
-	address := ""
-	measureAt := func(ctx context.Context, target string) (valuesByRow, error) {
-		load := baseLoad
-		load.Address = target
-		result, err := n.client.Load(ctx, load)
-		if err == nil && result.Errors > 0 {
-			err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
-		}
-		results := valuesByRow{throughput.name: float64(result.Checks) / result.Seconds}
-		for _, p99 := range latency {
-			results[p99.name] = float64(result.Percentile(99).Microseconds()) / 1000
-		}
-		return results, err
+// addLoad adds the checks per second, and the 99th percentile of a message's round trip in ms.
+func (v valuesByRow) addLoad(name string, result client.LoadResult) {
+	v[name] = float64(result.Checks) / result.Seconds
+	v[name+"-p99"] = result.Percentile(99).Seconds() * 1000
+}
+
+// sendLoad fails if a check does.
+func (n *network) sendLoad(ctx context.Context, load client.Load) (client.LoadResult, error) {
+	result, err := n.client.Load(ctx, load)
+	if err == nil && (result.Errors > 0 || result.Checks == 0) {
+		err = fmt.Errorf("%d checks failed, and %d were answered", result.Errors, result.Checks)
 	}
-	return trial{rows: append([]row{throughput}, latency...),
-		prepare: func(ctx context.Context) (stop func(), err error) {
-			address, stop, err = n.startEcho(ctx)
-			return stop, err
-		},
-		measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
-			if theirs, err = measureAt(ctx, address); err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", echoPeerName, err)
-			}
-			ours, err = measureAt(ctx, "")
-			return theirs, ours, err
-		}}
+	return result, err
+}
+
+// loadEcho sends a load to an echo server. It first lets the node finish its background work, which
+// would slow the echo server down.
+func (n *network) loadEcho(ctx context.Context, load client.Load) (client.LoadResult, error) {
+	if err := n.idleFor(ctx, time.Second); err != nil {
+		return client.LoadResult{}, err
+	}
+	address, stop, err := n.startEcho(ctx, "-json="+strconv.FormatBool(load.Mode == "json"))
+	if err != nil {
+		return client.LoadResult{}, err
+	}
+	defer stop()
+	load.Address = address
+	result, err := n.sendLoad(ctx, load)
+	if err != nil {
+		return result, fmt.Errorf("%s: %w", echoPeerName, err)
+	}
+	return result, nil
 }

@@ -8,7 +8,9 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"log"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"time"
@@ -77,6 +79,22 @@ func (e *echoServer) serve(ctx context.Context) error {
 	apiv1.RegisterChecksServer(server, service)
 	defer context.AfterFunc(ctx, server.Stop)()
 	return server.Serve(listener)
+}
+
+// serveJSON responds to every request with answer.
+func (e *echoServer) serveJSON(ctx context.Context, config *tls.Config, answer []byte) error {
+	server := &http.Server{Addr: e.listen, TLSConfig: config, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = w.Write(answer)
+	})}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
+	if err := server.ListenAndServeTLS("", ""); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
 }
 
 type echoService struct {

@@ -1,6 +1,5 @@
-// Command compare benchmarks risknet against its performance targets, and against alternatives that
-// a user could choose. It writes the report bench/compare/results.md, with one row for each
-// measurement; docs/results/speed.md quotes from it, and a test compares the two.
+// Command compare benchmarks risknet beside alternatives that a user could choose. It writes the
+// page docs/results/speed.md from page.tmpl, with its plot and its raw results.
 //
 // Both sides of a row are measured on the same machine in the same run, so their ratio is
 // meaningful even if the machine is busy.
@@ -14,20 +13,26 @@
 // end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If Redis
 // is unavailable, the report marks the row as not measured.
 //
-// All rows together take about an hour, 20 GB of disk space and 12 GB of memory. With --rows, only
-// the named rows are measured, and the report keeps the latest figures of the other rows.
+// Run it on Linux, at the top of the repository. All rows together take about 100 minutes, 20 GB of disk
+// space and 12 GB of memory, and replace the saved results. With --rows, the new runs are added to
+// the saved ones, so that a repetition hides no failure.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
+
+const manualPage = "docs/results/speed.md"
 
 type options struct {
 	rows               string
@@ -43,22 +48,26 @@ type options struct {
 func main() {
 	var opts options
 	flag.StringVar(&opts.rows, "rows", "", "comma-separated names of the report rows to measure (default all)")
-	flag.IntVar(&opts.runCount, "goes", 5, "number of runs per row, alternating risknet and its baseline; the median is reported")
-	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "duration of one measurement")
+	flag.IntVar(&opts.runCount, "goes", 5, "number of runs per row, alternating risknet and its peer; slow rows have at most three, or one")
+	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "duration of one run; the realistic load runs twelve times as long")
 	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "size of the set that the Redis benchmarks query")
 	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks, and of customers in the realistic load")
 	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "number of listings in the largest benchmarks")
 	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "number of answers to verify under load")
-	flag.StringVar(&opts.out, "out", "bench/compare/results.md", "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
+	flag.StringVar(&opts.out, "out", manualPage, "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
 	otherProgram := flag.String("against", "", "compare this version with another risknet `program`, and print the results for benchstat")
 	reportOnly := flag.Bool("report", false, "write the report from saved results, without measuring")
 	echo := echoFlags()
 	flag.Parse()
-	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
+	if flag.NArg() > 0 { // later flags, such as --out, would be ignored
+		fmt.Fprintf(os.Stderr, "compare: unexpected argument %q; separate rows with commas\n", flag.Arg(0))
+		os.Exit(2)
+	}
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer cancel()
 	run := func() error { return runBenchmarks(ctx, opts) }
 	if *reportOnly {
-		run = func() error { return writeReport(opts) }
+		run = func() error { return rewriteReport(opts.out) }
 	}
 	if *otherProgram != "" {
 		run = func() error { return compareWithBinary(ctx, opts, *otherProgram) }
@@ -72,32 +81,62 @@ func main() {
 	}
 }
 
+func rewriteReport(pagePath string) error {
+	saved, err := loadMeasurement(pagePath)
+	if err != nil {
+		return err
+	}
+	if saved.Machine == "" {
+		return fmt.Errorf("%s has no results; measure first", saved.siblingPath(".jsonl"))
+	}
+	return saved.writeReport()
+}
+
 func runBenchmarks(ctx context.Context, opts options) error {
+	if err := opts.validate(); err != nil {
+		return err
+	}
+	results, err := openMeasurement(opts)
+	if err != nil {
+		return err
+	}
 	program, err := build(ctx)
 	if err != nil {
 		return err
 	}
 	defer program.remove()
-	suites, known := suitesOf(opts), map[string]bool{}
-	for _, s := range suites {
-		for _, t := range s.trials {
-			for _, r := range t.rows {
-				known[r.name] = true
-			}
+	for _, s := range suitesOf(opts) {
+		if err = s.run(ctx, opts, program, results); err != nil {
+			break
 		}
 	}
-	wanted := func(name string) bool { return opts.rows == "" || slices.Contains(strings.Split(opts.rows, ","), name) }
-	for name := range strings.SplitSeq(opts.rows, ",") {
-		if name != "" && !known[name] {
-			return fmt.Errorf("rows: unknown row %q", name)
+	if len(results.results) == 0 {
+		return err
+	}
+	if err == nil && results.newFailures > 0 {
+		err = fmt.Errorf("%d of the runs failed; see above", results.newFailures)
+	}
+	return errors.Join(err, results.writeReport())
+}
+
+func (o *options) validate() error {
+	known := rowNames()
+	for name := range strings.SplitSeq(o.rows, ",") {
+		if name != "" && !slices.Contains(known, name) {
+			return fmt.Errorf("rows: unknown row %q; choose from %s", name, strings.Join(known, ", "))
 		}
 	}
-	for _, s := range suites {
-		if err := s.run(ctx, opts, program, wanted); err != nil {
-			return err
-		}
+	if o.runDuration <= 0 || min(o.runCount, o.redisSetSize, o.importListingCount, o.largeListingCount) <= 0 {
+		return errors.New("goes, for, members, million and many must be above zero")
 	}
-	return writeReport(opts)
+	if _, err := os.Stat("cmd/risknet"); err != nil {
+		return errors.New("cmd/risknet is not here; run the command at the top of the repository")
+	}
+	return os.MkdirAll(filepath.Dir(o.out), 0o755)
+}
+
+func (o *options) selects(r row) bool {
+	return o.rows == "" || slices.Contains(strings.Split(o.rows, ","), r.name)
 }
 
 // suite is a group of trials (benchmarks) that share one network. The network field is nil if they
@@ -107,13 +146,12 @@ type suite struct {
 	trials  []trial
 }
 
-// run executes the trials that have a selected row. The network starts before the first of them. It
-// saves the results after each trial, so that an interruption does not lose them.
-func (s *suite) run(ctx context.Context, opts options, program *program, wanted func(string) bool) error {
+// run executes the trials that have a selected row. The network starts before the first of them.
+func (s *suite) run(ctx context.Context, opts options, program *program, results *measurement) error {
 	started := false
 	for i := range s.trials {
 		t := &s.trials[i]
-		if !slices.ContainsFunc(t.rows, func(r row) bool { return wanted(r.name) }) {
+		if !slices.ContainsFunc(t.rows, opts.selects) {
 			continue
 		}
 		if !started && s.network != nil {
@@ -123,15 +161,11 @@ func (s *suite) run(ctx context.Context, opts options, program *program, wanted 
 			defer s.network.close()
 			started = true
 		}
-		results := t.run(ctx, opts.runCount)
-		if err := ctx.Err(); err != nil {
+		if err := t.run(ctx, opts.runCount, results); err != nil {
 			return err
 		}
-		for i := range results {
-			fmt.Println(results[i].line())
-		}
-		if err := saveResults(opts, results); err != nil {
-			return err
+		for _, r := range t.rows {
+			fmt.Println(results.find(r.name).line())
 		}
 	}
 	return nil

@@ -15,9 +15,9 @@ import (
 
 // manyTrials are of three nodes with ten million listings.
 func (n *network) manyTrials(o options) []trial {
-	imports := trial{runCount: 1, rows: []row{
-		{name: "import-10m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.largeListingCount), peer: badgerPeerName, unit: "s", maxResult: 300},
-		{name: "import-10m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", maxResult: 1536},
+	imports := trial{maxRuns: 1, rows: []row{
+		{name: "import-10m", peer: badgerPeerName, unit: "s"},
+		{name: "import-10m-anon", unit: "MiB"},
 	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {
@@ -26,42 +26,42 @@ func (n *network) manyTrials(o options) []trial {
 		t, err := n.takeIn(ctx, o.largeListingCount)
 		return valuesByRow{"import-10m": theirs.Load}, valuesByRow{"import-10m": t.seconds, "import-10m-anon": t.anon}, err
 	}}
-	join := joinTrial(n, o.largeListingCount,
-		row{name: "image-10m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.largeListingCount), peer: badgerPeerName, unit: "s"},
-		row{name: "image-10m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", maxResult: 1536})
-	join.runCount = 1
-	return n.having(o, []trial{imports, n.restTrial(o), n.restartTrial(o), join})
+	join := joinTrial(n, o.largeListingCount, "image-10m", n.besideBadger)
+	join.maxRuns = 1
+	return append([]trial{imports}, n.having(o.largeListingCount, n.restTrial("rest"), n.filterTrial(), n.restartTrial(o), join)...)
 }
 
-// having lets each trial but the first find what the first lists.
-func (n *network) having(o options, trials []trial) []trial {
-	for i := range trials[1:] {
-		prepare := trials[1+i].prepare
-		trials[1+i].prepare = func(ctx context.Context) (func(), error) {
-			if err := n.list(ctx, o.largeListingCount); err != nil {
+// having lets each trial find idle nodes with so many listings.
+func (n *network) having(listings int, trials ...trial) []trial {
+	for i := range trials {
+		trials[i].prepare = func(ctx context.Context) (func(), error) {
+			if err := n.list(ctx, listings); err != nil {
 				return nil, err
 			}
-			if err := n.idle(ctx); err != nil || prepare == nil {
-				return func() {}, err
-			}
-			return prepare(ctx)
+			return func() {}, n.idle(ctx)
 		}
 	}
 	return trials
 }
 
-// restTrial is the memory of nodes that do nothing else, once they have given back what
+// restTrial is the memory and disk of nodes that do nothing else, once they have given back what
 // the work before it took.
-func (n *network) restTrial(o options) trial {
-	return trial{runCount: 1, rows: []row{
-		{name: "rest-anon", what: fmt.Sprintf("RssAnon of a node at rest with %d listings, highest of three", o.largeListingCount), unit: "MiB", maxResult: 600},
-		{name: "filter-bytes", what: "filter and fingerprints, a listing", unit: "bytes", maxResult: 12},
-	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
-		ours := valuesByRow{}
-		var err error
-		if ours["rest-anon"], err = n.settled(ctx); err != nil {
+func (n *network) restTrial(name string) trial {
+	memory, disk := row{name: name + "-anon", unit: "MiB"}, row{name: name + "-disk", unit: "MiB"}
+	return trial{maxRuns: 1, rows: []row{memory, disk}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
+		anon, err := n.settled(ctx)
+		if err != nil {
 			return nil, nil, err
 		}
+		state, err := n.stateSize(ctx)
+		return nil, valuesByRow{memory.name: anon, disk.name: state}, err
+	}}
+}
+
+// filterTrial is the memory of the filter and the fingerprints, for one listing.
+func (n *network) filterTrial() trial {
+	return trial{maxRuns: 1, rows: []row{{name: "filter-bytes", unit: "bytes"}}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
+		ours := valuesByRow{}
 		for _, node := range n.nodes {
 			bytes, err := n.metric(ctx, node, "risknet_filter_bytes")
 			if err != nil {
@@ -80,9 +80,9 @@ func (n *network) restTrial(o options) trial {
 // restartTrial kills a node and starts it again: how soon it answers, and how soon as
 // fast as before.
 func (n *network) restartTrial(o options) trial {
-	return trial{rows: []row{
-		{name: "restart-right", what: fmt.Sprintf("SIGKILL with %d listings, from the new process to right answers; theirs is to open it and see all keys", o.largeListingCount), peer: badgerPeerName, unit: "s", maxResult: 2},
-		{name: "restart-fast", what: "the same, to nine tenths of the speed of before", unit: "s", maxResult: 20},
+	return trial{maxRuns: slowTrialRuns, rows: []row{
+		{name: "restart-right", peer: badgerPeerName, unit: "s"},
+		{name: "restart-fast", unit: "s"},
 	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {

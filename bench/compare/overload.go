@@ -15,8 +15,8 @@ import (
 func (n *network) overloadTrials(o options) []trial {
 	var trials []trial
 	for _, mode := range []string{"unary", "stream"} {
-		goodput := row{name: "overload-" + mode, what: "asked for at twice the peak: answered, " + mode, peer: "its own peak", unit: "checks/s", minRatio: 0.9}
-		p99 := row{name: "overload-" + mode + "-p99", what: "the same, p99 of the accepted calls of a caller beside it", unit: "ms", maxResult: 20}
+		goodput := row{name: "overload-" + mode, peer: "own peak", unit: "checks/s"}
+		p99 := row{name: "overload-" + mode + "-p99", unit: "ms"}
 		trials = append(trials, trial{rows: []row{goodput, p99}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 			peak, _, err := n.besideCaller(ctx, o, mode)
 			if err != nil {

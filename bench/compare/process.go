@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/risknet/risknet/node/system"
 )
 
 // writeMembers writes members from one number up to another, one a line.
@@ -105,10 +108,12 @@ func (n *network) settled(ctx context.Context) (lowest float64, err error) {
 
 // idle waits until the nodes use next to nothing of the machine: their background work
 // is done.
-func (n *network) idle(ctx context.Context) error {
+func (n *network) idle(ctx context.Context) error { return n.idleFor(ctx, 5*time.Second) }
+
+func (n *network) idleFor(ctx context.Context, during time.Duration) error {
 	const patience = 10 * time.Minute
 	for until := time.Now().Add(patience); time.Now().Before(until); {
-		used, err := n.share(ctx, 5*time.Second)
+		used, err := n.share(ctx, during)
 		if err != nil {
 			return err
 		}
@@ -140,4 +145,37 @@ func (n *network) share(ctx context.Context, during time.Duration) (float64, err
 		before += used
 	}
 	return before / time.Since(began).Seconds(), nil
+}
+
+// describeMachine includes the memory, because a node's default settings depend on it.
+func describeMachine() string {
+	gib := float64(system.Memory()) / (1 << 30)
+	return fmt.Sprintf("%d cores (%s) and %.0f GiB", runtime.NumCPU(), cpuName(), gib)
+}
+
+func cpuName() string {
+	text, _ := os.ReadFile("/proc/cpuinfo")
+	for line := range strings.Lines(string(text)) {
+		if name, found := strings.CutPrefix(line, "model name"); found {
+			return strings.Trim(name, ":\t \n")
+		}
+	}
+	return runtime.GOARCH
+}
+
+// stateSize returns the disk space of the largest node's state, in MiB. It asks du, because Badger
+// has sparse files.
+func (n *network) stateSize(ctx context.Context) (largest float64, err error) {
+	for _, node := range n.nodes {
+		out, err := output(ctx, "du", "-sk", "--exclude=images", n.path("nodes", node.Name, "data", "state"))
+		if err != nil {
+			return 0, err
+		}
+		var kib float64
+		if _, err := fmt.Sscan(string(out), &kib); err != nil {
+			return 0, err
+		}
+		largest = max(largest, kib/1024)
+	}
+	return largest, nil
 }

@@ -11,10 +11,10 @@ import (
 // slowest of all answers by it; and what the network costs that waits for one.
 func (n *network) protectionTrials(o options) []trial {
 	reports := trial{rows: []row{
-		{name: "protect-p50", what: "report sent to one node → denied on the slowest of five, a report every 100 ms, p50", unit: "ms", maxResult: 6},
-		{name: "protect-p99", what: "the same, p99", unit: "ms", maxResult: 15},
-		{name: "lift-p50", what: "lift sent to one node → clear on the slowest of five, p50", unit: "ms", maxResult: 6},
-		{name: "lift-p99", what: "the same, p99", unit: "ms", maxResult: 15},
+		{name: "protect-p50", unit: "ms"},
+		{name: "protect-p99", unit: "ms"},
+		{name: "lift-p50", unit: "ms"},
+		{name: "lift-p99", unit: "ms"},
 	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		var out struct {
 			P50             float64 `json:"p50_ms"`
@@ -30,7 +30,7 @@ func (n *network) protectionTrials(o options) []trial {
 		}
 		return nil, valuesByRow{"protect-p50": out.P50, "protect-p99": out.P99, "lift-p50": out.LiftP50, "lift-p99": out.LiftP99}, err
 	}}
-	idle := trial{rows: []row{{name: "idle", what: "what a node of five uses while nobody asks or reports", unit: "% of a core", maxResult: 15}},
+	idle := trial{rows: []row{{name: "idle", unit: "% of a core"}},
 		prepare: func(ctx context.Context) (func(), error) { return func() {}, n.idle(ctx) },
 		measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 			used, err := n.share(ctx, 2*o.runDuration)

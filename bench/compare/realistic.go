@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/benchload"
@@ -13,39 +12,72 @@ import (
 
 // The realistic load is that of "risknet bench check --customers", on one node with default settings.
 
-// realisticRows are named "real-" and a mode of client.Load. The slowest comes first, because a node
-// saves the counters of one run during the next.
-var realisticRows = []struct{ mode, what string }{
-	{"json", "realistic, all recorded: JSON over HTTPS, 50 callers"},
-	{"unary", "realistic, all recorded: one call a check, 50 callers"},
-	{"batch", "realistic, all recorded: 64 checks a message"},
-}
+// realisticModes are modes of client.Load. Their rows have the prefix "real-".
+var realisticModes = []string{"json", "unary", "batch"}
 
 const (
-	// A rate counts if for sustainedFor no record is dropped, and at most maxUncounted of the payments are
-	// missing from the counters.
-	sustainedFor = time.Minute
-	maxUncounted = 1.0 / 10_000
-	listedShare  = 0.01
+	// A rate counts if for sustainedFactor times --for no record is dropped, and at most maxUncounted of the
+	// payments are missing from the counters.
+	sustainedFactor = 12
+	maxUncounted    = 1.0 / 10_000
+	listedShare     = 0.01
 )
 
 func (n *network) realisticTrials(o options) (trials []trial) {
-	for _, r := range realisticRows {
-		name := "real-" + r.mode
+	for _, mode := range realisticModes {
+		rate := row{name: "real-" + mode, peer: echoPeerName, unit: "checks/s"}
+		attempts := row{name: rate.name + "-attempts", unit: "attempts"}
 		trials = append(trials, trial{
-			rows: []row{{name: name, what: r.what, unit: "checks/s"}},
+			rows:    []row{rate, attempts},
+			maxRuns: slowTrialRuns,
 			prepare: func(ctx context.Context) (func(), error) {
 				return func() {}, n.prepareRealistic(ctx, o.importListingCount)
 			},
-			measure: func(ctx context.Context) (_, ours valuesByRow, err error) {
-				rate, err := highestCompleteRate(func(rate float64) (realisticRun, error) {
-					return n.runRealistic(ctx, client.Load{Mode: r.mode, Duration: sustainedFor, Rate: rate})
+			measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
+				echo, err := n.loadEcho(ctx, client.Load{Mode: mode, Duration: o.runDuration, Customers: n.customers, Hits: listedShare})
+				if err != nil {
+					return nil, nil, err
+				}
+				theirs, ours = valuesByRow{}, valuesByRow{}
+				theirs.addLoad(rate.name, echo)
+				ours[rate.name], err = highestCompleteRate(func(limit float64) (realisticRun, error) {
+					ours[attempts.name]++
+					return n.runRealistic(ctx, client.Load{Mode: mode, Duration: sustainedFactor * o.runDuration, Rate: limit})
 				})
-				return nil, valuesByRow{name: rate}, err
+				return theirs, ours, err
 			},
 		})
 	}
-	return trials
+	return append(trials, n.latencyTrial(o))
+}
+
+// latencyTrial sends JSON at a steady rate. A check's time counts from the moment for which it was scheduled.
+func (n *network) latencyTrial(o options) trial {
+	const checksPerSecond = 2000
+	percentiles := func(r client.LoadResult) valuesByRow {
+		return valuesByRow{"real-p50": r.Percentile(50).Seconds() * 1000, "real-p99": r.Percentile(99).Seconds() * 1000}
+	}
+	return trial{
+		rows: []row{{name: "real-p50", peer: echoPeerName, unit: "ms"}, {name: "real-p99", peer: echoPeerName, unit: "ms"}},
+		prepare: func(ctx context.Context) (func(), error) {
+			return func() {}, n.prepareRealistic(ctx, o.importListingCount)
+		},
+		measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
+			load := client.Load{Mode: "json", Duration: o.runDuration, Rate: checksPerSecond, Customers: n.customers, Hits: listedShare}
+			echo, err := n.loadEcho(ctx, load)
+			if err != nil {
+				return nil, nil, err
+			}
+			node, err := n.sendLoad(ctx, load)
+			if err != nil {
+				return nil, nil, err
+			}
+			if node.Refused > 0 {
+				return nil, nil, fmt.Errorf("the node refused %d checks", node.Refused)
+			}
+			return percentiles(echo), percentiles(node), nil
+		},
+	}
 }
 
 // prepareRealistic activates the rules, and lists as many devices as there are customers.
@@ -84,12 +116,9 @@ func (n *network) runRealistic(ctx context.Context, load client.Load) (run reali
 	if err != nil {
 		return run, err
 	}
-	result, err := n.client.Load(ctx, load)
+	result, err := n.sendLoad(ctx, load)
 	if err != nil {
 		return run, err
-	}
-	if result.Errors > 0 || result.Checks == 0 {
-		return run, fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
 	}
 	after, err := n.client.ServerUse(ctx)
 	checks := float64(result.Checks)

@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/risknet/risknet/client"
 )
 
 // redisTrials ask a set of so many devices through RESP, with redis-benchmark as the
@@ -19,11 +17,7 @@ import (
 func (n *network) redisTrials(o options) []trial {
 	var trials []trial
 	for _, depth := range []int{1, 16, 128} {
-		r := row{name: fmt.Sprintf("redis-%d", depth), what: fmt.Sprintf("SISMEMBER of a set of %d, pipeline %d", o.redisSetSize, depth),
-			peer: "Redis", unit: "answers/s", minRatio: 1}
-		if depth == 1 {
-			r.minRatio = 0.8
-		}
+		r := row{name: fmt.Sprintf("redis-%d", depth), peer: "Redis", unit: "answers/s"}
 		port := ""
 		t := newAlternatingTrial(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, depth, o.redisSetSize, 1) },
 			func(ctx context.Context) (float64, error) {
@@ -40,29 +34,18 @@ func (n *network) redisTrials(o options) []trial {
 		}
 		trials = append(trials, t)
 	}
-	return append(trials, n.sixTrial(o))
+	return trials
 }
 
-// sixTrial is what somebody has today who asks a Redis set for the six subjects of a
-// payment, beside batches of checks.
-func (n *network) sixTrial(o options) trial {
-	r := row{name: "batch-redis", what: "64 checks a message, tokens given, beside SMISMEMBER of six members, pipeline 128", peer: "Redis", unit: "checks/s", minRatio: 1}
-	port := ""
-	t := newAlternatingTrial(r, func(ctx context.Context) (float64, error) {
-		return redisBenchmark(ctx, port, 128, o.redisSetSize, subjectsPerCheck)
-	},
-		func(ctx context.Context) (float64, error) {
-			result, err := n.client.Load(ctx, client.Load{Mode: "batch", Duration: o.runDuration, Subjects: subjectsPerCheck})
-			if err == nil && result.Errors > 0 {
-				err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
-			}
-			return float64(result.Checks) / result.Seconds, err
-		})
-	t.prepare = func(ctx context.Context) (stop func(), err error) {
-		port, stop, err = startRedis(ctx, o.redisSetSize)
-		return stop, err
+// redisChecksPerSecond is what somebody has today who asks a Redis set for the six subjects of a
+// payment, with a pipeline of 128.
+func redisChecksPerSecond(ctx context.Context, members int) (float64, error) {
+	port, stop, err := startRedis(ctx, members)
+	if err != nil {
+		return 0, err
 	}
-	return t
+	defer stop()
+	return redisBenchmark(ctx, port, 128, members, subjectsPerCheck)
 }
 
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
@@ -133,7 +116,7 @@ func startRedis(ctx context.Context, members int) (port string, stop func(), err
 	if err := free.Close(); err != nil {
 		return "", nil, err
 	}
-	server := exec.Command("redis-server", "--port", port, "--save", "", "--appendonly", "no")
+	server := exec.Command("redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--appendonly", "no")
 	if err := server.Start(); err != nil {
 		return "", nil, err
 	}

@@ -1,131 +1,162 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
+	_ "embed"
 	"fmt"
-	"image/color"
+	"math"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
+	"strconv"
 	"strings"
+	"text/template"
 
-	"gonum.org/v1/plot"
-	"gonum.org/v1/plot/plotter"
-	"gonum.org/v1/plot/vg"
+	"github.com/risknet/risknet/explain"
 )
 
-// writeReport writes a Markdown table with the latest saved figures of all rows, in the order of
-// the suites, and a plot of the ratios. Everything from the existing report's first "## " heading
-// onward is preserved, because that part is not generated.
-func writeReport(opts options) error {
-	latest, err := loadResults(opts)
+//go:embed page.tmpl
+var pageTemplate string
+
+// writeReport writes the page and its plot.
+func (m *measurement) writeReport() error {
+	page, err := m.page()
 	if err != nil {
 		return err
 	}
-	var list []reportRow
-	for _, s := range suitesOf(opts) {
-		for _, t := range s.trials {
-			for _, r := range t.rows {
-				list = append(list, findResult(latest, r))
+	if err := m.drawPlot(); err != nil {
+		return err
+	}
+	fmt.Println("writing", m.pagePath)
+	return os.WriteFile(m.pagePath, page, 0o644)
+}
+
+func (m *measurement) page() ([]byte, error) {
+	functions := template.FuncMap{
+		"ours":     func(name string) string { return m.find(name).ourFigure() },
+		"alone":    func(name string) string { return m.find(name).cellsAlone() },
+		"beside":   func(name string) string { return m.find(name).cellsBesidePeer() },
+		"peerOnly": func(name string) string { return m.find(name).cellsOfFurtherPeer() },
+		"runs":     func(name string) string { return m.find(name).runs() },
+		"times":    func(name string, factor float64) string { return m.find(name).scaled(factor) },
+		"file":     func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
+		"growth":   growthRowName,
+		"n":        explain.FormatNumber[int],
+	}
+	var page bytes.Buffer
+	err := template.Must(template.New("page").Funcs(functions).Parse(pageTemplate)).Execute(&page, m.summary())
+	return page.Bytes(), err
+}
+
+// summary is the data of page.tmpl.
+type summary struct {
+	conditions
+	Days             string
+	SustainedSeconds float64
+	ServerCounts     []int
+	FailedRows       []string
+	HasPlot          bool
+	// LoweredRates counts the attempts at the realistic load in which the node skipped work.
+	LoweredRates int
+}
+
+func (m *measurement) summary() summary {
+	s := summary{conditions: m.conditions, ServerCounts: growthServerCounts}
+	s.SustainedSeconds = sustainedFactor * m.Seconds
+	s.HasPlot = len(m.plottedResults()) > 0
+	var days []string
+	for _, r := range m.results {
+		days = append(days, r.On)
+		if r.Begun > len(r.Ours) {
+			s.FailedRows = append(s.FailedRows, r.Row)
+		}
+		if r.Unit == "attempts" {
+			for _, attempts := range r.Ours {
+				s.LoweredRates += int(attempts) - 1
 			}
 		}
 	}
-	if err := plotRatios(list, opts.siblingPath(".svg")); err != nil {
-		return err
-	}
-	text := formatTable(opts, list)
-	if before, err := os.ReadFile(opts.out); err == nil {
-		if _, remarks, found := strings.Cut(string(before), "\n## "); found {
-			text += "\n## " + remarks
-		}
-	}
-	return os.WriteFile(opts.out, []byte(text), 0o644)
+	slices.Sort(days)
+	s.Days = strings.Join(slices.Compact(days), " and ")
+	return s
 }
 
-// reportRow is a row with its latest figures, and when and where they were measured.
-type reportRow struct {
-	measuredRow
-	day, machine string
+func (r *result) cellsAlone() string { return r.cells(r.ourFigure()) }
+
+func (r *result) cellsBesidePeer() string { return r.cells(r.ourFigure(), r.peerFigure()) }
+
+// cellsOfFurtherPeer is for a row that shares our figure with the row above it.
+func (r *result) cellsOfFurtherPeer() string { return r.cells("", r.peerFigure()) }
+
+func (r *result) cells(figures ...string) string {
+	return strings.Join(append(figures, r.runs(), "`"+r.Row+"`"), " | ")
 }
 
-// findResult returns the saved figures of a row. It ignores figures that were saved with a
-// different description, because the description includes the size of the benchmark.
-func findResult(latest []result, r row) reportRow {
-	for _, l := range latest {
-		if l.Row == r.name && (l.What == r.what || l.What == "") {
-			return reportRow{measuredRow{row: r, peerValues: l.Theirs, ourValues: l.Ours, missingReason: l.Missing}, l.On, l.Machine}
-		}
+func (r *result) ourFigure() string {
+	switch {
+	case len(r.Ours) > 0:
+		return formatSpread(r.Ours, r.Unit)
+	case r.Begun > 0:
+		return "failed"
 	}
-	return reportRow{measuredRow: measuredRow{row: r, missingReason: "not measured yet"}}
+	return cmp.Or(r.Missing, "not measured")
 }
 
-func formatTable(opts options, list []reportRow) string {
-	var b strings.Builder
-	var machines []string
-	for i := range list {
-		if m := list[i].machine; m != "" && !slices.Contains(machines, m) {
-			machines = append(machines, m)
-		}
+func (r *result) peerFigure() string {
+	switch {
+	case r.Peer == "":
+		return ""
+	case len(r.Theirs) == 0:
+		return r.Peer + ": not measured"
 	}
-	fmt.Fprintf(&b, "# Speed\n\nThe manual has [a summary](../../docs/results/speed.md) of this report.\n\nThe command `go run ./bench/compare` generates this table in about an hour. To measure only some rows, add a flag such as `--rows unary,stream`. Clients and servers shared one machine. The measurements ran on %s. Each figure is the median of several runs; the last column shows the number of runs and the date. Each run measures risknet and its peer in turn, and the ratio is the median of the per-run ratios. For time and memory, a ratio above 1 means that risknet uses more than the peer.\n\n",
-		strings.Join(machines, " and "))
-	b.WriteString("| row | what | peer | peer's result | our result | unit | ratio | target | reached | runs, day |\n|---|---|---|---|---|---|---|---|---|---|\n")
-	for i := range list {
-		m := &list[i]
-		theirs, ours, ratio, reached := "", formatValue(median(m.ourValues)), "", ""
-		if len(m.peerValues) > 0 {
-			theirs, ratio = formatValue(median(m.peerValues)), fmt.Sprintf("%.2f", m.ratio())
-		}
-		switch {
-		case m.missingReason != "":
-			ours, theirs, reached = "", "", m.missingReason
-		case m.target() != "":
-			reached = map[bool]string{true: "yes", false: "**no**"}[m.reached()]
-		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %d, %s |\n",
-			m.name, m.what, m.peer, theirs, ours, m.unit, ratio, m.target(), reached, len(m.ourValues), m.day)
-	}
-	fmt.Fprintf(&b, "\n![ratio of ours to the peer's, by row](%s)\n", filepath.Base(opts.siblingPath(".svg")))
-	return b.String()
+	return r.Peer + ": " + formatSpread(r.Theirs, r.Unit)
 }
 
-func describeMachine() string { return fmt.Sprintf("%d cores (%s)", runtime.NumCPU(), cpuName()) }
-
-func cpuName() string {
-	text, _ := os.ReadFile("/proc/cpuinfo")
-	for line := range strings.Lines(string(text)) {
-		if name, found := strings.CutPrefix(line, "model name"); found {
-			return strings.Trim(name, ":\t \n")
-		}
+func (r *result) runs() string {
+	if failed := r.Begun - len(r.Ours); failed > 0 {
+		return fmt.Sprintf("%d, **%d failed**", r.Begun, failed)
 	}
-	return runtime.GOARCH
+	return strconv.Itoa(r.Begun)
 }
 
-// plotRatios draws a bar chart of the ratios of risknet's results to the alternatives' results. It
-// omits rows that have no ratio or have an absolute upper limit.
-func plotRatios(list []reportRow, path string) error {
-	p := plot.New()
-	p.Title.Text, p.Y.Label.Text, p.Y.Min = "risknet relative to its peer", "ratio", 0
-	var ratios plotter.Values
-	var names []string
-	for i := range list {
-		if m := &list[i]; m.missingReason == "" && len(m.peerValues) > 0 && m.maxResult == 0 {
-			ratios, names = append(ratios, m.ratio()), append(names, m.name)
-		}
+func (r *result) scaled(factor float64) string {
+	if len(r.Ours) == 0 {
+		return "?"
 	}
-	if len(ratios) == 0 {
-		return nil
+	return formatValue(factor * median(r.Ours))
+}
+
+// line is what a person sees while the rest is measured.
+func (r *result) line() string {
+	return strings.TrimSuffix(r.Row+": "+r.ourFigure()+"; "+r.peerFigure(), "; ")
+}
+
+// formatSpread returns the median, and the lowest and highest value if they differ.
+func formatSpread(values []float64, unit string) string {
+	text := formatValue(median(values))
+	switch {
+	case isRate(unit):
+		text += "/s"
+	case unit == "%":
+		text += unit
+	default:
+		text += " " + unit
 	}
-	bars, err := plotter.NewBarChart(ratios, vg.Points(20))
-	if err != nil {
-		return err
+	lowest, highest := formatValue(slices.Min(values)), formatValue(slices.Max(values))
+	if lowest == highest {
+		return text
 	}
-	bars.Color = color.RGBA{R: 0x1f, G: 0x6f, B: 0xb4, A: 0xff}
-	line, err := plotter.NewLine(plotter.XYs{{X: -0.5, Y: 1}, {X: float64(len(ratios)) - 0.5, Y: 1}})
-	if err != nil {
-		return err
+	return fmt.Sprintf("%s (%s–%s)", text, lowest, highest)
+}
+
+func isRate(unit string) bool { return strings.HasSuffix(unit, "/s") }
+
+// formatValue has three digits that say something.
+func formatValue(f float64) string {
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", f), 64)
+	if rounded >= 100 {
+		return explain.FormatNumber(int(math.Round(rounded)))
 	}
-	p.Add(bars, line)
-	p.NominalX(names...)
-	return p.Save(22*vg.Centimeter, 9*vg.Centimeter, path)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }

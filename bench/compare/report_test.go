@@ -5,8 +5,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
@@ -20,101 +22,100 @@ func returnInOrder(list ...float64) func(context.Context) (float64, error) {
 	}
 }
 
-// A row of the report compares risknet (ours) with an alternative (theirs). Its target is a minimum
-// ratio, a minimum result or a maximum result.
-func TestRowIsComparedWithItsTarget(t *testing.T) {
-	for name, c := range map[string]struct {
-		row          row
-		theirs, ours []float64
-		ratio        float64
-		reached      bool
-	}{
-		"equal speed":            {row{minRatio: 1}, []float64{100, 50, 10}, []float64{100, 50, 10}, 1, true},
-		"both sides slow down":   {row{minRatio: 0.8}, []float64{100, 50, 10}, []float64{90, 45, 9}, 0.9, true},
-		"ratio too low":          {row{minRatio: 1}, []float64{100, 100, 100}, []float64{100, 90, 90}, 0.9, false},
-		"below the minimum":      {row{minResult: 95}, []float64{100, 100, 100}, []float64{90, 90, 100}, 0.9, false},
-		"minimum met, low ratio": {row{minResult: 80}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, true},
-		"above the maximum":      {row{maxResult: 80}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, false},
-		"at the maximum":         {row{maxResult: 90}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, true},
-	} {
-		c.row.name = "r"
-		trial := newAlternatingTrial(c.row, returnInOrder(c.theirs...), returnInOrder(c.ours...))
-		m := trial.run(t.Context(), 3)[0]
-		if m.missingReason != "" || m.ratio() != c.ratio || m.reached() != c.reached {
-			t.Errorf("%s: ratio %v, reached %t, %s", name, m.ratio(), m.reached(), m.missingReason)
-		}
-	}
+func testOptions(t *testing.T) options {
+	return options{rows: "unary", runDuration: time.Second, out: filepath.Join(t.TempDir(), "r.md")}
 }
 
-func TestUnmeasuredRowDoesNotReachItsTarget(t *testing.T) {
-	m := measuredRow{row: row{maxResult: 5}}
-	if m.reached() {
-		t.Error("a row that was never measured has reached its target")
-	}
-}
-
-func TestReportShowsUnmeasuredRowsAndMissedTargets(t *testing.T) {
-	missing := trial{rows: []row{{name: "unary", minRatio: 0.8}},
-		prepare: func(context.Context) (func(), error) { return nil, errMissing{"x is not installed"} }}
-	broken := trial{rows: []row{{name: "stream", minRatio: 1}},
-		prepare: func(context.Context) (func(), error) { return nil, errors.New("no") }}
-	slow := newAlternatingTrial(row{name: "redis-1", minRatio: 0.8}, returnInOrder(10), returnInOrder(5))
-	opts := options{runCount: 1, out: filepath.Join(t.TempDir(), "r.md")}
-	for _, next := range []trial{missing, broken, slow} {
-		if err := saveResults(opts, next.run(t.Context(), 1)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	remeasured := newAlternatingTrial(row{name: "redis-1", minRatio: 0.8}, returnInOrder(10), returnInOrder(6)) // replaces slow
-	if err := saveResults(opts, remeasured.run(t.Context(), 1)); err != nil {
-		t.Fatal(err)
-	}
-	if err := writeReport(opts); err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(opts.out)
+// runAndReport does what one call of the command does, and returns the page.
+func runAndReport(t *testing.T, opts options, runCount int, trials ...trial) string {
+	t.Helper()
+	m, err := openMeasurement(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"not measured: x is not installed", "failed: no", "| redis-1 |", "| 0.60 | ≥ 0.8 of the peer | **no** |", "(r.svg)", "not measured yet"} {
-		if !strings.Contains(string(text), want) {
-			t.Errorf("the report lacks %q:\n%s", want, text)
-		}
-	}
-	if strings.Contains(string(text), "0.50") {
-		t.Error("the report still has the replaced ratio 0.50")
-	}
-}
-
-func TestReportKeepsTextBelowTheTable(t *testing.T) {
-	opts := options{out: filepath.Join(t.TempDir(), "r.md")}
-	if err := os.WriteFile(opts.out, []byte("# Old\n\n| old |\n\n## Remarks\n\nOne.\n\n## More\n\nTwo.\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 {
-		if err := writeReport(opts); err != nil {
+	for _, next := range trials {
+		if err := next.run(t.Context(), runCount, m); err != nil {
 			t.Fatal(err)
 		}
 	}
-	text, err := os.ReadFile(opts.out)
-	if err != nil || !strings.HasSuffix(string(text), "\n\n## Remarks\n\nOne.\n\n## More\n\nTwo.\n") || strings.Contains(string(text), "old") {
-		t.Errorf("got %s, %v", text, err)
+	if err := m.writeReport(); err != nil {
+		t.Fatal(err)
+	}
+	return readText(t, m.pagePath)
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func wantOnPage(t *testing.T, page string, wanted ...string) {
+	t.Helper()
+	for _, want := range wanted {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q:\n%s", want, page)
+		}
 	}
 }
 
-// The report may be written from saved figures on a different machine.
-func TestReportNamesTheMeasuringMachine(t *testing.T) {
-	opts := options{out: filepath.Join(t.TempDir(), "r.md")}
-	line := `{"row":"unary","on":"2026-11-30","machine":"96 cores (elsewhere)","theirs":[10],"ours":[9]}` + "\n"
-	if err := os.WriteFile(opts.siblingPath(".jsonl"), []byte(line), 0o600); err != nil {
+var unaryRow = row{name: "unary", peer: "echo", unit: "checks/s"}
+
+func TestPageHasMedianAndSpreadOfBothSides(t *testing.T) {
+	slower := newAlternatingTrial(unaryRow, returnInOrder(30_040, 10_000, 20_000), returnInOrder(999.6, 12_345, 80))
+	page := runAndReport(t, testOptions(t), 3, slower)
+	wantOnPage(t, page, "| 1,000/s (80–12,300) | echo: 20,000/s (10,000–30,000) | 3 | `unary` |", "none failed", "(r.svg)")
+}
+
+func TestRepeatingARowKeepsItsFailures(t *testing.T) {
+	opts := testOptions(t)
+	broken := newAlternatingTrial(unaryRow, returnInOrder(1, 1), func(context.Context) (float64, error) { return 1, errors.New("no") })
+	wantOnPage(t, runAndReport(t, opts, 2, broken), "| failed | echo: not measured | 2, **2 failed** |")
+	mended := newAlternatingTrial(unaryRow, returnInOrder(10, 20), returnInOrder(6, 7))
+	wantOnPage(t, runAndReport(t, opts, 1, mended), "| 6/s | echo: 10/s | 3, **2 failed** |", "interrupted** in `unary`")
+	opts.rows = "" // a whole new measurement
+	wantOnPage(t, runAndReport(t, opts, 1, mended), "| 7/s | echo: 20/s | 1 |", "none failed")
+}
+
+// The command may be killed during a run.
+func TestARunCountsBeforeItEnds(t *testing.T) {
+	opts := testOptions(t)
+	runAndReport(t, opts, 1, newAlternatingTrial(unaryRow, returnInOrder(1), func(context.Context) (float64, error) {
+		wantOnPage(t, runAndReport(t, opts, 0), "| 1, **1 failed** | `unary` |")
+		return 1, nil
+	}))
+}
+
+func TestAMissingPeerIsNoFailedRun(t *testing.T) {
+	missing := trial{rows: []row{unaryRow},
+		prepare: func(context.Context) (func(), error) { return nil, errMissing{"x is not installed"} }}
+	wantOnPage(t, runAndReport(t, testOptions(t), 1, missing), "| x is not installed |", "none failed")
+}
+
+func TestAPageHasOneMachine(t *testing.T) {
+	opts := testOptions(t)
+	t.Setenv("TMPDIR", t.TempDir())
+	line := `{"row":"unary","on":"2026-11-30","machine":"96 cores (elsewhere)","seconds":1,"unit":"checks/s","ours":[9]}` + "\n"
+	if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(line), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeReport(opts); err != nil {
+	here := newAlternatingTrial(unaryRow, returnInOrder(10), returnInOrder(6))
+	wantOnPage(t, runAndReport(t, opts, 1, here), describeMachine(), "| 6/s |")
+	if err := rewriteReport(opts.out); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(opts.out)
-	if err != nil || !strings.Contains(string(text), "ran on 96 cores (elsewhere). Each") || strings.Contains(string(text), describeMachine()) {
-		t.Errorf("got %.300s, %v", text, err)
+	wantOnPage(t, readText(t, opts.out), "96 cores (elsewhere), on 2026-11-30", "| 9/s |")
+}
+
+func TestAShorterTimeAndAHigherRateAreFaster(t *testing.T) {
+	for unit, want := range map[string]float64{"s": 0.25, "checks/s": 4} {
+		r := result{Unit: unit, Ours: []float64{8}, Theirs: []float64{2}}
+		if got := r.speedups(); !slices.Equal(got, []float64{want}) {
+			t.Errorf("%s: got %v, want %v", unit, got, want)
+		}
 	}
 }
 

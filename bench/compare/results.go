@@ -1,11 +1,10 @@
 package main
 
 import (
-	"bufio"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,63 +12,149 @@ import (
 	"time"
 )
 
-// result is a measured row as it is kept, one a line; a later line of a row takes the
-// place of an earlier one.
+// result is one line of the raw results: all runs of a row.
 type result struct {
-	Row     string    `json:"row"`
-	What    string    `json:"what,omitempty"` // with its numbers, which options change
-	On      string    `json:"on"`             // the day
-	Machine string    `json:"machine"`        // that measured it
-	Theirs  []float64 `json:"theirs,omitempty"`
-	Ours    []float64 `json:"ours,omitempty"`
-	Missing string    `json:"missing,omitempty"`
+	Row  string `json:"row"`
+	Unit string `json:"unit"`
+	Peer string `json:"peer,omitempty"`
+	// Begun counts all runs. Only a completed run has a value in Ours, and its peer's in Theirs.
+	Begun    int       `json:"begun"`
+	Ours     []float64 `json:"ours,omitempty"`
+	Theirs   []float64 `json:"theirs,omitempty"`
+	Failures []string  `json:"failures,omitempty"`
+	Missing  string    `json:"missing,omitempty"` // why this machine cannot measure the row
+	On       string    `json:"on"`                // the day of the last run
+	conditions
 }
 
-func (o *options) siblingPath(extension string) string {
-	return strings.TrimSuffix(o.out, filepath.Ext(o.out)) + extension
+// conditions are the same for all figures of a page.
+type conditions struct {
+	Machine      string  `json:"machine"`
+	Seconds      float64 `json:"seconds"`
+	RedisMembers int     `json:"members"`
+	Listings     int     `json:"million"`
+	ManyListings int     `json:"many"`
 }
 
-// saveResults writes what was measured beside the report, in place of what stood there of the
-// same rows.
-func saveResults(o options, results []measuredRow) error {
-	kept, err := loadResults(o)
-	if err != nil {
-		return err
-	}
-	for i := range results {
-		m := &results[i]
-		kept = slices.DeleteFunc(kept, func(r result) bool { return r.Row == m.name })
-		kept = append(kept, result{Row: m.name, What: m.what, On: time.Now().UTC().Format(time.DateOnly), Machine: describeMachine(), Theirs: m.peerValues, Ours: m.ourValues, Missing: m.missingReason})
-	}
-	var text []byte
-	for i := range kept {
-		line, err := json.Marshal(&kept[i])
-		if err != nil {
-			return err
-		}
-		text = append(append(text, line...), '\n')
-	}
-	return os.WriteFile(o.siblingPath(".jsonl"), text, 0o644)
+func (o *options) conditions() conditions {
+	return conditions{describeMachine(), o.runDuration.Seconds(), o.redisSetSize, o.importListingCount, o.largeListingCount}
 }
 
-// loadResults reads what was measured until now.
-func loadResults(o options) ([]result, error) {
-	file, err := os.Open(o.siblingPath(".jsonl"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+// measurement holds the raw results of one page, and keeps them in a file beside it.
+type measurement struct {
+	conditions
+	pagePath    string
+	results     []*result
+	newFailures int // failed runs since the file was read
+}
+
+func (m *measurement) siblingPath(extension string) string {
+	return strings.TrimSuffix(m.pagePath, filepath.Ext(m.pagePath)) + extension
+}
+
+// openMeasurement begins a new measurement, or with --rows continues the saved one. Rows from
+// another machine or with other sizes get a page of their own, in a temporary directory.
+func openMeasurement(o options) (*measurement, error) {
+	empty := &measurement{conditions: o.conditions(), pagePath: o.out}
+	if o.rows == "" {
+		return empty, nil
 	}
+	saved, err := loadMeasurement(o.out)
+	if errors.Is(err, os.ErrNotExist) {
+		return empty, nil
+	}
+	if err != nil || saved.conditions == empty.conditions {
+		return saved, err
+	}
+	dir, err := os.MkdirTemp("", "risknet-speed-")
+	empty.pagePath = filepath.Join(dir, filepath.Base(o.out))
+	fmt.Printf("%s is from another machine or has other sizes, so these rows go to %s\n", o.out, empty.pagePath)
+	return empty, err
+}
+
+func loadMeasurement(pagePath string) (*measurement, error) {
+	m := &measurement{pagePath: pagePath}
+	path := m.siblingPath(".jsonl")
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
-	var list []result
-	lines := bufio.NewScanner(file)
-	for n := 1; lines.Scan(); n++ {
-		var r result
-		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
-			return nil, fmt.Errorf("%s, line %d: %w; remove the line and measure its row again", file.Name(), n, err)
+	for line := range bytes.Lines(text) {
+		r := &result{}
+		if err := json.Unmarshal(line, r); err != nil {
+			return nil, fmt.Errorf("%s, line %d: %w; remove the line and measure its row again", path, len(m.results)+1, err)
 		}
-		list = append(list, r)
+		r.Begun = max(r.Begun, len(r.Ours)) // older files lack the count
+		m.conditions = r.conditions
+		m.results = append(m.results, r)
 	}
-	return list, lines.Err()
+	return m, nil
+}
+
+func (m *measurement) save() error {
+	var text bytes.Buffer
+	for _, r := range m.results {
+		if err := json.NewEncoder(&text).Encode(r); err != nil {
+			return err
+		}
+	}
+	path := m.siblingPath(".jsonl")
+	if err := os.WriteFile(path+".new", text.Bytes(), 0o644); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
+// find returns an empty result for a row that was not measured.
+func (m *measurement) find(name string) *result {
+	for _, r := range m.results {
+		if r.Row == name {
+			return r
+		}
+	}
+	return &result{Row: name, conditions: m.conditions}
+}
+
+// record adds one run to the rows. It saves the count first, so that a killed run counts too.
+func (m *measurement) record(rows []row, measure func() (theirs, ours valuesByRow, err error)) error {
+	for _, row := range rows {
+		r := m.find(row.name)
+		if !slices.Contains(m.results, r) {
+			m.results = append(m.results, r)
+		}
+		r.Unit, r.Peer, r.Missing = row.unit, row.peer, ""
+		r.On = time.Now().UTC().Format(time.DateOnly)
+		r.Begun++
+	}
+	if err := m.save(); err != nil {
+		return err
+	}
+	theirs, ours, err := measure()
+	if _, isMissing := errors.AsType[errMissing](err); err != nil && !isMissing {
+		m.newFailures++
+		fmt.Fprintf(os.Stderr, "%s: a run failed: %v\n", rows[0].name, err)
+	}
+	for _, row := range rows {
+		m.find(row.name).complete(theirs, ours, err)
+	}
+	return m.save()
+}
+
+func (r *result) complete(theirs, ours valuesByRow, err error) {
+	value, hasValue := ours[r.Row]
+	missing, isMissing := errors.AsType[errMissing](err)
+	switch {
+	case isMissing:
+		r.Begun--
+		r.Missing = missing.text
+	case err != nil:
+		r.Failures = append(r.Failures, err.Error())
+	case !hasValue:
+		r.Failures = append(r.Failures, "the run gave no figure")
+	default:
+		r.Ours = append(r.Ours, value)
+		if peerValue, hasPeer := theirs[r.Row]; hasPeer {
+			r.Theirs = append(r.Theirs, peerValue)
+		}
+	}
 }

@@ -16,9 +16,8 @@ import (
 // truthTrial judges every answer of three nodes while a million listings come in, the
 // leader is killed and comes back, and filters are built anew.
 func truthTrial(o options) trial {
-	r := row{name: "right", what: fmt.Sprintf("answers judged on three nodes during an import of %d, a leader's death and return, and filter builds: right ones", o.importListingCount),
-		unit: "answers", minResult: float64(o.answerCount)}
-	return trial{runCount: 1, rows: []row{r}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
+	r := row{name: "right", unit: "answers"}
+	return trial{maxRuns: 1, rows: []row{r}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		n, program, err := fresh(ctx, &network{size: 3, rules: 100})
 		if err != nil {
 			return nil, nil, err

@@ -82,8 +82,8 @@ func (o *options) benchmarks() ([]benchmark, error) {
 			return formatRate(redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1))
 		}})
 	}
-	for _, r := range realisticRows { // last, because they replace the rules
-		available = append(available, o.realisticBenchmark(r.mode))
+	for _, mode := range realisticModes { // last, because they replace the rules
+		available = append(available, o.realisticBenchmark(mode))
 	}
 	if o.rows == "" {
 		return available, nil
@@ -116,10 +116,7 @@ func (o *options) realisticBenchmark(mode string) benchmark {
 // checksPerSecond returns the throughput of the first node.
 func (n *network) checksPerSecond(ctx context.Context, load client.Load, duration time.Duration) (float64, error) {
 	load.Duration, load.Subjects = duration, subjectsPerCheck
-	result, err := n.client.Load(ctx, load)
-	if err == nil && result.Errors > 0 {
-		err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
-	}
+	result, err := n.sendLoad(ctx, load)
 	return float64(result.Checks) / result.Seconds, err
 }
 

@@ -51,7 +51,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags := flag.NewFlagSet("growth", flag.ContinueOnError)
 	counts := flags.String("non-voters", "0,22,47,97,167", "comma-separated numbers of non-voting servers to test, in ascending order")
 	duration := flags.Duration("duration", 20*time.Second, "duration of each measurement")
-	plotDir := flags.String("out", "docs/results", "directory for growth.svg; if empty, no plot is written")
+	plotDir := flags.String("out", "", "directory for growth.svg; if empty, no plot is written")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

@@ -120,7 +120,7 @@ var rooms = map[string][]string{
 	"testnet/bugs":           {},
 	"testnet/chaos":          {"api/v1", "risk", "token", "rules/industry", "node", "client", "testnet", "fault"},
 	"testnet/frozen":         {"api/v1", "risk", "client", "internal/frozensums"},
-	"bench/compare":          {"internal/benchload", "rules/industry", "api/v1", "client", "risk"},
+	"bench/compare":          {"internal/benchload", "rules/industry", "api/v1", "client", "explain", "node/system", "risk"},
 	"bench/peers":            {"risk", "check", "client"},
 	"bench/growth":           {"api/v1", "consensus", "node", "node/wire"},
 	"bench/night":            {},

@@ -54,37 +54,6 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 	}
 }
 
-var (
-	// speedRow matches a row of docs/results/speed.md, whose last cell names rows of the full report.
-	speedRow = regexp.MustCompile("(?m)^\\|[^|\n]+\\|([^|\n]+)\\| (`[^|\n]+`) \\|$")
-)
-
-// The programs that measure write full reports. The manual must follow a new measurement.
-func TestResultsMatchTheFullReports(t *testing.T) {
-	compared := 0
-	compare := func(page, cell, report string) {
-		for _, match := range numberPattern.FindAllStringSubmatch(strings.ReplaceAll(cell, "p99", ""), -1) {
-			compared++
-			if value, digits := parseFigure(match); !hasFigure(report, value, max(1, digits)) {
-				t.Errorf("%s has the number %s in %q, but the full report does not", page, match[0], cell)
-			}
-		}
-	}
-	speedReport := readText(t, "bench/compare/results.md")
-	for _, row := range speedRow.FindAllStringSubmatch(readText(t, "docs/results/speed.md"), -1) {
-		var ourResults []string
-		for line := range strings.Lines(speedReport) {
-			if cells := strings.Split(line, " | "); len(cells) > 4 && strings.Contains(row[2], "`"+strings.TrimPrefix(cells[0], "| ")+"`") {
-				ourResults = append(ourResults, cells[4])
-			}
-		}
-		compare("docs/results/speed.md", row[1], strings.Join(ourResults, " "))
-	}
-	if compared < 15 {
-		t.Errorf("only %d figures were found; the patterns are broken", compared)
-	}
-}
-
 // hasFigure reports whether a page contains value, rounded to the given significant digits.
 func hasFigure(page string, value float64, digits int) bool {
 	for _, match := range numberPattern.FindAllStringSubmatch(page, -1) {
