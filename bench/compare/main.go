@@ -63,7 +63,7 @@ func main() {
 		fmt.Fprintf(os.Stderr, "compare: unexpected argument %q; separate rows with commas\n", flag.Arg(0))
 		os.Exit(2)
 	}
-	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 	run := func() error { return runBenchmarks(ctx, opts) }
 	if *reportOnly {

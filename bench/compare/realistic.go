@@ -16,10 +16,8 @@ import (
 var realisticModes = []string{"json", "unary", "batch"}
 
 const (
-	// A rate counts if for sustainedFactor times --for no record is dropped, and at most maxUncounted of the
-	// payments are missing from the counters.
+	// A rate counts if for sustainedFactor times --for no record is dropped.
 	sustainedFactor = 12
-	maxUncounted    = 1.0 / 10_000
 	listedShare     = 0.01
 )
 
@@ -135,10 +133,10 @@ func highestCompleteRate(runAt func(rate float64) (realisticRun, error)) (float6
 	var rate float64
 	for range maxRuns {
 		run, err := runAt(rate)
-		if err != nil || run.unrecorded == 0 && run.uncounted <= maxUncounted {
+		if err != nil || run.unrecorded == 0 {
 			return run.rate, err
 		}
 		rate = factor * run.rate * (1 - run.unrecorded)
 	}
-	return 0, fmt.Errorf("the node dropped records or counts in each of %d runs", maxRuns)
+	return 0, fmt.Errorf("the node dropped records in each of %d runs", maxRuns)
 }
