@@ -9,6 +9,15 @@ import (
 // entries.
 func limitLogBytes(c *Config) { c.TrailingBytes = 1 << 10 }
 
+// waitForRotation returns when a file that the last append has filled is counted by Newest. The file
+// is closed in the background, and a deletion waits for that, even if it deletes nothing.
+func waitForRotation(t *testing.T, log logStore) {
+	t.Helper()
+	if err := log.DeleteRange(0, 0); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestLogIsTruncatedAtItsLimitOfBytes(t *testing.T) {
 	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.editConfig = limitLogBytes
@@ -31,6 +40,7 @@ func TestFollowersKeepMoreEntriesThanTheLeader(t *testing.T) {
 	log := openTestLog(t, t.TempDir())
 	defer log.Close()
 	appendTo(t, log, 1, 400)
+	waitForRotation(t, log)
 	c := Config{TrailingLogs: 1000, TrailingBytes: 1 << 11}
 	leader := newLogRetention(&c, func() (uint64, bool) { return math.MaxUint64, true }).deletableUpTo(log, 400)
 	other := newLogRetention(&c, func() (uint64, bool) { return math.MaxUint64, false }).deletableUpTo(log, 400)
@@ -77,6 +87,7 @@ func TestNewestCountsBytesOfEntries(t *testing.T) {
 		t.Errorf("an empty log has its newest byte at entry %d", first)
 	}
 	appendTo(t, log, 1, 200)
+	waitForRotation(t, log)
 	one, two, all := log.Newest(1), log.Newest(1<<12), log.Newest(1<<30)
 	if all != 0 || two < 100 || two >= one || one > 200 {
 		t.Errorf("one byte begins at %d, two files at %d, a gigabyte at %d", one, two, all)
