@@ -4,6 +4,7 @@ package console_test
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,10 +21,13 @@ import (
 // testBrowser is a browser whose viewport is phone-sized by default. Tests operate it by keyboard
 // only.
 type testBrowser struct {
-	t             *testing.T
-	ctx           context.Context
-	screenshotDir string // kept by go test -artifacts
+	t   *testing.T
+	ctx context.Context
 }
+
+// headlessShell is Debian's Chromium without tabs and toolbar, which the whole browser draws even if
+// nobody sees them. The script in /usr/bin would leave it running when a test kills its child.
+const headlessShell = "/usr/lib/chromium/chromium-headless-shell"
 
 // startBrowser starts Chromium, restricted to connections to localhost.
 func startBrowser(t *testing.T, language string, more ...chromedp.ExecAllocatorOption) *testBrowser {
@@ -33,11 +37,14 @@ func startBrowser(t *testing.T, language string, more ...chromedp.ExecAllocatorO
 	if os.Geteuid() == 0 { // Chromium cannot use its sandbox as root
 		options = append(options, chromedp.NoSandbox)
 	}
+	if _, err := os.Stat(headlessShell); err == nil {
+		options = append(options, chromedp.ExecPath(headlessShell))
+	}
 	allocatorCtx, cancelAllocator := chromedp.NewExecAllocator(t.Context(), append(options, more...)...)
 	t.Cleanup(cancelAllocator)
 	ctx, cancel := chromedp.NewContext(allocatorCtx)
 	t.Cleanup(cancel)
-	chrome := &testBrowser{t: t, ctx: ctx, screenshotDir: t.ArtifactDir()}
+	chrome := &testBrowser{t: t, ctx: ctx}
 	if err := chromedp.Listen(ctx, func(event any) {
 		if entry, ok := event.(*log.EventEntryAdded); ok && !strings.Contains(entry.Entry.URL, "//127.0.0.2:") { // that is Keycloak
 			t.Errorf("the browser reports an error: %s %s", entry.Entry.Text, entry.Entry.URL)
@@ -112,19 +119,22 @@ func (chrome *testBrowser) checkPage(name, selector string, texts ...string) {
 	chrome.checkAccessible(name)
 }
 
-// wantShown waits for an element, verifies that the page contains the texts, and saves a
-// screenshot.
+// wantShown waits for an element, and verifies that the page contains the texts. Under
+// go test -artifacts, it saves a screenshot.
 func (chrome *testBrowser) wantShown(name, selector string, texts ...string) {
 	chrome.t.Helper()
 	readPage(chrome, chromedp.Steps(chromedp.WaitVisible(chromedp.CSS(selector))))
 	text := readPage(chrome, chromedp.Text(chromedp.CSS("body")))
-	screenshot := readPage(chrome, chromedp.FullScreenshot(100))
 	for _, want := range texts {
 		if !strings.Contains(text, want) {
 			chrome.t.Errorf("%s: missing %q:\n%s", name, want, text)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(chrome.screenshotDir, name+".png"), screenshot, 0o600); err != nil {
+	if flag.Lookup("test.artifacts").Value.String() != "true" {
+		return
+	}
+	screenshot := readPage(chrome, chromedp.FullScreenshot(100))
+	if err := os.WriteFile(filepath.Join(chrome.t.ArtifactDir(), name+".png"), screenshot, 0o600); err != nil {
 		chrome.t.Error(err)
 	}
 }
