@@ -1,4 +1,4 @@
-# The standard set of golangci-lint. CI holds new files to it; see .ci/run.
+# The standard set of golangci-lint. CI holds new files to it; see .ci/lint.
 version: "2"
 run:
   # The long tests are linted too, and the helpers that only they call are not taken for unused.

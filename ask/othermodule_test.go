@@ -120,7 +120,8 @@ func TestImportFromAnotherModule(t *testing.T) {
 	o.writeModuleProxy(proxyDir, repository)
 	// Dependencies come from the local module cache if possible. Go verified them when it
 	// downloaded them.
-	commonEnv := []string{"GOMODCACHE=" + filepath.Join(o.dir, "modules"), "GOFLAGS=-trimpath -modcacherw", "GOWORK=off", "GOSUMDB=off"}
+	flags := os.Getenv("GOFLAGS") + " -trimpath -modcacherw"
+	commonEnv := []string{"GOMODCACHE=" + filepath.Join(o.dir, "modules"), "GOFLAGS=" + flags, "GOWORK=off", "GOSUMDB=off"}
 	otherProxies := "file://" + cache + "/cache/download," + proxies
 	for name, c := range map[string]struct {
 		version string

@@ -38,7 +38,7 @@ func measureExternalRow(ctx context.Context, t *testing.T, root, name, file stri
 			amount = row.full
 		}
 		report, began := filepath.Join(t.TempDir(), "report"), time.Now()
-		cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout", "0", "-run", row.tests, "./"+row.room)
+		cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-vet=off", "-timeout", "0", "-run", row.tests, "./"+row.room)
 		cmd.Dir = root
 		cmd.Env = append(os.Environ(), row.amount+"="+amount, row.report+"="+report)
 		out, err := cmd.CombinedOutput()
