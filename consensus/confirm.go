@@ -136,7 +136,21 @@ func (r *Replica) startHeartbeat(voter Server, term uint64) {
 	heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: term}
 	r.trans.goUnlessClosed(func() {
 		defer r.openHeartbeats.Delete(voter.ID)
-		// The transport records the answer. Raft's own heartbeats reveal a failure or a higher term.
-		_ = r.trans.AppendEntries(raft.ServerID(voter.ID), raft.ServerAddress(voter.Address), heartbeat, new(raft.AppendEntriesResponse))
+		r.trans.sendConfirmation(voter, heartbeat)
 	})
+}
+
+// sendConfirmation sends a heartbeat, and records the answer if the voter has the same term. Raft's
+// own heartbeats reveal a failure or a higher term.
+func (t *transport) sendConfirmation(voter Server, heartbeat *raft.AppendEntriesRequest) {
+	id := raft.ServerID(voter.ID)
+	target := dialTarget(id, raft.ServerAddress(voter.Address))
+	sent := contact{sentAt: time.Now(), sequence: t.peers.nextSequence(), term: heartbeat.Term}
+	var answer raft.AppendEntriesResponse
+	if err := t.confirmations.AppendEntries(id, target, heartbeat, &answer); err != nil || answer.Term != heartbeat.Term {
+		return
+	}
+	sent.lastLogIndex, sent.succeeded = answer.LastLog, answer.Success
+	t.peers.recordContact(voter.ID, sent)
+	t.outages.record(id, heartbeat.Term, nil)
 }

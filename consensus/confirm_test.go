@@ -92,6 +92,46 @@ func TestIdleNonvoterKeepsItsLeaderWithFewHeartbeats(t *testing.T) {
 	})
 }
 
+// TCP resends data within a few hundred milliseconds, but a request to connect only after a second.
+// So a heartbeat that has to connect during a gap outlasts the lease.
+func TestReadDuringAGapCostsNoElection(t *testing.T) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		var isDown atomic.Bool
+		delayIfDown := func(delay time.Duration) {
+			if isDown.Load() {
+				n.sleep(delay)
+			}
+		}
+		n.editConfig = func(c *Config) {
+			c.Heartbeat = 600 * time.Millisecond
+			c.CommitTimeout = time.Hour // only heartbeats renew the lease
+			c.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+				delayIfDown(time.Second)
+				conn, err := n.dial(ctx, to)
+				if err != nil {
+					return nil, err
+				}
+				return &tappedConn{conn, func() { delayIfDown(400 * time.Millisecond) }, func() {}}, nil
+			}
+		}
+		n.startVoters(3)
+		leader := n.leader()
+		n.sleep(time.Second)
+		_, leaderChanged := leader.Leadership()
+
+		isDown.Store(true)
+		time.AfterFunc(300*time.Millisecond, func() { isDown.Store(false) })
+		if _, err := leader.ReadIndex(n.timeoutContext(5 * time.Second)); err != nil {
+			t.Error(err)
+		}
+		select {
+		case <-leaderChanged:
+			t.Error("the leader has stepped down")
+		case <-time.After(2 * time.Second):
+		}
+	})
+}
+
 // A leader that was paused finds answers in its sockets. The voters may have moved on since.
 func TestAnswersFromBeforeTheQuestionConfirmNothing(t *testing.T) {
 	withFakeNetwork(t, func(t *testing.T, n *network) {

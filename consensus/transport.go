@@ -96,6 +96,11 @@ type transport struct {
 
 	onMisdirected func(id string)
 
+	// confirmations has the connections for the heartbeats of confirm, which do not renew raft's
+	// lease. If one took raft's connection during a gap in the link, raft would have to connect
+	// again. TCP repeats that request only after a second, when the lease has ended.
+	confirmations *raft.NetworkTransport
+
 	inbound          *inboundRouter
 	heartbeatHandler atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
 	heartbeats       sync.WaitGroup                 // running calls of that handler
@@ -130,14 +135,25 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 	}
 	t.election.t = t
 	t.leaderClaims = &leaderClaims{confirmLeader: cfg.Vouch, ownTerm: t.terms.known.Load, quit: t.done, work: &t.work, beingVerified: map[string]bool{}, lastFailedAt: map[string]time.Time{}}
+	dial := conns.Dialer(t.stepDownGate.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial))))
+	t.NetworkTransport = newConnectionPool(cfg, dial, logger)
+	t.confirmations = newConnectionPool(cfg, dial, logger)
+	t.inbound = &inboundRouter{t: t, peer: cfg.Peer, handshakeTimeout: cfg.IOTimeout, open: map[string]*peerReceiver{},
+		listener: conns.Listener(t.stepDownGate.Listener(diskGate.Listener(cfg.Gate.Listener(cfg.Listener))))}
+	t.work.Go(t.inbound.accept)
+	return t
+}
+
+// newConnectionPool returns a transport that only sends, and reuses its idle connections.
+func newConnectionPool(cfg *Config, dial Dialer, logger *raftLogger) *raft.NetworkTransport {
 	stream := streamLayer{
-		dial:      conns.Dialer(t.stepDownGate.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial)))),
+		dial:      dial,
 		advertise: cfg.Advertise,
 		closed:    make(chan struct{}),
 		once:      new(sync.Once),
 		peer:      cfg.Peer,
 	}
-	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:                  stream,
 		MaxPool:                 3,
 		MaxRPCsInFlight:         rpcsInFlight,
@@ -145,10 +161,6 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		Logger:                  logger,
 		MsgpackUseNewTimeFormat: true,
 	})
-	t.inbound = &inboundRouter{t: t, peer: cfg.Peer, handshakeTimeout: cfg.IOTimeout, open: map[string]*peerReceiver{},
-		listener: conns.Listener(t.stepDownGate.Listener(diskGate.Listener(cfg.Gate.Listener(cfg.Listener))))}
-	t.work.Go(t.inbound.accept)
-	return t
 }
 
 // checkAddressee rejects connections that are meant for another server. Usually the peer is dialing
@@ -415,7 +427,7 @@ func (t *transport) Close() error {
 		close(t.done)
 		t.closing.Unlock()
 	})
-	err := errors.Join(t.NetworkTransport.Close(), t.inbound.close())
+	err := errors.Join(t.NetworkTransport.Close(), t.confirmations.Close(), t.inbound.close())
 	t.conns.Cut()
 	t.work.Wait()
 	return err
