@@ -18,6 +18,7 @@ const (
 // interruptLink drops all packets to and from the leader for a moment, several times. That must cost
 // no election.
 func interruptLink(ctx context.Context, r *rig) error {
+	r.replaceNetwork = true // a new leader has no spare connections, so its first gap is the hardest
 	leader, err := r.leader(ctx)
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ const methodText = `
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 
-This command has written this page, on %s. It adds to the [raw results](../../testnet/chaos/results.jsonl), which have the seeds; delete them to measure anew. [Its options](../../testnet/chaos/doc.go) repeat one row or one seed.
+This command has written this page, on %s. It adds to the [raw results](../../testnet/chaos/results.jsonl), which have the seeds; delete them to measure anew. [Its options](../../testnet/chaos/doc.go) repeat one row or one seed. Runs in CI and during development are not counted.
 
 Three or five real nodes run on one machine. Writers add and lift listings, and a reader at each node sends checks. A fault is injected and removed. Then each node is compared with every acknowledgement, and with the other nodes. A violation breaks one of these:
 
