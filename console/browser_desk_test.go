@@ -65,9 +65,7 @@ func startKeycloak(t *testing.T, site *desktest.Site) string {
 		"--http-host=127.0.0.2", fmt.Sprint("--http-port=", free.Addr().(*net.TCPAddr).Port))
 	cmd.Env = append(os.Environ(), "JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1") // starts in half the time
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
-	// Linux may share the processors by session, and each node of other packages' tests has its own.
-	// In the session of "go test", Keycloak would get too small a share to start in time.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	site.Must(cmd.Start())
 	t.Cleanup(func() {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
