@@ -39,7 +39,9 @@ def main() -> None:
         for line in sys.stdin:
             transaction, fen, merchant = line.split()
             result = risknet.check(Payment(transaction, int(fen), "CNY", [payee("merchant", merchant)]))
-            print(f"{transaction}: {describe(result)}", flush=True)
+            # One write for the whole line, because other threads log at the same time.
+            sys.stdout.write(f"{transaction}: {describe(result)}\n")
+            sys.stdout.flush()
 
 
 if __name__ == "__main__":
