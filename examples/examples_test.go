@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/risknet/risknet/internal/await"
 )
 
 const (
@@ -76,6 +78,20 @@ func TestProgramsStepUpOnAnUnknownAdvice(t *testing.T) {
 	n.startExamples().wantVerdict("a later version", goodMerchant, "step_up, response code 05, decision d1")
 }
 
+// A node hangs up on a revoked certificate. A client that is still writing then misses the TLS alert.
+func TestPythonAndJavaNameTheCertificateIfTheServerHangsUp(t *testing.T) {
+	n := startNetwork(t)
+	address := startHangingUp(t)
+	n.nodes[1] = node{API: address, HTTP: address}
+	n.nodes[2] = n.nodes[1]
+	for _, e := range []example{examples[1], examples[3]} {
+		t.Run(e.name, func(t *testing.T) {
+			requireInstalled(t, e.requirements...)
+			n.start(t, e).waitForVerdict(t, goodMerchant, noAnswerVerdict+e.name+`/tls\.pem.*`)
+		})
+	}
+}
+
 // Two payments that fail at the same time must not put the dead node first again.
 func TestNodeJSPassesOverADeadNode(t *testing.T) {
 	e := examples[2]
@@ -119,13 +135,11 @@ func testNewCertificates(n *network, programs runningPrograms) {
 		n.revoke(n.certificate(p.name))
 	}
 	programs.forEach("a revoked certificate", func(t *testing.T, p *program) {
-		output := ""
-		for range 5 { // repeat, because Java's first errors may mention only a closed connection
-			output += p.waitForVerdict(t, goodMerchant, noAnswerVerdict)
-		}
-		if !strings.Contains(output, p.name+"/tls.pem") {
-			t.Errorf("got %s, want the path of the certificate", output)
-		}
+		// The first errors may tell only of a timeout, or of the old connection's end.
+		await.Condition(t, "an error has the path of the certificate", func() bool {
+			output := p.waitForVerdict(t, goodMerchant, noAnswerVerdict)
+			return strings.Contains(output, p.name+"/tls.pem")
+		})
 	})
 	for _, p := range programs.programs {
 		n.issueCertificate(p.name)

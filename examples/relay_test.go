@@ -88,3 +88,23 @@ func forward(to, from net.Conn, isDropped *atomic.Bool, delay *atomic.Int64) {
 		}
 	}
 }
+
+// startHangingUp starts a server that resets each connection after its first byte, and returns its address.
+func startHangingUp(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			_, _ = conn.Read(make([]byte, 1))
+			_ = conn.(*net.TCPConn).SetLinger(0)
+			_ = conn.Close()
+		}
+	}()
+	return listener.Addr().String()
+}

@@ -174,6 +174,7 @@ class Pool:
         text = str(error)
         if isinstance(error, BadStatusLine):
             text = "no HTTP answer; check that this is a running node's listen.http, not listen.api"
-        elif isinstance(error, ssl.SSLError):
+        elif isinstance(error, (ssl.SSLError, BrokenPipeError, ConnectionResetError)):
+            # A server that refuses the certificate may hang up before its TLS alert is read.
             text += f"; check the CA, the address, and that {self._tls.certificate} is still valid"
         return RisknetError(f"{self.address}: {text}")

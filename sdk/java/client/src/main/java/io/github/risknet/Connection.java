@@ -36,6 +36,10 @@ final class Connection implements Closeable {
     http.bind((Socket) tls.connect(plain, address));
   }
 
+  boolean hasReachedServer() {
+    return plain.isConnected();
+  }
+
   /** Throws a RisknetException if the server says no, and the connection is still good. */
   JsonObject exchange(Request request, int timeoutMillis) throws IOException {
     plain.setSoTimeout(timeoutMillis);

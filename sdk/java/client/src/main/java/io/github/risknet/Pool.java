@@ -2,6 +2,7 @@ package io.github.risknet;
 
 import com.google.gson.JsonObject;
 import java.io.IOException;
+import java.net.SocketException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -126,7 +127,7 @@ final class Pool {
       connection.exchange(Request.PROBE, (int) MIN_READ_MILLIS);
       return null;
     } catch (IOException | CertificateException | RuntimeException e) {
-      return explain(e);
+      return explain(e, connection);
     }
   }
 
@@ -161,7 +162,7 @@ final class Pool {
         call.completeExceptionally(e);
       } catch (IOException | RuntimeException e) {
         if (!repeatAfterBreak(call, born)) {
-          call.completeExceptionally(explain(e));
+          call.completeExceptionally(explain(e, connection));
         }
         return;
       }
@@ -203,9 +204,11 @@ final class Pool {
     return true;
   }
 
-  private RisknetException explain(Exception e) {
+  private RisknetException explain(Exception e, Connection connection) {
     String text = address + ": " + e.getMessage();
-    if (e instanceof SSLException) {
+    // A server that refuses the certificate may hang up before its TLS alert is read.
+    boolean hasHungUp = e instanceof SocketException && connection.hasReachedServer();
+    if (e instanceof SSLException || hasHungUp) {
       text += "; check the CA, the address, and that " + tls.certificate + " is still valid";
     }
     return RisknetException.unavailable(text);
