@@ -32,6 +32,8 @@ type images struct {
 	sending  chan struct{}   // has a value for each image that is being sent
 	stopping <-chan struct{} // closed when the replica stops
 
+	hasEntry func(index, term uint64) bool // see errImageNotNeeded
+
 	mu     sync.Mutex
 	staged *stagedImage
 }
@@ -192,6 +194,10 @@ func (in *snapshotSink) ID() string {
 
 func (in *snapshotSink) Write(p []byte) (int, error) {
 	if in.staging == nil {
+		// Raft's main loop is calling, so no entry is appended between this test and the installation.
+		if in.store.hasEntry(in.at.Index, in.at.Term) {
+			return 0, errImageNotNeeded
+		}
 		staging, err := in.store.machine.StageImage()
 		if err != nil {
 			return 0, fmt.Errorf("stage image: %w", err)

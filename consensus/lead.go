@@ -185,7 +185,7 @@ func (r *Replica) TransferLeadership(ctx context.Context) error {
 	if r.raft.State() != raft.Leader {
 		return ErrNotLeader
 	}
-	err := r.await(ctx, func() error { return r.raft.LeadershipTransfer().Error() })
+	err := r.await(ctx, func() error { return r.transferToFirst(r.successors()) })
 	if err != nil {
 		return fmt.Errorf("transfer leadership: %w", err)
 	}

@@ -201,6 +201,7 @@ type Replica struct {
 	readRequests  chan chan error
 	reconcileLock chan struct{} // held by the running call of Reconcile
 
+	lastTransfers  lastTransfers
 	openHeartbeats sync.Map // ids of the voters that startHeartbeat is waiting for
 
 	// firstElection ensures that only one election starts if both Start and Bootstrap call
@@ -297,8 +298,10 @@ func (r *Replica) startRaft(machine Machine, logger *raftLogger, notify chan<- b
 			err = fmt.Errorf("consensus: start raft: %w", err)
 		}
 	}()
+	snapshots := newImages(machine, &r.fsm.counts, r.retention.imagePins, r.termIfLeader, r.stopping)
+	snapshots.hasEntry = r.hasEntry
 	r.raft, err = raft.NewRaft(r.cfg.raftConfig(logger, notify), r.fsm, guardedLog{r.disk, r.fsm, r.retention, r.proposals},
-		r.terms, newImages(machine, &r.fsm.counts, r.retention.imagePins, r.termIfLeader, r.stopping), r.trans)
+		r.terms, snapshots, r.trans)
 	if err == nil {
 		servers := r.Servers
 		r.trans.servers.Store(&servers)

@@ -89,15 +89,14 @@ func (t *transport) checkLeader(server string, term uint64) error {
 	return t.leaderClaims.verifyLeader(server, term)
 }
 
-// checkHandOver rejects a leadership transfer unless it comes from the current leader. If leaders
-// are not being verified, it accepts any sender.
+// checkHandOver rejects a leadership transfer unless this server follows its sender now. The request
+// has no term, so a late one would otherwise depose a new leader, or disturb a candidate's election.
 func (t *transport) checkHandOver(server string) error {
-	if t.leaderClaims.confirmLeader == nil {
-		return nil
+	leader := ""
+	if r := t.replica.Load(); r != nil {
+		leader, _ = r.Leader()
 	}
-	t.leaderClaims.mu.Lock()
-	defer t.leaderClaims.mu.Unlock()
-	if t.leaderClaims.leader != server {
+	if leader != server {
 		return fmt.Errorf("%s is not the leader, so it cannot transfer leadership", server)
 	}
 	return nil

@@ -171,7 +171,7 @@ func (t *transport) forwardConfigChanges(rpc raft.RPC, c *raft.AppendEntriesRequ
 		return true
 	}
 	replies := make(chan raft.RPCResponse, 1)
-	if !t.deliver(raft.RPC{Command: c, RespChan: replies}) {
+	if !t.deliver(raft.RPC{Command: t.correctAppend(c), RespChan: replies}) {
 		rpc.Respond(nil, raft.ErrTransportShutdown)
 		return false
 	}

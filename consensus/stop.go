@@ -89,10 +89,7 @@ func (r *Replica) stop() error {
 	down := r.raft.Shutdown()
 	err := r.trans.Close() // first, so that no goroutine of raft waits for a peer
 	closed := make(chan error, 1)
-	go func() {
-		r.trans.heartbeats.Wait() // a heartbeat may be storing a term, and raft does not wait for it
-		closed <- errors.Join(down.Error(), r.disk.Close())
-	}()
+	go func() { closed <- errors.Join(down.Error(), r.disk.Close()) }()
 	select {
 	case late := <-closed:
 		err = errors.Join(err, late)
@@ -113,7 +110,7 @@ func (r *Replica) handOverOnStop() {
 		return
 	}
 	done := make(chan error, 1)
-	go func() { done <- r.raft.LeadershipTransfer().Error() }()
+	go func() { done <- r.transferToFirst(r.successors()) }()
 	var err error
 	select {
 	case err = <-done:

@@ -41,7 +41,7 @@ type terms struct {
 func (t *terms) SetUint64(key []byte, value uint64) error {
 	first := string(key) == keyTerm && !t.begun.Swap(true) // this call comes from Start
 	if string(key) == keyTerm && !first && value <= t.known.Load() {
-		return nil // a candidate that follows a leader stores its term again, and the heartbeat would wait
+		return nil // a candidate that follows a leader stores its term again, and entries would wait
 	}
 	err := t.set(key, value)
 	if string(key) != keyTerm {

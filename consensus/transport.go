@@ -101,13 +101,12 @@ type transport struct {
 	// again. TCP repeats that request only after a second, when the lease has ended.
 	confirmations *raft.NetworkTransport
 
-	inbound          *inboundRouter
-	heartbeatHandler atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
-	heartbeats       sync.WaitGroup                 // running calls of that handler
-	leaderClaims     *leaderClaims
-	servers          atomic.Pointer[func() []Server] // the newest configuration that raft knows
-	replica          atomic.Pointer[Replica]         // nil until raft has started
-	ioTimeout        time.Duration
+	inbound            *inboundRouter
+	answeredHeartbeats chan any // see heartbeat
+	leaderClaims       *leaderClaims
+	servers            atomic.Pointer[func() []Server] // the newest configuration that raft knows
+	replica            atomic.Pointer[Replica]         // nil until raft has started
+	ioTimeout          time.Duration
 }
 
 var _ raft.WithPreVote = (*transport)(nil)
@@ -133,6 +132,7 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		conns:            conns,
 		ioTimeout:        cfg.IOTimeout,
 	}
+	t.answeredHeartbeats = make(chan any, 1)
 	t.election.t = t
 	t.leaderClaims = &leaderClaims{confirmLeader: cfg.Vouch, ownTerm: t.terms.known.Load, quit: t.done, work: &t.work, beingVerified: map[string]bool{}, lastFailedAt: map[string]time.Time{}}
 	dial := conns.Dialer(t.stepDownGate.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial))))
@@ -141,6 +141,7 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 	t.inbound = &inboundRouter{t: t, peer: cfg.Peer, handshakeTimeout: cfg.IOTimeout, open: map[string]*peerReceiver{},
 		listener: conns.Listener(t.stepDownGate.Listener(diskGate.Listener(cfg.Gate.Listener(cfg.Listener))))}
 	t.work.Go(t.inbound.accept)
+	t.work.Go(t.deliverAnsweredHeartbeats)
 	return t
 }
 
@@ -180,43 +181,6 @@ func (t *transport) checkAddressee(id string) error {
 // Consumer returns the channel with the messages that have passed all checks.
 func (t *transport) Consumer() <-chan raft.RPC { return t.validatedRPCs }
 
-// SetHeartbeatHandler stores raft's heartbeat handler, which is called only for heartbeats that
-// pass validation.
-func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.heartbeatHandler.Store(&handle) }
-
-// heartbeat validates a heartbeat and passes it directly to raft, bypassing raft's queue.
-// Heartbeats are therefore handled even while this server is busy writing.
-func (t *transport) heartbeat(from *peerReceiver, rpc raft.RPC) {
-	if err := t.checkMessage(from, rpc.Command); err != nil {
-		rpc.Respond(nil, err)
-		return
-	}
-	handle := t.heartbeatHandler.Load()
-	if handle == nil || *handle == nil {
-		t.deliver(rpc)
-		return
-	}
-	if !t.beginHeartbeat() {
-		rpc.Respond(nil, raft.ErrTransportShutdown)
-		return
-	}
-	defer t.heartbeats.Done()
-	(*handle)(rpc)
-}
-
-// beginHeartbeat adds one to t.heartbeats. It returns false if the transport is closed.
-func (t *transport) beginHeartbeat() bool {
-	t.closing.Lock()
-	defer t.closing.Unlock()
-	select {
-	case <-t.done:
-		return false
-	default:
-		t.heartbeats.Add(1)
-		return true
-	}
-}
-
 // receiveLoop validates and forwards the messages from one peer.
 func (t *transport) receiveLoop(from *peerReceiver) {
 	incoming := from.raft.Consumer()
@@ -252,6 +216,9 @@ func (t *transport) forward(rpc raft.RPC) bool {
 		if hasConfigChange(c) {
 			return t.forwardConfigChanges(rpc, c)
 		}
+		rpc.Command = t.correctAppend(c)
+	case *raft.InstallSnapshotRequest:
+		rpc = t.interceptReply(rpc, acceptNeedlessImage)
 	}
 	return t.deliver(rpc)
 }
@@ -279,15 +246,22 @@ func (t *transport) watchVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC
 
 // watchResponse returns a copy of rpc that calls see with raft's response before it is sent.
 func (t *transport) watchResponse(rpc raft.RPC, see func(response any)) raft.RPC {
+	return t.interceptReply(rpc, func(reply *raft.RPCResponse) {
+		if reply.Error == nil {
+			see(reply.Response)
+		}
+	})
+}
+
+// interceptReply returns a copy of rpc that lets edit change raft's reply before it is sent.
+func (t *transport) interceptReply(rpc raft.RPC, edit func(*raft.RPCResponse)) raft.RPC {
 	replies := make(chan raft.RPCResponse, 1)
 	intercepted := rpc
 	intercepted.RespChan = replies
 	t.work.Go(func() {
 		select {
 		case reply := <-replies:
-			if reply.Error == nil {
-				see(reply.Response)
-			}
+			edit(&reply)
 			rpc.RespChan <- reply
 		case <-t.done:
 		}

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,27 +127,11 @@ func (r *Replica) disconnectToForceElection() {
 
 func (r *Replica) handOver(candidates []Server, turn int) error {
 	if len(candidates) == 0 {
-		return errors.New("no other voter is reachable")
+		return errNoSuccessor
 	}
-	target := candidates[turn%len(candidates)]
+	first := turn % len(candidates)
+	inTurn := slices.Concat(candidates[first:], candidates[:first])
 	ctx, cancel := context.WithTimeout(context.Background(), 2*r.cfg.Election)
 	defer cancel()
-	return r.await(ctx, func() error {
-		return r.raft.LeadershipTransferToServer(raft.ServerID(target.ID), raft.ServerAddress(target.Address)).Error()
-	})
-}
-
-// successors returns the other reachable voters, sorted by log length, longest first.
-func (r *Replica) successors() []Server {
-	term := r.raft.CurrentTerm()
-	inTouch := r.currentHealth(term).isReachable
-	candidates := slices.DeleteFunc(r.Servers(), func(s Server) bool {
-		return !s.Voter || s.ID == r.cfg.ID || !inTouch(s.ID)
-	})
-	slices.SortStableFunc(candidates, func(a, b Server) int {
-		seenA, _ := r.peers.lastSeen(a.ID, term)
-		seenB, _ := r.peers.lastSeen(b.ID, term)
-		return cmp.Compare(seenB.lastLogIndex, seenA.lastLogIndex)
-	})
-	return candidates
+	return r.await(ctx, func() error { return r.transferToFirst(inTurn) })
 }
