@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -55,7 +56,13 @@ func (c *conn) Write(p []byte) (int, error) {
 		c.in.silence()
 		time.AfterFunc(time.Until(fate.at)+time.Millisecond, func() { c.pair.fail(errBroken) })
 	}
-	return c.out.write(p, fate.at, c.writing)
+	n, err := c.out.write(p, fate.at, c.writing)
+	if errors.Is(err, errBroken) {
+		// After a reset, a socket's reader waits for nothing more. Until it returns, gRPC retries
+		// without a pause, and fake time would stand still.
+		c.in.dropUnarrived()
+	}
+	return n, err
 }
 
 // Close says goodbye: the other end reads what is under way and then the end.

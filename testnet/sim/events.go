@@ -18,7 +18,7 @@ func (w *World) applyEvent(e Event) error {
 	case "heal":
 		w.heal()
 		return nil
-	case "cut", "slow", "delay", "lose", "break", "repeat":
+	case "cut", "slow", "delay", "late", "lose", "break", "repeat":
 		return w.fault(verb, rest)
 	case "isolate":
 		m, err := w.find(rest[0])
@@ -191,6 +191,12 @@ func faultOf(verb string, rest []string) (func(*Faults), error) {
 	percent, err := strconv.ParseFloat(strings.TrimSuffix(rest[0], "%"), 64)
 	p := percent / 100
 	switch verb {
+	case "late":
+		if len(rest) < 2 {
+			return nil, errors.New("say how late")
+		}
+		by, byErr := time.ParseDuration(rest[1])
+		return func(f *Faults) { f.lateShare, f.lateBy = p, by }, errors.Join(err, byErr)
 	case "lose":
 		return func(f *Faults) { f.Loss = p }, err
 	case "break":

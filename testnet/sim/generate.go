@@ -12,7 +12,7 @@ import (
 // Kinds are the faults that a seed may be about; mixed takes any of the others,
 // several at a time.
 var Kinds = []string{"mixed", "crash", "unsynced", "all-unsynced", "rolling", "pause", "cut", "one-way", "partition", "slow", "delay",
-	"lose", "break", "repeat", "skew"}
+	"lose", "break", "repeat", "skew", "late"}
 
 // Short and Long are how much time a seed takes: seeds below FirstLong are short.
 const (
@@ -130,6 +130,9 @@ func (g *generator) fault(kind string) {
 		g.say("slow %s %d", link, 2000+g.IntN(50_000))
 	case "delay":
 		g.say("delay %s %dms %dms", link, g.IntN(200), g.IntN(800))
+	case "late": // without its leader, the network has to vote while messages are late
+		g.say("late all %d%% %ds", 2+g.IntN(20), 1+g.IntN(12))
+		g.say("isolate %s", g.node())
 	case "skew":
 		g.say("skew %s %s", g.node(), []string{"20s", "-20s", "5m", "-5m", "-24h", "24h"}[g.IntN(6)])
 	default: // lose, break, repeat

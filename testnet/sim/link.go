@@ -15,6 +15,9 @@ type Faults struct {
 	Unanswered     float64       // of segments, which arrive; then the connection breaks and the answer is lost
 	BytesPerSecond int           // 0: as fast as it goes
 	Cut            bool          // nothing arrives
+
+	lateShare float64       // of segments, which hold up their connection while others go on
+	lateBy    time.Duration // up to so long
 }
 
 // link is one direction between two hosts. The switch's lock guards it.
@@ -59,6 +62,9 @@ func (l *link) send(now time.Time, size int) fate {
 	out := fate{at: now.Add(f.Delay + l.net.draw(f.Jitter))}
 	for resend := firstResend; f.Loss > 0 && chance() < f.Loss; resend *= 2 {
 		out.at = out.at.Add(resend)
+	}
+	if f.lateShare > 0 && chance() < f.lateShare {
+		out.at = out.at.Add(l.net.draw(f.lateBy))
 	}
 	switch {
 	case f.Break > 0 && chance() < f.Break:

@@ -182,6 +182,17 @@ func (s *stream) delayed(at time.Time) {
 	s.change()
 }
 
+// dropUnarrived loses the segments that have not arrived yet.
+func (s *stream) dropUnarrived() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for n := len(s.segments); n > 0 && s.segments[n-1].at.After(time.Now()); n-- {
+		s.under -= len(s.segments[n-1].data)
+		s.segments = s.segments[:n-1]
+	}
+	s.change()
+}
+
 // silence loses everything that is written from now on.
 func (s *stream) silence() {
 	s.mu.Lock()

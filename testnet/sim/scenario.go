@@ -22,6 +22,7 @@ import (
 //	at 10s partition n1 n2 | n3   cut between the sides
 //	at 10s slow n1>n2 64000       bytes a second
 //	at 10s delay n1 n2 50ms 20ms  each segment, and up to so much more
+//	at 10s late n1 n2 10% 4s      of segments, by up to so long: votes and answers come after newer messages
 //	at 10s lose n1 n2 5%          of segments, which TCP sends again
 //	at 10s break n1 n2 1%         of segments, at which the connection breaks
 //	at 10s repeat n1 n2 1%        of segments, whose answers are lost with the connection: it is asked again
@@ -62,7 +63,7 @@ type Event struct {
 func (e Event) String() string { return fmt.Sprintf("at %s %s", e.At, strings.Join(e.Words, " ")) }
 
 // verbs are what a sentence may begin with, and how many words it has at least.
-var verbs = map[string]int{"cut": 2, "isolate": 2, "partition": 4, "slow": 3, "delay": 3, "lose": 3, "break": 3, "repeat": 3,
+var verbs = map[string]int{"cut": 2, "isolate": 2, "partition": 4, "slow": 3, "delay": 3, "late": 4, "lose": 3, "break": 3, "repeat": 3,
 	"crash": 2, "restart": 2, "stop": 2, "backup": 2, "rollback": 2, "pause": 2, "resume": 2, "skew": 3, "heal": 1, "publish": 2, "lift": 2, "expect": 2}
 
 // Parse reads a scenario.

@@ -60,6 +60,45 @@ func TestALinkDelaysAndKeepsOrder(t *testing.T) {
 	})
 }
 
+func TestALateMessageIsOvertakenOnAnotherConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewSwitch(1)
+		first, firstEnd := wire(t, s)
+		second, secondEnd := wire(t, s)
+		late, err := faultOf("late", []string{"100%", "1h"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Set("a", "b", late)
+		send(t, first, "vote")
+		s.Heal()
+		send(t, second, "heartbeat")
+		begin := time.Now()
+		receive(t, secondEnd, "heartbeat")
+		overtakenAfter := time.Since(begin)
+		receive(t, firstEnd, "vote")
+		if took := time.Since(begin); overtakenAfter != 0 || took == 0 || took > time.Hour {
+			t.Errorf("the heartbeat took %s, and the vote %s", overtakenAfter, took)
+		}
+	})
+}
+
+func TestAResetOvertakesLateSegments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewSwitch(1)
+		a, b := wire(t, s)
+		s.Set("b", "a", func(f *Faults) { f.Delay = time.Hour })
+		send(t, b, "late")
+		b.Close()
+		if _, err := io.WriteString(a, "question"); err == nil {
+			t.Fatal("the closed end has taken a message")
+		}
+		if n, err := a.Read(make([]byte, 4)); err == nil {
+			t.Errorf("read %d bytes after the reset", n)
+		}
+	})
+}
+
 func TestACutLinkHoldsWhatWasSentOneWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSwitch(1)

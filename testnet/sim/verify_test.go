@@ -89,3 +89,15 @@ func TestTwoRootsAtOneSizeAreSeen(t *testing.T) {
 		t.Errorf("found %v", found)
 	}
 }
+
+func TestTwoLeadersInOneTermAreSeen(t *testing.T) {
+	w := &World{createdAt: time.Now()}
+	w.monitor = newMonitor(w)
+	w.monitor.checkLeader("n1", 3)
+	w.monitor.checkLeader("n1", 3)
+	w.monitor.checkLeader("n2", 4)
+	w.monitor.checkLeader("n3", 4)
+	if found := w.monitor.violations; len(found) != 1 || found[0].Text != "n2 and n3 both lead in term 4" {
+		t.Errorf("found %v", found)
+	}
+}

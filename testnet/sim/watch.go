@@ -15,8 +15,9 @@ type monitor struct {
 	world *World
 	// heads maps each ledger size to the hashes first seen at it. The ledger is the replicated
 	// log of commands, and its size is the number of commands.
-	heads map[uint64]headHashes
-	nodes map[string]*nodeProgress
+	heads   map[uint64]headHashes
+	nodes   map[string]*nodeProgress
+	leaders map[uint64]string // node names by term
 
 	clockSetBack   time.Duration // total time by which clocks were set back
 	violations     []Violation
@@ -46,7 +47,7 @@ type nodeProgress struct {
 }
 
 func newMonitor(w *World) *monitor {
-	return &monitor{world: w, heads: map[uint64]headHashes{}, nodes: map[string]*nodeProgress{}}
+	return &monitor{world: w, heads: map[uint64]headHashes{}, nodes: map[string]*nodeProgress{}, leaders: map[uint64]string{}}
 }
 
 func (mon *monitor) report(invariant, format string, args ...any) {
@@ -70,6 +71,9 @@ func (mon *monitor) checkNodes() {
 			// Combine the process number and the restarts within that process.
 			generation := 1000*m.currentProcess.number + int(m.currentProcess.opens.Load())
 			mon.checkProgress(m.Name, generation, status.Size, status.Applied)
+			if status.Role == "leader" {
+				mon.checkLeader(m.Name, status.Term)
+			}
 			if alarms := strings.Join(status.Alarms, "; "); strings.Contains(alarms, "two networks run under one name") {
 				mon.report("two networks", "%s raised alarms: %s", m.Name, alarms)
 			}
@@ -95,6 +99,14 @@ func (mon *monitor) checkProgress(name string, generation int, size, applied uin
 		}
 	}
 	mon.nodes[name] = &nodeProgress{generation: generation, applied: applied, size: size}
+}
+
+// checkLeader verifies that no other node was seen as the leader of this term.
+func (mon *monitor) checkLeader(name string, term uint64) {
+	if other, known := mon.leaders[term]; known && other != name {
+		mon.report("two leaders", "%s and %s both lead in term %d", other, name, term)
+	}
+	mon.leaders[term] = name
 }
 
 // checkHashes verifies that a node has the same hashes as the first node seen at this ledger size.
