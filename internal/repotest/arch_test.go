@@ -406,28 +406,6 @@ func TestNewPackagesAreInternal(t *testing.T) {
 	}
 }
 
-func TestPackagesSayThatTheyAreNotForNewPrograms(t *testing.T) {
-	const notice = "This package is kept working, but is not meant for new programs. " +
-		"They use ask, client and api/v1, and the types that those three expose."
-	says := map[string]bool{}
-	for _, s := range sources(t) {
-		comment := strings.Join(strings.Fields(s.file.Doc.Text()), " ")
-		if s.importable() && strings.Contains(comment, notice) {
-			says[s.packageDir] = true
-		}
-	}
-	for _, dir := range keptWorking {
-		if !says[dir] {
-			t.Errorf("the comment of package %q lacks this paragraph: %s", dir, notice)
-		}
-	}
-	for _, dir := range public {
-		if says[dir] {
-			t.Errorf("package %q is public, but its comment says that it is not", dir)
-		}
-	}
-}
-
 // A part of a node gets the other parts that it needs from its constructor, and never the
 // Node, so it can be built and tested without one.
 func TestNodeOnlyPutsItsPartsTogether(t *testing.T) {

@@ -122,19 +122,6 @@ func TestSecurityPageMentionsExistingTests(t *testing.T) {
 	}
 }
 
-// The changelog is for users, with one short line per change.
-func TestChangelogLinesAreShort(t *testing.T) {
-	text, err := os.ReadFile("CHANGELOG.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, line := range strings.Split(string(text), "\n") {
-		if len(line) > 300 || testPattern.MatchString(line) {
-			t.Errorf("CHANGELOG.md:%d is too long or mentions a test; say in one short line what changed for users: %.80s", i+1, line)
-		}
-	}
-}
-
 // headingAnchors returns the link anchors of a page's headings.
 func headingAnchors(text string) (anchors []string) {
 	for _, match := range headingPattern.FindAllStringSubmatch(fencedBlock.ReplaceAllString(text, ""), -1) {

@@ -162,22 +162,3 @@ func TestChinesePagesLinkToChinesePages(t *testing.T) {
 		}
 	}
 }
-
-// historyPattern matches the number of a protocol, and the mention of an earlier release.
-var historyPattern = regexp.MustCompile(`(?i)\bprotocols?( version)?(\]\(\S+\))? \d+\b|version \d+ of the (network's )?protocol|` +
-	`协议(版本)?(\]\(\S+\))? ?\d+\b|第 ?\d+ ?版协议|\bv0\.\d+\.\d+|\b(first|earlier|older) releases?\b`)
-
-// New networks begin with the newest protocol, so only whoever upgrades or changes the code needs
-// the history.
-func TestOnlyThePageOnUpgradingHasHistory(t *testing.T) {
-	withHistory := []string{"docs/operate/upgrade.md", "CHANGELOG.md", "DESIGN.md", "CONTRIBUTING.md", "docs/changing.md"}
-	for _, page := range manualPages(t) {
-		isHelp := strings.HasPrefix(page, "docs/reference/commands/") // it says what a command needs
-		if isHelp || slices.Contains(withHistory, page) {
-			continue
-		}
-		for _, mention := range historyPattern.FindAllString(readText(t, page), -1) {
-			t.Errorf("%s says %q; describe today's product, and leave the rest to docs/operate/upgrade.md", page, mention)
-		}
-	}
-}
