@@ -5,12 +5,14 @@ package examples
 import (
 	"path/filepath"
 	"testing"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 // The connections are dropped without being closed. A client without keepalive probes would wait
 // forever for the next alert.
 func TestAlertsContinueAfterConnectionsWereLost(t *testing.T) {
-	requireInstalled(t, "node", "node/node_modules/@grpc/grpc-js")
+	installed.Require(t, "node", "node/node_modules/@grpc/grpc-js")
 	n := startNetwork(t)
 	n.addRelays()
 	n.issueCertificate("alerts")

@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 const (
@@ -42,7 +44,7 @@ var compileDrivers = sync.OnceValues(func() ([]byte, error) {
 // javaCommand sets proxies that do not exist, which the library must ignore.
 func javaCommand(t *testing.T, class string) []string {
 	t.Helper()
-	requireInstalled(t, "javac", javaJars)
+	installed.Require(t, "javac", javaJars)
 	if output, err := compileDrivers(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
@@ -74,7 +76,7 @@ func (n *network) ownNodes() []string { return []string{n.nodes[1].HTTP, n.nodes
 
 func (n *network) startDrivers(mode string, nodes []string, environment ...string) (all drivers) {
 	t := n.t
-	requireInstalled(t, "python3")
+	installed.Require(t, "python3")
 	script, err := filepath.Abs("testdata/driver/driver.py")
 	must(t, err)
 	commands := [][]string{javaCommand(t, "Driver"), {"python3", script}, {filepath.Join(binDir, "driver")}}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/installed"
 )
 
 const (
@@ -53,7 +54,7 @@ func (n *network) startExamples(environment ...string) runningPrograms {
 	for _, e := range examples {
 		e.environment = environment
 		t.Run("start "+e.name, func(t *testing.T) {
-			requireInstalled(t, e.requirements...)
+			installed.Require(t, e.requirements...)
 			programs.programs = append(programs.programs, n.start(t, e))
 		})
 	}
@@ -86,7 +87,7 @@ func TestPythonAndJavaNameTheCertificateIfTheServerHangsUp(t *testing.T) {
 	n.nodes[2] = n.nodes[1]
 	for _, e := range []example{examples[1], examples[3]} {
 		t.Run(e.name, func(t *testing.T) {
-			requireInstalled(t, e.requirements...)
+			installed.Require(t, e.requirements...)
 			n.start(t, e).waitForVerdict(t, goodMerchant, noAnswerVerdict+e.name+`/tls\.pem.*`)
 		})
 	}
@@ -95,7 +96,7 @@ func TestPythonAndJavaNameTheCertificateIfTheServerHangsUp(t *testing.T) {
 // Two payments that fail at the same time must not put the dead node first again.
 func TestNodeJSPassesOverADeadNode(t *testing.T) {
 	e := examples[2]
-	requireInstalled(t, e.requirements...)
+	installed.Require(t, e.requirements...)
 	n := startNetworkStaleAfter(t, "30s")
 	p := n.start(t, e)
 	n.testnet("kill", "n2")
@@ -167,7 +168,7 @@ func (r runningPrograms) wantVerdict(step, merchant, verdict string) {
 // the TLS handshake. The node must tolerate that delay.
 func TestDefaultPythonClientReconnectsAfterRestart(t *testing.T) {
 	python := "/usr/bin/python3" // unlike other Pythons, this one finds Debian's packages
-	requireInstalled(t, python, "/usr/lib/python3/dist-packages/grpc")
+	installed.Require(t, python, "/usr/lib/python3/dist-packages/grpc")
 	script, err := filepath.Abs("testdata/grpcio.py")
 	if err != nil {
 		t.Fatal(err)

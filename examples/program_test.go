@@ -35,24 +35,6 @@ var examples = []example{
 	{name: "curl", command: []string{"bash", "check.sh"}, requirements: []string{"bash", "curl", "jq"}},
 }
 
-// requireInstalled skips the test if a required executable or file is missing. In CI, where
-// everything should be installed, it fails the test instead.
-func requireInstalled(t *testing.T, requirements ...string) {
-	t.Helper()
-	for _, requirement := range requirements {
-		_, err := exec.LookPath(requirement)
-		if strings.Contains(requirement, "/") {
-			_, err = os.Stat(requirement)
-		}
-		switch {
-		case err != nil && os.Getenv("CI") != "":
-			t.Fatalf("%v; .ci/run installs it", err)
-		case err != nil:
-			t.Skipf("%v; .ci/run shows how to install it", err)
-		}
-	}
-}
-
 // commandLine returns the command and its arguments.
 func (e example) commandLine(t *testing.T, n *network) (args []string) {
 	t.Helper()

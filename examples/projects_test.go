@@ -14,6 +14,8 @@ import (
 	"sync"
 	"testing"
 	"testing/fstest"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 // codeOfPage returns the first block of a language on a page of docs/integrate.
@@ -88,7 +90,7 @@ func (a springApp) await(t *testing.T, request, text string) {
 }
 
 func TestSpringProjectOfTheManual(t *testing.T) {
-	requireInstalled(t, "mvn", javaJars)
+	installed.Require(t, "mvn", javaJars)
 	for _, version := range []string{"2.7.18", "3.5.16", "4.2.0"} {
 		t.Run(version, func(t *testing.T) { testSpringProject(t, version) })
 	}
@@ -126,7 +128,7 @@ func testSpringProject(t *testing.T, version string) {
 
 // The git URL has what is committed.
 func TestPythonProjectOfTheManual(t *testing.T) {
-	requireInstalled(t, "python3", "git")
+	installed.Require(t, "python3", "git")
 	t.Setenv("PYTHONPATH", "")
 	clone, err := filepath.Abs("..")
 	must(t, err)

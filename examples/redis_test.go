@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 const (
@@ -40,7 +42,7 @@ func redisClients(t *testing.T, n *network) []redisClient {
 	}
 	const single, all = "unreadable unlisted listed", "unreadable unlisted listed many transaction check"
 	libraries := filepath.Join(scripts, "lib")
-	requireInstalled(t, "javac", libraries)
+	installed.Require(t, "javac", libraries)
 	n.output(exec.CommandContext(t.Context(), "javac", "-cp", libraries+"/*", "-d", n.path("classes"), filepath.Join(scripts, "Clients.java")))
 	java := []string{"java", "-XX:TieredStopAtLevel=1", "-cp", libraries + "/*:" + n.path("classes"), "Clients"}
 	php := []string{"php", filepath.Join(scripts, "phpredis.php")}
@@ -61,7 +63,7 @@ func redisClients(t *testing.T, n *network) []redisClient {
 // run returns the lines that the client prints to stdout.
 func (c redisClient) run(t *testing.T, n *network, args ...string) []string {
 	t.Helper()
-	requireInstalled(t, c.command[0], c.requires)
+	installed.Require(t, c.command[0], c.requires)
 	var stderr strings.Builder
 	cmd := exec.CommandContext(t.Context(), c.command[0], slices.Concat(c.command[1:], args)...)
 	cmd.Dir, cmd.Stderr = n.dir, &stderr
@@ -141,7 +143,7 @@ func TestRedisClientsAnswerRightOrThrow(t *testing.T) {
 }
 
 func TestHAProxyPrefersNodesInTouchAndFallsBack(t *testing.T) {
-	requireInstalled(t, "haproxy")
+	installed.Require(t, "haproxy")
 	n := startNetwork(t)
 	n.report("ip", listedIP)
 	n.replaceSetting("n2", "plain: true", "plain: false")

@@ -6,12 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 // The settlement example answers requests to withhold the payment for a purchase order, and fails
 // over to a second node when the first node dies.
 func TestSettlementSystemAnswersHolds(t *testing.T) {
-	requireInstalled(t, "python3")
+	installed.Require(t, "python3")
 	n := startNetwork(t)
 	n.issueCertificate("settlement")
 	ordersFile := n.path("orders.csv")

@@ -22,20 +22,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/installed"
 	"github.com/risknet/risknet/risk"
 )
 
-// requireProgram skips the test if a program is not installed.
-func requireProgram(t *testing.T, program string) {
-	t.Helper()
-	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("%s is not installed, so the test is skipped; apt-get install prometheus", program)
-	}
-}
-
 func TestAlertingRules(t *testing.T) {
 	t.Parallel()
-	requireProgram(t, "promtool")
+	installed.Require(t, "promtool")
 	rules, err := os.ReadFile("../monitoring/alerts.yml")
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +144,7 @@ func (n *network) sendSampleChecks() {
 }
 
 func TestDashboardQueriesHaveData(t *testing.T) {
-	requireProgram(t, "prometheus")
+	installed.Require(t, "prometheus", "promtool")
 	n := start(t, 3, 3)
 	p := n.startPrometheus()
 	n.report("member-1", "n2", risk.KindIP, "203.0.113.7")

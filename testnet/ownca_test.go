@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/installed"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -23,9 +24,7 @@ type openssl struct {
 
 func newOpenssl(t *testing.T) *openssl {
 	t.Helper()
-	if _, err := exec.LookPath("openssl"); err != nil {
-		t.Skip("openssl is not installed")
-	}
+	installed.Require(t, "openssl")
 	o := &openssl{t, t.TempDir()}
 	o.run("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -keyout own.key -out own.pem -subj", "/O=acme/CN=acme programs")
 	return o

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 // TestIntegratingGuide runs the commands in docs/integrate/check.md; see [TestTutorials].
@@ -25,11 +27,7 @@ func TestIntegratingGuide(t *testing.T) {
 		compareWithPage(t, integratingGuide, blocks, runBlocksInRoot(t, root, blocks))
 		return
 	}
-	for _, program := range []string{"curl", "python3"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skip(err)
-		}
-	}
+	installed.Require(t, "curl", "python3")
 	compareWithPage(t, integratingGuide, blocks, runBlocks(t, blocks))
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/root"
+	"github.com/risknet/risknet/internal/installed"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -56,7 +57,8 @@ func runScripts(t *testing.T, dir string) {
 	t.Helper()
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
-		Dir: dir,
+		Dir:       dir,
+		Condition: installed.ScriptCondition,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"usage": requireExitCode(2),
 			"fails": requireExitCode(1),

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/installed"
 )
 
 // pageScripts is the directory of the scripts that type the pages for operators; see lib.sh there.
@@ -28,8 +30,8 @@ func TestOperatorPages(t *testing.T) {
 			t.Parallel() // the scripts mostly wait for leader elections
 			// Test networks choose their ports from 15000 up, and members.sh uses 14001 to 14003.
 			env := []string{"PORTS=" + strconv.Itoa(2000+1000*i)}
-			if _, err := exec.LookPath("softhsm2-util"); name == "agents" && err != nil {
-				t.Skip("SoftHSM is missing; .ci/languages installs it")
+			if name == "agents" {
+				installed.Require(t, "softhsm2-util")
 			}
 			if name == "upgrade" {
 				env = append(env, "OLDER="+releasedBinary(t))

@@ -4,13 +4,13 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/installed"
 )
 
 // A transcript types the commands of the pages for the risk desk and for engineers. It has what a
@@ -85,8 +85,8 @@ func runTranscript(t *testing.T, path string) {
 	dir := makeCloneDir(t)
 	stopNetworkAtEnd(t, dir)
 	script := transcriptSetup + buildScript(blocks)
-	if _, err := exec.LookPath("curl"); err != nil && strings.Contains(script, "curl ") {
-		t.Skip(err)
+	if strings.Contains(script, "curl ") {
+		installed.Require(t, "curl")
 	}
 	out, err := runGuide(await.Context(t), dir, script)
 	if err != nil {

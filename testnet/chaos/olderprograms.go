@@ -20,16 +20,21 @@ import (
 // supports.
 var protocolByRelease = map[string]uint32{"13a3970": 2, "e40fe86b": 7, "5d24b7dd": 8}
 
+// missingReleaseError counts as a missing program.
+type missingReleaseError struct{ error }
+
+func (missingReleaseError) Is(target error) bool { return target == exec.ErrNotFound }
+
 // checkReleasesAvailable returns an error if neither the binaries nor the sources of the releases are
 // available.
 func checkReleasesAvailable() error {
 	for _, commit := range slices.Sorted(maps.Keys(protocolByRelease)) {
 		if dir := os.Getenv("RISKNET_CHAOS_RELEASES"); dir != "" {
 			if _, err := os.Stat(filepath.Join(dir, commit)); err != nil {
-				return fmt.Errorf("RISKNET_CHAOS_RELEASES: %w", err)
+				return missingReleaseError{fmt.Errorf("RISKNET_CHAOS_RELEASES: %w", err)}
 			}
 		} else if err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run(); err != nil {
-			return fmt.Errorf("the git history has no commit %s; set RISKNET_CHAOS_RELEASES to a directory with the binaries: %w", commit, err)
+			return missingReleaseError{fmt.Errorf("the git history has no commit %s; set RISKNET_CHAOS_RELEASES to a directory with the binaries: %w", commit, err)}
 		}
 	}
 	return nil

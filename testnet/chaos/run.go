@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 
+	"github.com/risknet/risknet/internal/installed"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -23,7 +25,8 @@ type row struct {
 	name        string
 	description string // shown on the results page
 	options     networkOptions
-	// checkSupport returns an error if this machine cannot run the row. It may be nil.
+	// checkSupport returns an error if this machine cannot run the row. It may be nil. If a program
+	// is missing, the error wraps [exec.ErrNotFound].
 	checkSupport func() error
 	// prepare sets up resources outside the network, such as a small disk, and returns a function
 	// that removes them. It may be nil.
@@ -79,6 +82,9 @@ func (m *rowRunner) measure(ctx context.Context, faultRow *row) (*Result, error)
 	defer func() { result.Seconds = time.Since(result.Began).Seconds() }()
 	if faultRow.checkSupport != nil {
 		if err := faultRow.checkSupport(); err != nil {
+			if errors.Is(err, exec.ErrNotFound) && installed.IsMandatory() {
+				return result, err
+			}
 			result.Skipped = err.Error()
 			return result, nil
 		}
