@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -291,10 +292,9 @@ func TestCertificateFromAnotherCAIsRejected(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
 	c := dialNode(t, newPKI(t), n.address, "")
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	if _, err := c.Keyring(ctx); err == nil {
-		t.Error("a certificate of another CA was good enough")
+	const want = "its CA is not in the profile's ca file"
+	if _, err := c.Keyring(await.Context(t)); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error that says %q", err, want)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"math"
 	"net"
@@ -18,6 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/brake"
@@ -259,12 +261,15 @@ func TestRebuildRequiresMajority(t *testing.T) {
 			for i, resp := range tc.nonVoters {
 				n.addPeer(fmt.Sprintf("o%d", i+2), false, resp)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+			ctx, cancel := context.WithCancel(await.Context(t))
 			defer cancel()
-			if tc.wantRebuilt {
-				ctx = t.Context()
+			if !tc.wantRebuilt {
+				n.recovery.log = newLoggerThatCalls(cancel, "enough") // the node has found too few voters
 			}
 			err := n.recovery.handleUntrusted(ctx, &untrustedError{reason: "a test", requiredLedgerSize: 40})
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				t.Fatalf("the node came to no decision: %v", err)
+			}
 			hasData, _ := dirHasData(n.cfg.Data)
 			if (err == nil) != tc.wantRebuilt || hasData == tc.wantRebuilt {
 				t.Errorf("new incarnation: %v (%v), data kept: %v; want a new incarnation: %v", err == nil, err, hasData, tc.wantRebuilt)
@@ -274,6 +279,17 @@ func TestRebuildRequiresMajority(t *testing.T) {
 			}
 		})
 	}
+}
+
+// newLoggerThatCalls returns a logger that calls onKey for each line with this key.
+func newLoggerThatCalls(onKey func(), key string) *slog.Logger {
+	watch := func(_ []string, attr slog.Attr) slog.Attr {
+		if attr.Key == key {
+			onKey()
+		}
+		return attr
+	}
+	return slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{ReplaceAttr: watch}))
 }
 
 // Impossible responses are ignored. A plausible response with a later term makes the data

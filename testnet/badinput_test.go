@@ -4,9 +4,9 @@ package testnet
 
 import (
 	"bytes"
-	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
+	"crypto/tls"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -434,15 +434,11 @@ func TestCertificateWorksOnlyForItsRole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string][]byte{"tls.pem": certPEM, "tls.key": keyPEM} {
-		if err := os.WriteFile(filepath.Join(dir, "profiles", hubName, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	ctx, cancel := context.WithTimeout(n.ctx, 3*time.Second)
-	defer cancel()
-	if _, err := apiv1.NewRegistryClient(n.conn(hubName, "n1")).Network(ctx, &apiv1.NetworkRequest{}); status.Code(err) != codes.Unavailable && status.Code(err) != codes.DeadlineExceeded {
-		t.Errorf("a certificate of another network was let in: %v", err)
+	elsewhere, err := tls.X509KeyPair(certPEM, keyPEM)
+	n.must(err)
+	// Package client would refuse the node, before the node has seen the certificate.
+	if err := connectAndRead(n.ctx, n.Plan.Nodes[0].API, &elsewhere); !isTLSAlert(err) {
+		t.Errorf("a certificate of another network: got %v, want a TLS alert of the node", err)
 	}
 }
 

@@ -4,10 +4,12 @@ package testnet
 
 import (
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"crypto/tls"
-	"net/http"
+	"errors"
+	"net"
 	"os"
 	"strings"
 	"sync"
@@ -286,17 +288,39 @@ func TestConnectionWithoutCertificateOfNetworkIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, certs := range map[string][]tls.Certificate{"no certificate": nil, "another CA": {forged}} {
+	for name, certificate := range map[string]*tls.Certificate{"no certificate": {}, "another CA": &forged} {
 		for port, address := range map[string]string{"api": planned.API, "http": planned.HTTP, "raft": planned.Raft} {
-			config := &tls.Config{InsecureSkipVerify: true, Certificates: certs} //nolint:gosec // the server is what is tested
-			transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}
-			resp, err := (&http.Client{Transport: transport, Timeout: 3 * time.Second}).Get("https://" + address + "/livez")
-			if err == nil {
-				resp.Body.Close()
-				t.Errorf("%s was let in at %s", name, port)
+			if err := connectAndRead(n.ctx, address, certificate); !isTLSAlert(err) {
+				t.Errorf("%s at %s: got %v, want a TLS alert of the node", name, port, err)
 			}
 		}
 	}
+}
+
+// isTLSAlert reports whether the other end has refused a connection. A timeout is no refusal.
+func isTLSAlert(err error) bool {
+	failure, ok := errors.AsType[*net.OpError](err)
+	return ok && failure.Op == "remote error"
+}
+
+// connectAndRead presents a certificate to a node. In TLS 1.3 a client learns of a refusal only when it reads.
+func connectAndRead(ctx context.Context, address string, certificate *tls.Certificate) error {
+	dialer := tls.Dialer{Config: &tls.Config{
+		InsecureSkipVerify: true, //nolint:gosec // the server is what is tested
+		// With the field Certificates, the client would withhold a certificate of a CA that the node does not name.
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil },
+	}}
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	deadline, _ := ctx.Deadline()
+	if err := conn.SetDeadline(deadline); err != nil {
+		return err
+	}
+	_, err = conn.Read(make([]byte, 1))
+	return err
 }
 
 func TestDataOfOtherNetworkIsRefused(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/risk"
 )
@@ -148,12 +149,16 @@ func TestManyPeersAreVerifiedOnce(t *testing.T) {
 	k.Nodes = func() ([]*risk.NodeRecord, error) { return peers, nil }
 	checks := newPeerChecks(k)
 	checks.accepted = map[nodeAddress]bool{}
-	for round := 0; round < 10 && len(checks.accepted) < len(peers); round++ { // a dial may time out on a busy machine
+	await.Condition(t, "all peers are verified", func() bool {
+		began := time.Now()
 		checks.checkAll(t.Context())
-	}
-	if len(checks.accepted) != len(peers) {
-		t.Fatalf("got %d verified peers, want %d", len(checks.accepted), len(peers))
-	}
+		isComplete := len(checks.accepted) == len(peers)
+		// Only a dial that has timed out, as on a busy machine, is a reason for another round.
+		if !isComplete && time.Since(began) < connectTimeout {
+			t.Fatalf("got %d verified peers, want %d", len(checks.accepted), len(peers))
+		}
+		return isComplete
+	})
 	k.dial = func(_ context.Context, address string) (net.Conn, error) {
 		t.Errorf("the verified peer %s was dialled again", address)
 		return nil, net.ErrClosed
