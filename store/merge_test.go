@@ -1,6 +1,8 @@
 package store
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"os"
 	"slices"
@@ -128,6 +130,57 @@ func TestSlowReaderDoesNotDelayAnImage(t *testing.T) {
 
 // Later code relies on the length of the keys in an image.
 func TestKeyOfAWrongLengthIsRefused(t *testing.T) {
+	const id, item = len(risk.ID{}), risk.ItemIDBytes
+	for first, want := range map[byte][]int{
+		prefixLink:                    {1 + risk.ListingKeyBytes, 1 + risk.ListingKeyBytes + item},
+		prefixBody:                    {1 + item},
+		risk.TableListings:            {1 + item},
+		risk.TableProtections:         {1 + item},
+		risk.TableTextRecords:         {1 + item},
+		risk.TableLinks:               {1 + item},
+		risk.TableEarlierVersions:     {risk.EarlierVersionKeyBytes},
+		risk.TableActs:                {risk.MeasureRecordKeyBytes},
+		risk.TableFindings:            {risk.MeasureRecordKeyBytes},
+		risk.TableRuleSets:            {1 + 4},
+		risk.TableDaysClosed:          {1 + id + 4},
+		risk.TableInstitutions:        {1 + id},
+		risk.TableNodes:               {1 + id},
+		risk.TableReputations:         {1 + id},
+		risk.TableComplaints:          {1 + id},
+		risk.TableOpenComplaintCounts: {1 + id},
+		risk.TableSealingKeys:         {1 + id},
+		risk.TableKeys:                {1 + 2*id},
+		risk.TableRevocations:         {1 + len(risk.Hash{})},
+		'?':                           nil, // no table
+	} {
+		if got := acceptedKeyLengths(t, first); !slices.Equal(got, want) {
+			t.Errorf("table %c: an image may have keys of %v bytes, want %v", first, got, want)
+		}
+	}
+}
+
+// acceptedKeyLengths returns the lengths that the reader of an image accepts for a table's keys.
+func acceptedKeyLengths(t *testing.T, table byte) (lengths []int) {
+	t.Helper()
+	for length := 1; length <= 80; length++ {
+		key := make([]byte, length)
+		key[0] = table
+		part := binary.BigEndian.AppendUint32([]byte{table}, uint32(length))
+		part = append(part, key...)
+		part = binary.BigEndian.AppendUint32(part, 0) // an empty value
+		reader := newImageReader(bytes.NewReader(nil))
+		reader.chunk = part // spares each key a large buffer
+		_, _, err := reader.next()
+		if err == nil {
+			lengths = append(lengths, length)
+		} else if !errors.Is(err, ErrDamagedImage) {
+			t.Errorf("key %x: got %v, want a damaged image", key, err)
+		}
+	}
+	return lengths
+}
+
+func TestWellFormedKeyIsParsedWithoutAPanic(t *testing.T) {
 	for _, first := range append(slices.Clone(tables), prefixLink, prefixBody) {
 		for n := range 80 {
 			key := append([]byte{first}, make([]byte, n)...)
