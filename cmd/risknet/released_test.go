@@ -16,7 +16,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/desk"
+	"github.com/risknet/risknet/internal/desk/signin"
 	"github.com/risknet/risknet/node"
 )
 
@@ -188,12 +191,16 @@ func flagIncompatibility(f *pflag.Flag, words []string) string {
 	return ""
 }
 
+// configLoaders maps each file of settings to the function that reads it.
+var configLoaders = map[string]func(path string) (any, error){
+	"node.yaml":    func(path string) (any, error) { return node.LoadConfig(path) },
+	"profile.yaml": func(path string) (any, error) { return client.LoadProfile(path) },
+	"desk.yaml":    func(path string) (any, error) { return desk.LoadConfig(path) },
+}
+
 // A renamed setting must still work under its old name.
 func TestKeysOfReleasedFilesStillHaveAnEffect(t *testing.T) {
-	for name, load := range map[string]func(string) (any, error){
-		"node.yaml":    func(path string) (any, error) { return node.LoadConfig(path) },
-		"profile.yaml": func(path string) (any, error) { return client.LoadProfile(path) },
-	} {
+	for name, load := range configLoaders {
 		for releasedPath := range releasedFiles(t, name) {
 			settings := readYAML(t, releasedPath)
 			path := filepath.Join(t.TempDir(), name)
@@ -244,9 +251,10 @@ func TestReleasedNamesStillExist(t *testing.T) {
 // publicNames returns the names that other programs use: routes, metrics and JSON fields.
 func publicNames(t *testing.T) map[string][]string {
 	return map[string][]string{
-		"routes.txt":  routeNames(),
-		"metrics.txt": findInSource(t, `"(risknet_[a-z0-9_]+)"`),
-		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `labelled\("([a-z0-9_]+)", (?:Always|IfSet),`)...), // from struct tags, and from the package "fields"
+		"routes.txt":      routeNames(),
+		"desk-routes.txt": deskRouteNames(),
+		"metrics.txt":     findInSource(t, `"(risknet_[a-z0-9_]+)"`),
+		"json.txt":        append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `labelled\("([a-z0-9_]+)", (?:Always|IfSet),`)...), // from struct tags, and from the package "fields"
 	}
 }
 
@@ -259,6 +267,20 @@ func routeNames() (list []string) {
 		}
 	}
 	slices.Sort(list)
+	return list
+}
+
+// deskRouteNames returns the desk's routes that other programs are configured with, each after the name
+// of its port. A test in package released sends the frozen ones to a running desk.
+func deskRouteNames() []string {
+	list := []string{
+		"people GET " + signin.CallbackPath,
+		"probes GET /livez", "probes GET /metrics", "probes GET /readyz",
+		"programs GET /openapi.json",
+	}
+	for _, method := range apiv1.Desk_ServiceDesc.Methods {
+		list = append(list, "programs POST /"+apiv1.Desk_ServiceDesc.ServiceName+"/"+method.MethodName)
+	}
 	return list
 }
 
@@ -302,10 +324,16 @@ func TestFreeze(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, config := range map[string]any{"node.yaml": node.DefaultConfig(), "profile.yaml": client.Profile{}} {
+	configs := map[string]any{"node.yaml": node.DefaultConfig(), "profile.yaml": client.Profile{}, "desk.yaml": desk.DefaultConfig()}
+	for name, config := range configs {
 		settings := yamlFile{}
 		setNonDefaults(t, settings, "", reflect.ValueOf(config))
 		settings.write(t, filepath.Join(dir, name))
+		// Loading creates folders beside the file, so it gets a copy.
+		path := settings.write(t, filepath.Join(t.TempDir(), name))
+		if _, err := configLoaders[name](path); err != nil {
+			t.Errorf("%v; add a valid value to specialValues", err)
+		}
 	}
 }
 
@@ -314,9 +342,12 @@ var specialValues = map[string]any{
 	"id": strings.Repeat("1", 32), "reporter": strings.Repeat("2", 32), "network": strings.Repeat("3", 64),
 	"stale.advice": "deny", "log.level": "debug", "log.format": "json", "endpoint": "127.0.0.1:1", "http": "127.0.0.1:2",
 	"listen.raft": "127.0.0.1:1", "listen.api": "127.0.0.1:2", "listen.http": "127.0.0.1:3", "listen.redis": "127.0.0.1:4", "listen.probe": "127.0.0.1:5",
-	"words.currency": []string{"XQQ"}, "words.country": []string{"XQ"}, "decisions.keep_allowed": "2h",
+	"words.currency": []string{"XQQ"}, "words.country": []string{"XQ"}, "decisions.keep_allowed": "2h", "decisions.allowed": 1000,
 	"response_codes.allow": "A1", "response_codes.observe": "A2", "response_codes.step_up": "A3", "response_codes.limit": "A4",
 	"response_codes.delay_settlement": "A5", "response_codes.hold_funds": "A6", "response_codes.deny": "A7",
+	"probes": "127.0.0.1:1", "people.listen": "127.0.0.1:2", "programs.listen": "127.0.0.1:3",
+	"people.url": "https://desk.example", "people.oidc.issuer": "https://provider.example",
+	"programs.allow": []map[string]any{{"name": "cases", "daily_limit": 1}},
 }
 
 // setNonDefaults sets every configuration key to a non-default value.
