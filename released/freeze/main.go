@@ -4,8 +4,9 @@
 //	git worktree add ../old v1.2.0
 //	go run ./released/freeze -name v1.2.0 -tree ../old
 //
-// The same source gives the same bytes under the same version of Go. The command appends
-// their checksums to released/SHA256SUMS, and refuses a release that is frozen already.
+// It needs Maven, a JDK and Python, to inspect the libraries. The same source gives the same bytes
+// under the same version of Go. The command appends their checksums to released/SHA256SUMS, and
+// refuses a release that is frozen already.
 package main
 
 import (
@@ -46,6 +47,10 @@ func run(name, tree string) error {
 	if err != nil {
 		return err
 	}
+	otherLists, err := listLibrariesAndChart(tree)
+	if err != nil {
+		return err
+	}
 	module, all, err := load(tree)
 	if err != nil {
 		return err
@@ -61,6 +66,9 @@ func run(name, tree string) error {
 		return err
 	}
 	if err := lists(tree, folder); err != nil {
+		return err
+	}
+	if err := writeLists(folder, otherLists); err != nil {
 		return err
 	}
 	if err := os.WriteFile(folder+"_test.go", text, 0o644); err != nil {
