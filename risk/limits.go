@@ -177,6 +177,6 @@ const (
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol version that this program supports. Protocol 8 was
-// released with v0.3.0 and must not change. Protocol 9 is open until the next release.
+// ProtocolVersion is the newest protocol version that this program supports. Protocol 9 was
+// released with v0.4.0 and must not change. A new command or record needs protocol 10.
 const ProtocolVersion uint32 = 9

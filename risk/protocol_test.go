@@ -35,8 +35,8 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 	}
 }
 
-// New commands, operations, refusals and outcomes belong to protocol 9, because nodes of the released
-// protocols would refuse or misread them. Add to this test what protocol 9 brings.
+// New commands, operations, refusals and outcomes belong to protocol 10, because nodes of the released
+// protocols would refuse or misread them. Add to this test what protocol 10 brings.
 func TestReleasedProtocolsDoNotChange(t *testing.T) {
 	for name, c := range map[string]struct{ got, want int }{
 		"refusals":                     {int(refusalCount), 22},
@@ -44,16 +44,16 @@ func TestReleasedProtocolsDoNotChange(t *testing.T) {
 		"reasons for ending a listing": {len(liftNames), 4},
 	} {
 		if c.got != c.want {
-			t.Errorf("there are %d %s, but protocol 8 has %d; make sure that it never records a new one", c.got, name, c.want)
+			t.Errorf("there are %d %s, but protocol 9 has %d; make sure that it never records a new one", c.got, name, c.want)
 		}
 	}
-	for kind := CommandKind(40); kind < commandKindCount; kind++ {
-		if kind.Protocol() < 9 {
+	for kind := CommandKind(42); kind < commandKindCount; kind++ {
+		if kind.Protocol() < 10 {
 			t.Errorf("command %s is accepted under protocol %d, whose nodes do not know it", kind, kind.Protocol())
 		}
 	}
 	for op := ItemOp(10); op < itemOpCount; op++ {
-		if op.Protocol() < 9 {
+		if op.Protocol() < 10 {
 			t.Errorf("operation %d is accepted under protocol %d, whose nodes do not know it", op, op.Protocol())
 		}
 	}
