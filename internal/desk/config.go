@@ -40,6 +40,8 @@ type People struct {
 	OIDC   OIDC        `yaml:"oidc"`
 	Roles  Roles       `yaml:"roles"`
 	Limits team.Limits `yaml:"limits"`
+	// IdleTimeout ends a session that has had no navigation and no form for this long.
+	IdleTimeout time.Duration `yaml:"idle_timeout"`
 }
 
 // OIDC is the identity provider.
@@ -51,6 +53,8 @@ type OIDC struct {
 	Scopes           []string      `yaml:"scopes"`
 	GroupsClaim      string        `yaml:"groups_claim"`
 	Recheck          time.Duration `yaml:"recheck"`
+	// PromptConsent is for providers that give a refresh token only with prompt=consent.
+	PromptConsent bool `yaml:"prompt_consent"`
 }
 
 // Roles has the groups of each role.
@@ -67,13 +71,17 @@ type Programs struct {
 	Allow  []programs.Program `yaml:"allow"`
 }
 
-const maxRecheck = 15 * time.Minute
+const (
+	maxRecheck     = 15 * time.Minute
+	maxIdleTimeout = 12 * time.Hour // no session lasts longer
+)
 
 // DefaultConfig returns the settings that a file need not have.
 func DefaultConfig() Config {
 	return Config{Data: "data", People: People{
-		OIDC:   OIDC{Scopes: []string{"profile"}, GroupsClaim: "groups", Recheck: 5 * time.Minute},
-		Limits: team.Limits{Lookups: 500, Uploads: 20},
+		OIDC:        OIDC{Scopes: []string{"profile"}, GroupsClaim: "groups", Recheck: 5 * time.Minute},
+		Limits:      team.Limits{Lookups: 500, Uploads: 20},
+		IdleTimeout: 30 * time.Minute,
 	}}
 }
 
@@ -143,6 +151,8 @@ func (p *People) validate() error {
 		return problem.Errorf("people.oidc.issuer: must begin with https://, unless it is on this machine; copy it from your identity provider")
 	case p.OIDC.Recheck < time.Second || p.OIDC.Recheck > maxRecheck:
 		return problem.Errorf("people.oidc.recheck: must be from 1s to 15m; remove it to get the default")
+	case p.IdleTimeout < time.Minute || p.IdleTimeout > maxIdleTimeout:
+		return problem.Errorf("people.idle_timeout: must be from 1m to 12h; remove it to get the default")
 	case len(groups) == 0 || slices.Contains(groups, ""):
 		return problem.Errorf("people.roles: has no group, or an empty one; name the groups of viewer, officer and approver")
 	case p.Limits.Lookups < 1 || p.Limits.Uploads < 0:

@@ -53,8 +53,6 @@ type Desk struct {
 	gate     *signin.Gate // nil without a port for people
 	programs *programs.Service
 	nodeErr  atomic.Pointer[error] // from the last look at the node
-
-	isProviderUp atomic.Bool
 }
 
 const lockTimeout = 2 * time.Second

@@ -166,6 +166,7 @@ func TestDeskRefusesPersonalProfilesAndBadSettings(t *testing.T) {
 		{"url: https", "url: http", "people.url: "},
 		{"http://127.0.0.1", "http://sso.example", "people.oidc.issuer: "},
 		{"scopes:", "recheck: 16m, scopes:", "people.oidc.recheck: "},
+		{"  roles:", "  idle_timeout: 0s\n  roles:", "people.idle_timeout: must be from 1m to 12h"},
 		{"tls: {", "# {", "tls.certificate: is missing"},
 		{"roles: {", "# {", "people.roles: "},
 		{", daily_limit: 2", "", "programs.allow[1]: "},

@@ -54,7 +54,7 @@ func (d *Desk) newMetrics() *prometheus.Registry {
 	})
 	if d.gate != nil {
 		gauge("risknet_desk_sessions", "Sessions of people.", d.gate.Sessions)
-		gauge("risknet_desk_provider_up", "1 if the identity provider answers.", oneIf(d.isProviderUp.Load))
+		gauge("risknet_desk_provider_up", "1 if the identity provider answers, also at its token endpoint.", oneIf(d.gate.Provider.IsUp))
 	}
 	acts := metrics.NewCounterVec(prometheus.CounterOpts{Name: "risknet_desk_acts_total", Help: "Entries of the trail."}, []string{"act", "step"})
 	failures := metrics.NewCounter(prometheus.CounterOpts{Name: "risknet_desk_trail_errors_total", Help: "Entries that could not be written."})

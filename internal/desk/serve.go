@@ -140,6 +140,7 @@ func (d *Desk) newGate(ctx context.Context) (*signin.Gate, error) {
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots}
 	provider := &signin.Provider{
 		Issuer: people.OIDC.Issuer, ClientID: people.OIDC.ClientID, ClientSecret: strings.Trim(string(secret), "\ufeff \t\r\n"),
+		RedirectURL: people.URL + signin.CallbackPath, PromptConsent: people.OIDC.PromptConsent,
 		Scopes: people.OIDC.Scopes, GroupsClaim: people.OIDC.GroupsClaim,
 		Groups: map[team.Role][]string{team.Viewer: people.Roles.Viewer, team.Officer: people.Roles.Officer, team.Approver: people.Roles.Approver},
 		HTTP:   &http.Client{Transport: transport, Timeout: providerTimeout},
@@ -152,7 +153,8 @@ func (d *Desk) newGate(ctx context.Context) (*signin.Gate, error) {
 		return pages
 	}
 	return signin.New(signin.Config{
-		Origin: people.URL, Provider: provider, Recheck: people.OIDC.Recheck, Team: d.team, NewPages: newPages, Log: d.Log,
+		Origin: people.URL, Provider: provider, Recheck: people.OIDC.Recheck, IdleTimeout: people.IdleTimeout,
+		Team: d.team, NewPages: newPages, Log: d.Log,
 	}), nil
 }
 

@@ -49,7 +49,7 @@ func (d *Desk) verifyKey(ctx context.Context) error {
 	return problem.Errorf("profile: signing_key: is not a current key of your institution; add a key for the desk with risknet key add")
 }
 
-// watch also keeps the token keys and the addresses of the nodes up to date.
+// watch also keeps the token keys and the addresses of the nodes up to date, and ends idle sessions.
 func (d *Desk) watch(ctx context.Context) error {
 	warnings := map[string]i18n.Text{}
 	var nodeErr, providerErr error
@@ -64,7 +64,7 @@ func (d *Desk) watch(ctx context.Context) error {
 		d.logChange(ctx, "the node", &nodeErr, err)
 		if d.gate != nil {
 			d.logChange(ctx, "the identity provider in people.oidc", &providerErr, d.gate.Provider.Probe(ctx))
-			d.isProviderUp.Store(providerErr == nil)
+			d.gate.EndOldSessions()
 		}
 	}
 	return nil

@@ -60,6 +60,8 @@ type Page struct {
 	Path     string // below the desk's root, after redirects
 	Location string
 	HTML     string
+	URL      *url.URL // after redirects
+	Header   http.Header
 }
 
 // Do sends a request to a page of the desk, or to a whole URL.
@@ -78,7 +80,7 @@ func (b *Browser) Do(method, page, contentType string, body io.Reader) Page {
 	text, err := io.ReadAll(response.Body)
 	b.site.Must(err)
 	path := strings.TrimPrefix(response.Request.URL.RequestURI(), team.Root+"/")
-	return Page{b.site.T, response.StatusCode, path, response.Header.Get("Location"), string(text)}
+	return Page{b.site.T, response.StatusCode, path, response.Header.Get("Location"), string(text), response.Request.URL, response.Header}
 }
 
 // Get opens a page.

@@ -115,8 +115,7 @@ func (s *Site) startProvider() {
 func (s *Site) Start() *Site {
 	log, err := os.OpenFile(filepath.Join(s.Dir, "desk.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	s.Must(err)
-	d := &desk.Desk{Config: s.Config, Log: slog.New(slog.NewTextHandler(log, nil))}
-	d.Now = func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
+	d := &desk.Desk{Config: s.Config, Log: slog.New(slog.NewTextHandler(log, nil)), Now: s.now}
 	listeners := desk.Listeners{People: s.lend(0), Programs: s.lend(1), Probes: s.lend(2)}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -152,6 +151,8 @@ func (s *Site) Restart() {
 
 // Later moves the desk's clock, and no other.
 func (s *Site) Later(d time.Duration) { s.ahead.Add(int64(d)) }
+
+func (s *Site) now() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
 
 // Issue returns a member's certificate and key.
 func (s *Site) Issue(institution, name string, hosts ...string) (certificate, key []byte) {

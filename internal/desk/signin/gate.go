@@ -1,9 +1,13 @@
 // Package signin lets people into the desk by OpenID Connect, and gives each session its own pages.
 //
 //   - gate.go: decides about each request
-//   - flow.go: signs in with a code and PKCE, and signs out
+//   - flow.go: signs in with a code and PKCE
+//   - attempt.go: the cookie of a sign-in that has begun
+//   - signout.go: signs out, here and at the provider
 //   - sessions.go: keeps the sessions, and has their groups confirmed
+//   - activity.go: tells a person's requests from those of a page's script
 //   - provider.go: talks to the identity provider
+//   - claims.go: reads a person's name and groups
 //   - notice.go: the page for somebody who is not let in
 package signin
 
@@ -32,16 +36,20 @@ type Config struct {
 	Origin   string
 	Provider *Provider
 	// Recheck is how long the groups of a person are believed.
-	Recheck  time.Duration
-	Team     *team.Team
-	NewPages func(*team.Seat) http.Handler
-	Log      *slog.Logger
+	Recheck time.Duration
+	// IdleTimeout ends a session that has had no navigation and no form for this long.
+	IdleTimeout time.Duration
+	Team        *team.Team
+	NewPages    func(*team.Seat) http.Handler
+	Log         *slog.Logger
 }
 
 // Gate is the handler for all requests of browsers.
 type Gate struct {
 	Config
 	secret string // see [Gate.derive]
+
+	warnOfRefreshToken, warnOfAuthTime sync.Once
 
 	mu         sync.Mutex
 	sessions   map[string]*session // by the value of their cookie
@@ -62,11 +70,11 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == CallbackPath && r.Method == http.MethodGet:
 		g.finishSignIn(w, r)
 	case g.isFromAnotherSite(r):
-		g.showNotice(w, http.StatusForbidden, i18n.Textf("This request came from another site, so nothing was done."))
+		g.showNotice(w, r, http.StatusForbidden, i18n.Textf("This request came from another site, so nothing was done."))
 	case r.URL.Path == "/" || r.URL.Path == team.Root:
 		http.Redirect(w, r, g.Origin+team.Root+"/", http.StatusSeeOther)
 	case !strings.HasPrefix(r.URL.Path, team.Root+"/"):
-		g.showNotice(w, http.StatusNotFound, i18n.Textf("There is no such page."))
+		g.showNotice(w, r, http.StatusNotFound, i18n.Textf("There is no such page."))
 	case r.URL.Path == signOutPath && r.Method == http.MethodPost:
 		g.signOut(w, r)
 	default:
@@ -76,19 +84,39 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (g *Gate) servePage(w http.ResponseWriter, r *http.Request) {
 	s := g.sessionOf(r)
-	err := errGrantEnded
-	if s != nil {
-		err = g.confirm(r.Context(), s)
+	if s == nil {
+		g.serveStranger(w, r)
+		return
 	}
+	if isActivity(r) {
+		g.noteActivity(s)
+	}
+	err := g.confirm(r.Context(), s)
 	switch {
 	case err == nil:
-		s.pages.ServeHTTP(w, r)
-	case !errors.Is(err, errGrantEnded):
-		g.showProviderDown(w, err)
+		s.pages.ServeHTTP(w, withoutMark(r))
+	case errors.Is(err, errGrantEnded):
+		g.takeSession(r)
+		g.serveStranger(w, r)
+	case !errors.Is(err, errNoRefreshToken):
+		g.showProviderDown(w, r, err)
 	case isNavigation(r):
-		g.beginSignIn(w, r)
+		g.beginSignIn(w, r, true)
 	default:
-		g.showNotice(w, http.StatusUnauthorized, i18n.Textf("You are not signed in, so nothing was done. Sign in, and do it again."))
+		text := i18n.Textf("Your role must be confirmed again, so nothing was done. Open the desk, and do it again.")
+		g.showNotice(w, r, http.StatusUnauthorized, text)
+	}
+}
+
+// serveStranger answers a browser that has no session.
+func (g *Gate) serveStranger(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case isAutomatic(r): // a sign-in would be too old when the person comes back
+		g.showNotice(w, r, http.StatusUnauthorized, i18n.Textf("Your session has ended."))
+	case isNavigation(r):
+		g.beginSignIn(w, r, false)
+	default:
+		g.showNotice(w, r, http.StatusUnauthorized, i18n.Textf("You are not signed in, so nothing was done. Sign in, and do it again."))
 	}
 }
 
@@ -102,11 +130,6 @@ func (g *Gate) isFromAnotherSite(r *http.Request) bool {
 		return false
 	}
 	return r.Method != http.MethodGet || r.Header.Get("Sec-Fetch-Dest") != "document"
-}
-
-func isNavigation(r *http.Request) bool {
-	mode := r.Header.Get("Sec-Fetch-Mode")
-	return r.Method == http.MethodGet && (mode == "" || mode == "navigate")
 }
 
 // isSecure is false only in the demo.

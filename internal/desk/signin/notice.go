@@ -11,24 +11,52 @@ import (
 // noticePage has both languages, because no session knows the reader's.
 var noticePage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>risknet</title>
-<style>body { font: 1rem/1.6 system-ui, sans-serif; max-width: 36rem; margin: 15vh auto; padding: 0 1rem; }</style>
+{{if .Forwards}}<meta http-equiv="refresh" content="0; url={{.Address}}">
+{{end}}<meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>risknet</title>
+<style>body { font: 1rem/1.6 system-ui, sans-serif; max-width: 36rem; margin: 15vh auto; padding: 0 1rem; }
+button { font: inherit; padding: .5rem 1rem; }</style>
 <main id="notice"><h1>risknet</h1>
-<p>{{.Text}} <a href="{{.Start}}">{{.Link}}</a></p>
-<p lang="zh-CN">{{.Text.Chinese}} <a href="{{.Start}}">{{.Link.Chinese}}</a></p></main>
+<p>{{.Text}} <a href="{{.Address}}">{{.Link}}</a></p>
+<p lang="zh-CN">{{.Text.Chinese}} <a href="{{.Address}}">{{.Link.Chinese}}</a></p>
+{{if .SignOutPath}}<form method="post" action="{{.SignOutPath}}"><button>{{.SignOut}} <span lang="zh-CN">{{.SignOut.Chinese}}</span></button></form>
+{{end}}</main>
 `))
 
-func (g *Gate) showNotice(w http.ResponseWriter, status int, text i18n.Text) {
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'")
-	w.Header().Set("Referrer-Policy", "no-referrer")
-	w.WriteHeader(status)
-	page := map[string]any{"Text": text, "Link": i18n.Textf("Open the desk"), "Start": g.Origin + team.Root + "/"}
-	_ = noticePage.Execute(w, page) // fails only if the browser has gone
+type notice struct {
+	Text, Link i18n.Text
+	Address    string // of the link
+	Forwards   bool   // the browser follows the link by itself
+
+	SignOut     i18n.Text
+	SignOutPath string // empty without a session
 }
 
-func (g *Gate) showProviderDown(w http.ResponseWriter, err error) {
+func (n notice) send(w http.ResponseWriter, status int) {
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'self'; frame-ancestors 'none'")
+	w.Header().Set("Referrer-Policy", "same-origin") // with no-referrer, the form would not send its Origin
+	w.WriteHeader(status)
+	_ = noticePage.Execute(w, n) // fails only if the browser has gone
+}
+
+// showNotice offers to sign out if there is a session, because the pages with that button may be closed.
+func (g *Gate) showNotice(w http.ResponseWriter, r *http.Request, status int, text i18n.Text) {
+	page := notice{Text: text, Link: i18n.Textf("Open the desk"), Address: g.Origin + team.Root + "/"}
+	if g.sessionOf(r) != nil {
+		page.SignOut, page.SignOutPath = i18n.Textf("Sign out"), g.Origin+signOutPath
+	}
+	page.send(w, status)
+}
+
+// forward sends the browser to the provider. A redirect would not do, because browsers apply the pages' policy
+// form-action to it. Nor would the header Refresh, because an ID token can exceed a proxy's buffer for headers.
+func (g *Gate) forward(w http.ResponseWriter, address string, text i18n.Text) {
+	page := notice{Text: text, Link: i18n.Textf("Go on to the identity provider"), Address: address, Forwards: true}
+	page.send(w, http.StatusOK)
+}
+
+func (g *Gate) showProviderDown(w http.ResponseWriter, r *http.Request, err error) {
 	g.Log.Warn("cannot ask the identity provider", "error", err)
 	text := i18n.Textf("The desk cannot ask the identity provider for your role, so nothing was done. Try again, or ask your technical staff.")
-	g.showNotice(w, http.StatusServiceUnavailable, text)
+	g.showNotice(w, r, http.StatusServiceUnavailable, text)
 }

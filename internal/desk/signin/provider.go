@@ -1,7 +1,6 @@
 package signin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"unicode"
+	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
@@ -20,13 +19,29 @@ import (
 // Provider is an OpenID Connect provider, as one client sees it.
 type Provider struct {
 	Issuer, ClientID, ClientSecret string
+	RedirectURL                    string
 	Scopes                         []string // besides openid
+	PromptConsent                  bool
 	GroupsClaim                    string
 	Groups                         map[team.Role][]string
 	HTTP                           *http.Client
 
-	discovered atomic.Pointer[oidc.Provider]
+	discovered atomic.Pointer[discovery]
+	// The results of the last calls.
+	isDiscoveryUp, isTokenEndpointDown atomic.Bool
 }
+
+// discovery is what follows from the provider's discovery document.
+type discovery struct {
+	*oidc.Provider
+	// client remembers how the provider takes the client's secret. A new client would try both ways, and
+	// report the error of the second, which can hide an invalid_grant.
+	client     *oauth2.Config
+	endSession string // may be empty
+}
+
+// IsUp reports whether the last probe has succeeded, and the token endpoint has answered its last call.
+func (p *Provider) IsUp() bool { return p.isDiscoveryUp.Load() && !p.isTokenEndpointDown.Load() }
 
 // Discover reads the provider's addresses, unless they are known. The desk starts without them, because
 // programs need no provider.
@@ -37,31 +52,44 @@ func (p *Provider) Discover(ctx context.Context) error {
 	return p.Probe(ctx)
 }
 
-// Probe returns nil if the provider answers now.
+// Probe returns nil if the provider serves its discovery document now.
 func (p *Provider) Probe(ctx context.Context) error {
 	found, err := oidc.NewProvider(oidc.ClientContext(ctx, p.HTTP), p.Issuer)
-	if err == nil {
-		p.discovered.CompareAndSwap(nil, found) // keeps the cached keys
+	if !errors.Is(err, context.Canceled) {
+		p.isDiscoveryUp.Store(err == nil)
 	}
-	return err
-}
-
-// metadata is the part of the discovery document that the library does not read.
-type metadata struct {
-	EndSession string `json:"end_session_endpoint"`
-}
-
-func (p *Provider) metadata() (m metadata) {
-	_ = p.discovered.Load().Claims(&m) // all of it is optional
-	return m
-}
-
-func (p *Provider) client(redirectURL string) *oauth2.Config {
-	return &oauth2.Config{
-		ClientID: p.ClientID, ClientSecret: p.ClientSecret, RedirectURL: redirectURL,
-		Endpoint: p.discovered.Load().Endpoint(),
+	if err != nil {
+		return err
+	}
+	var optional struct {
+		EndSession string `json:"end_session_endpoint"`
+	}
+	_ = found.Claims(&optional)
+	client := &oauth2.Config{
+		ClientID: p.ClientID, ClientSecret: p.ClientSecret, RedirectURL: p.RedirectURL,
+		Endpoint: found.Endpoint(),
 		Scopes:   append([]string{oidc.ScopeOpenID}, p.Scopes...),
 	}
+	p.discovered.CompareAndSwap(nil, &discovery{found, client, optional.EndSession}) // keeps the cached keys
+	return nil
+}
+
+// signInAddress asks for a new authentication in both ways of OpenID Connect Core, section 3.1.2.1, because
+// some providers obey only one. max_age also obliges them to send auth_time.
+func (p *Provider) signInAddress(a attempt) string {
+	options := []oauth2.AuthCodeOption{oidc.Nonce(a.nonce), oauth2.S256ChallengeOption(a.verifier)}
+	var prompts []string
+	if !a.isRenewal {
+		prompts = append(prompts, "login")
+		options = append(options, oauth2.SetAuthURLParam("max_age", "0"))
+	}
+	if p.PromptConsent {
+		prompts = append(prompts, "consent")
+	}
+	if len(prompts) > 0 {
+		options = append(options, oauth2.SetAuthURLParam("prompt", strings.Join(prompts, " ")))
+	}
+	return p.discovered.Load().client.AuthCodeURL(a.state, options...)
 }
 
 // grant is what the provider has said about a person.
@@ -69,20 +97,26 @@ type grant struct {
 	person                team.Person
 	groups                []string
 	idToken, refreshToken string
+	// authAge is how long before the sign-in the provider had authenticated the person. It is zero without
+	// hasAuthTime. Both ends are read from the provider's clock, so the desk's clock may differ.
+	authAge     time.Duration
+	hasAuthTime bool
 }
 
 var (
-	errWrongNonce   = errors.New("the ID token is for another sign-in")
-	errWrongSubject = errors.New("the provider names no person, or another one")
-	errGrantEnded   = errors.New("the provider wants a new sign-in")
+	errWrongNonce     = errors.New("the ID token is for another sign-in")
+	errWrongSubject   = errors.New("the provider names no person, or another one")
+	errGrantEnded     = errors.New("the provider has answered invalid_grant")
+	errNoTokens       = errors.New("cannot get tokens")
+	errNoRefreshToken = errors.New("the provider has given no refresh token")
 )
 
 // redeem exchanges the code of a sign-in.
-func (p *Provider) redeem(ctx context.Context, redirectURL, code, verifier, nonce string) (*grant, error) {
-	ctx = oidc.ClientContext(ctx, p.HTTP)
-	token, err := p.client(redirectURL).Exchange(ctx, code, oauth2.VerifierOption(verifier))
-	if err != nil {
-		return nil, withoutBody(err)
+func (p *Provider) redeem(ctx context.Context, code string, a attempt) (*grant, error) {
+	ctx = oidc.ClientContext(context.WithoutCancel(ctx), p.HTTP) // a browser that leaves is no fault of the provider
+	token, err := p.discovered.Load().client.Exchange(ctx, code, oauth2.VerifierOption(a.verifier))
+	if err := p.noteTokenResult(err); err != nil {
+		return nil, err
 	}
 	g := &grant{refreshToken: token.RefreshToken}
 	g.idToken, _ = token.Extra("id_token").(string)
@@ -90,8 +124,12 @@ func (p *Provider) redeem(ctx context.Context, redirectURL, code, verifier, nonc
 	if err != nil {
 		return nil, err
 	}
-	if id.Nonce != nonce {
+	if id.Nonce != a.nonce {
 		return nil, errWrongNonce
+	}
+	if seconds, _ := claims["auth_time"].(float64); seconds > 0 {
+		g.authAge = id.IssuedAt.Sub(time.Unix(int64(seconds), 0))
+		g.hasAuthTime = true
 	}
 	g.person.ID = id.Subject
 	if err := p.readRoles(ctx, g, token, claims); err != nil {
@@ -101,28 +139,40 @@ func (p *Provider) redeem(ctx context.Context, redirectURL, code, verifier, nonc
 	return g, nil
 }
 
-// refresh asks for the person's groups again. It returns errGrantEnded if the provider refuses.
+// refresh asks for the person's groups again.
 func (p *Provider) refresh(ctx context.Context, g *grant) error {
 	if g.refreshToken == "" {
-		return errGrantEnded
+		return errNoRefreshToken
 	}
 	ctx = oidc.ClientContext(ctx, p.HTTP)
-	token, err := p.client("").TokenSource(ctx, &oauth2.Token{RefreshToken: g.refreshToken}).Token()
-	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.Response.StatusCode < http.StatusInternalServerError {
-		return errGrantEnded
-	}
-	if err != nil {
-		return withoutBody(err)
+	token, err := p.discovered.Load().client.TokenSource(ctx, &oauth2.Token{RefreshToken: g.refreshToken}).Token()
+	if err := p.noteTokenResult(err); err != nil {
+		return err
 	}
 	g.refreshToken = token.RefreshToken
 	claims := map[string]any{"sub": g.person.ID}
 	if idToken, _ := token.Extra("id_token").(string); idToken != "" { // optional after a refresh
 		if _, claims, err = p.verify(ctx, idToken); err != nil {
-			return errGrantEnded
+			return err
 		}
 		g.idToken = idToken
 	}
 	return p.readRoles(ctx, g, token, claims)
+}
+
+// noteTokenResult records the result of a call of the token endpoint, and returns nil, errGrantEnded or
+// errNoTokens. Only invalid_grant is about the person. All other errors are about the provider or the desk.
+func (p *Provider) noteTokenResult(err error) error {
+	refusal, isRefusal := errors.AsType[*oauth2.RetrieveError](err)
+	hasGrantEnded := isRefusal && refusal.ErrorCode == "invalid_grant"
+	p.isTokenEndpointDown.Store(err != nil && !hasGrantEnded)
+	switch {
+	case err == nil:
+		return nil
+	case hasGrantEnded:
+		return errGrantEnded
+	}
+	return fmt.Errorf("%w: %w", errNoTokens, withoutBody(err))
 }
 
 // withoutBody keeps a provider's answer out of the log, because some repeat the client's secret.
@@ -162,35 +212,4 @@ func (p *Provider) readRoles(ctx context.Context, g *grant, token *oauth2.Token,
 		}
 	}
 	return nil
-}
-
-// textsOf reads a list of texts. Some providers send a single group without a list.
-func textsOf(claim any) (texts []string) {
-	values, isList := claim.([]any)
-	if !isList {
-		values = []any{claim}
-	}
-	for _, value := range values {
-		if text, isText := value.(string); isText {
-			texts = append(texts, text)
-		}
-	}
-	return texts
-}
-
-// maxNameBytes lets the names of two persons fit into what a node stores with an exception.
-const maxNameBytes = 60
-
-// nameOf adds the user name, because two colleagues can have the same name.
-func nameOf(claims map[string]any) string {
-	text := func(claim string) string {
-		value, _ := claims[claim].(string)
-		return strings.Join(strings.FieldsFunc(value, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
-	}
-	name, user := text("name"), text("preferred_username")
-	if both := name + " (" + user + ")"; name != "" && user != "" && name != user && len(both) <= maxNameBytes {
-		return both
-	}
-	name = cmp.Or(user, name, text("sub"))
-	return strings.ToValidUTF8(name[:min(len(name), maxNameBytes)], "")
 }

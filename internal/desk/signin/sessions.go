@@ -3,8 +3,6 @@ package signin
 import (
 	"context"
 	"crypto/rand"
-	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -29,17 +27,52 @@ type session struct {
 	beganAt time.Time
 	grant   atomic.Pointer[grant]
 
+	activeAt time.Time // guarded by the gate's lock
+
 	confirming  sync.Mutex // a refresh token may work only once
 	confirmedAt time.Time
 }
 
 func (s *session) person() team.Person { return s.grant.Load().person }
 
-// lock locks g and drops the sessions whose time is over.
-func (g *Gate) lock() {
+// renew takes the result of a sign-in.
+func (s *session) renew(granted *grant, now time.Time) {
+	s.confirming.Lock()
+	defer s.confirming.Unlock()
+	s.grant.Store(granted)
+	s.confirmedAt = now
+}
+
+// EndOldSessions ends the sessions whose time is over. Each request does so too, but the trail should not
+// have to wait for one.
+func (g *Gate) EndOldSessions() {
+	for _, s := range g.removeOldSessions() {
+		entry := s.person().Entry("sign_out", trail.Done)
+		entry.Details = trail.Details{"reason": "idle"}
+		_ = g.Team.Trail.Write(entry) // the trail reports its own errors
+	}
+}
+
+func (g *Gate) removeOldSessions() (idle []*session) {
 	g.mu.Lock()
+	defer g.mu.Unlock()
 	now := g.Team.Now()
-	maps.DeleteFunc(g.sessions, func(_ string, s *session) bool { return now.Sub(s.beganAt) >= sessionLife })
+	for key, s := range g.sessions {
+		isIdle := now.Sub(s.activeAt) >= g.IdleTimeout
+		if isIdle {
+			idle = append(idle, s)
+		}
+		if isIdle || now.Sub(s.beganAt) >= sessionLife {
+			delete(g.sessions, key)
+		}
+	}
+	return idle
+}
+
+// lock ends the sessions whose time is over, and locks g.
+func (g *Gate) lock() {
+	g.EndOldSessions()
+	g.mu.Lock()
 }
 
 // Sessions returns the number of sessions.
@@ -55,6 +88,7 @@ func (g *Gate) sessionOf(r *http.Request) *session {
 	return g.sessions[g.cookie(r, sessionCookie)]
 }
 
+// takeSession ends the browser's session, and returns it. It returns nil if there is none.
 func (g *Gate) takeSession(r *http.Request) *session {
 	g.lock()
 	defer g.mu.Unlock()
@@ -64,19 +98,18 @@ func (g *Gate) takeSession(r *http.Request) *session {
 	return s
 }
 
-// openSession returns the value of a new cookie. A person who signs in again keeps searches and uploads,
-// because some providers give no refresh token.
-func (g *Gate) openSession(r *http.Request, granted *grant) string {
-	s := g.takeSession(r)
-	if s == nil || s.person().ID != granted.person.ID {
-		s = &session{beganAt: g.Team.Now()}
-		s.grant.Store(granted)
-		s.pages = g.NewPages(&team.Seat{Team: g.Team, Person: s.person})
-	}
-	s.confirming.Lock()
-	s.grant.Store(granted)
-	s.confirmedAt = g.Team.Now()
-	s.confirming.Unlock()
+func (g *Gate) noteActivity(s *session) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s.activeAt = g.Team.Now()
+}
+
+// openSession returns the value of a new cookie.
+func (g *Gate) openSession(granted *grant) string {
+	now := g.Team.Now()
+	s := &session{beganAt: now, activeAt: now}
+	s.renew(granted, now)
+	s.pages = g.NewPages(&team.Seat{Team: g.Team, Person: s.person})
 
 	g.lock()
 	defer g.mu.Unlock()
@@ -109,8 +142,8 @@ func (g *Gate) confirm(ctx context.Context, s *session) error {
 	}
 	before, next := s.person(), *s.grant.Load()
 	err := g.Provider.refresh(context.WithoutCancel(ctx), &next) // a cancelled call could lose the new token
-	if err == nil && !next.person.Has(team.Viewer) || errors.Is(err, errGrantEnded) {
-		next.refreshToken, err = "", errGrantEnded
+	if err == nil && !next.person.Has(team.Viewer) {
+		err = errGrantEnded
 	}
 	s.grant.Store(&next)
 	if !slices.Equal(before.Roles, next.person.Roles) {

@@ -64,6 +64,26 @@ function pause(live) {
   return 1000 * Number(live.dataset.every || 1);
 }
 
+// A desk ends an idle session, so the script marks its own requests; see internal/desk/signin/activity.go.
+const isDesk = document.body.classList.contains("desk");
+const mark = /[?&]automatic$/;
+
+function addressWith(query) {
+  return location.pathname + query + location.hash;
+}
+
+function markedAddress() {
+  if (!isDesk) return location.href;
+  return addressWith(location.search + (location.search ? "&" : "?") + "automatic");
+}
+
+function reload() {
+  history.replaceState(null, "", markedAddress());
+  location.reload();
+}
+
+if (mark.test(location.search)) history.replaceState(null, "", addressWith(location.search.replace(mark, "")));
+
 // renew replaces an element, unless it has the focus.
 function renew(old, now) {
   if (old && now && !old.contains(document.activeElement)) old.replaceWith(document.adoptNode(now));
@@ -73,13 +93,14 @@ async function follow() {
   const old = document.getElementById("live");
   if (!old) return;
   try {
-    const answer = await fetch(location.href);
-    const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+    const answer = await fetch(markedAddress());
+    const html = answer.ok ? await answer.text() : ""; // the desk's notices have styles that this page forbids
+    const page = new DOMParser().parseFromString(html, "text/html");
     const now = page.getElementById("live");
     if (!now) {
       // The work has ended, so the whole page is new. A person who is editing keeps the old one.
       if (editor?.closest("details")?.open) old.remove();
-      else location.reload();
+      else reload();
       return;
     }
     renew(old, now);
