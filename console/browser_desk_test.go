@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/desk"
 	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/desk/signin"
 )
@@ -26,7 +27,18 @@ import (
 func keycloakRealm(site *desktest.Site) []byte {
 	type object = map[string]any
 	var users []object
-	for name, groups := range map[string][]string{"vera": {"viewers"}, "olga": {"officers"}, "bodo": {"officers", "approvers"}, "arno": {"approvers"}} {
+	allGroups := []object{
+		{"name": "viewers"}, {"name": "officers"}, {"name": "approvers"},
+		{"name": "any-branch", "subGroups": []object{{"name": "approvers"}}},
+	}
+	manyGroups := desktest.ManyGroups(60)
+	for _, name := range manyGroups {
+		allGroups = append(allGroups, object{"name": name})
+	}
+	for name, groups := range map[string][]string{
+		"vera": {"viewers", "/any-branch/approvers"}, "olga": append(manyGroups, "officers"),
+		"bodo": {"officers", "approvers"}, "arno": {"approvers"},
+	} {
 		users = append(users, object{
 			"username": name, "firstName": name, "lastName": "Test", "email": name + "@bank.example", "enabled": true, "groups": groups,
 			"credentials": []object{{"type": "password", "value": name}},
@@ -34,14 +46,14 @@ func keycloakRealm(site *desktest.Site) []byte {
 	}
 	realm, _ := json.Marshal(object{
 		"realm": "bank", "enabled": true, "revokeRefreshToken": true, "users": users,
-		"groups": []object{{"name": "viewers"}, {"name": "officers"}, {"name": "approvers"}},
+		"groups": allGroups,
 		"clients": []object{{
 			"clientId": site.Provider.ClientID, "secret": site.Provider.ClientSecret,
 			"redirectUris": []string{site.Config.People.URL + signin.CallbackPath},
 			"attributes":   object{"pkce.code.challenge.method": "S256"},
 			"protocolMappers": []object{{
 				"name": "groups", "protocol": "openid-connect", "protocolMapper": "oidc-group-membership-mapper",
-				"config": object{"claim.name": "groups", "full.path": "false", "id.token.claim": "true"},
+				"config": object{"claim.name": "groups", "full.path": "true", "id.token.claim": "true"},
 			}},
 		}},
 	})
@@ -79,13 +91,20 @@ func startKeycloak(t *testing.T, site *desktest.Site) string {
 	return issuer
 }
 
+// startDeskBrowser starts a browser that also reaches the provider's host.
+func startDeskBrowser(t *testing.T) *testBrowser {
+	return startBrowser(t, "en", chromedp.IgnoreCertErrors, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"))
+}
+
 func TestTeamSignsInAtKeycloak(t *testing.T) {
 	site := desktest.New(t)
 	_, err := reportBadMerchant(t, site.Network)
 	site.Must(err)
+	startNginx(t, site)
+	site.Config.People.Roles = desk.Roles{Viewer: []string{"/viewers"}, Officer: []string{"/officers"}, Approver: []string{"/approvers"}}
 	site.Config.People.OIDC.Issuer, site.Config.People.OIDC.Scopes = startKeycloak(t, site), []string{"profile"}
 	site.Start()
-	chrome := startBrowser(t, "en", chromedp.IgnoreCertErrors, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"))
+	chrome := startDeskBrowser(t)
 	press := func(selector string, keys ...string) {
 		t.Helper()
 		chrome.focusElement(selector)
@@ -114,6 +133,9 @@ func TestTeamSignsInAtKeycloak(t *testing.T) {
 	if isOffered("#comment") {
 		t.Error("a viewer is offered the form for an exception")
 	}
+	if !strings.Contains(site.Trail(), `(vera)","act":"sign_in","step":"done","details":{"roles":"viewer"}`) {
+		t.Error("a group of the same name in another branch gives a role")
+	}
 	signOut()
 	for _, name := range []string{"olga", "bodo"} {
 		signIn(name, exceptions)
@@ -135,6 +157,16 @@ func TestTeamSignsInAtKeycloak(t *testing.T) {
 		chrome.run(chromedp.Navigate(site.Config.People.URL + "/desk/" + page + "?lang=zh-CN"))
 		chrome.checkPage(page, "main .card", "复核")
 	}
+
+	// The desk has no ID token after a restart, so Keycloak wants a confirmation. Nobody gives it.
+	site.Restart()
+	press(".person button", kb.Enter)
+	chrome.wantShown("not-confirmed", "#kc-logout")
+	chrome.run(chromedp.Navigate(exceptions))
+	chrome.wantShown("asked-again", "#password")
+	press("#password", "arno", kb.Enter)
+	chrome.wantShown("signed-in-again", ".person", "arno")
+
 	for _, want := range []string{`(bodo)","act":"exception.add","step":"proposed"`, `(arno)","act":"exception.add","step":"released"`} {
 		if !strings.Contains(site.Trail(), want) {
 			t.Errorf("the trail lacks %s", want)

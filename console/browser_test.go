@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,6 +24,8 @@ import (
 type testBrowser struct {
 	t   *testing.T
 	ctx context.Context
+
+	expectedStatus atomic.Int64 // see [testBrowser.expectStatus]
 }
 
 // headlessShell is Debian's Chromium without tabs and toolbar, which the whole browser draws even if
@@ -46,7 +49,7 @@ func startBrowser(t *testing.T, language string, more ...chromedp.ExecAllocatorO
 	t.Cleanup(cancel)
 	chrome := &testBrowser{t: t, ctx: ctx}
 	if err := chromedp.Listen(ctx, func(event any) {
-		if entry, ok := event.(*log.EventEntryAdded); ok && !strings.Contains(entry.Entry.URL, "//127.0.0.2:") { // that is Keycloak
+		if entry, ok := event.(*log.EventEntryAdded); ok && !chrome.isExpected(entry.Entry) {
 			t.Errorf("the browser reports an error: %s %s", entry.Entry.Text, entry.Entry.URL)
 		}
 	}); err != nil {
@@ -57,6 +60,15 @@ func startBrowser(t *testing.T, language string, more ...chromedp.ExecAllocatorO
 	}
 	chrome.run(chromedp.EmulateViewport(390, 844, chromedp.EmulateMobile))
 	return chrome
+}
+
+// expectStatus lets responses have an error status, which otherwise fails the test.
+func (chrome *testBrowser) expectStatus(status int) { chrome.expectedStatus.Store(int64(status)) }
+
+func (chrome *testBrowser) isExpected(entry *log.Entry) bool {
+	isOfProvider := strings.Contains(entry.URL, "//127.0.0.2:")
+	status := fmt.Sprintf("status of %d ", chrome.expectedStatus.Load()) // the entry has no field for it
+	return isOfProvider || strings.Contains(entry.Text, status)
 }
 
 func (chrome *testBrowser) run(actions ...chromedp.Action[chromedp.Void]) {
