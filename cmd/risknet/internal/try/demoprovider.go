@@ -89,7 +89,9 @@ func (p *demoProvider) token(w http.ResponseWriter, r *http.Request) {
 	grant, _ := p.grants.LoadAndDelete(code + r.FormValue("refresh_token"))
 	signIn, exists := grant.(url.Values)
 	if !exists || code != "" && signIn.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
-		http.Error(w, "invalid_grant", http.StatusBadRequest)
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusBadRequest)
+		sendJSON(w, map[string]string{"error": "invalid_grant"})
 		return
 	}
 	idToken, err := p.idToken(signIn)
@@ -105,8 +107,10 @@ func (p *demoProvider) idToken(signIn url.Values) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	now := time.Now()
 	return jwt.Signed(signer).Claims(map[string]any{
-		"iss": p.issuer, "aud": demoClientID, "exp": time.Now().Add(time.Minute).Unix(), "nonce": signIn.Get("nonce"),
+		"iss": p.issuer, "aud": demoClientID, "exp": now.Add(time.Minute).Unix(), "nonce": signIn.Get("nonce"),
+		"iat": now.Unix(), "auth_time": now.Unix(), // each sign-in asks, so none is old
 		"sub": "demo-" + signIn.Get("group"), "groups": signIn.Get("group"),
 	}).Serialize()
 }
