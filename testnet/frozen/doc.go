@@ -2,11 +2,11 @@
 // it with every later version. Making this recording is called freezing the release. To freeze a
 // release, run:
 //
-//	go build -o /tmp/risknet ./cmd/risknet        # in the tree of the release
-//	go run ./testnet/frozen -program /tmp/risknet -release NAME
+//	.ci/build-release COMMIT risknet-released
+//	go run ./testnet/frozen -program risknet-released -release NAME
 //
 // The command starts a one-node network with the released program and exercises as many features as
-// possible. It needs v0.3.0 or later, because it uses protocol 8. A second institution's node joins
+// possible. It needs v0.4.0 or later, because it runs the desk. A second institution's node joins
 // temporarily. Finally, the command queries the blacklist for each line of spellings.tsv, which
 // lists identifiers in various spellings. The recording is written to testdata/NAME:
 //
@@ -16,9 +16,22 @@
 //	network.tar.gz     keys, certificates, profiles and the node's configuration
 //	stopped.tar.gz     the node's data directories after a clean shutdown
 //	killed.tar.gz      the same directories after a SIGKILL while clients were reporting
-//	backup.gz          a backup of the node
+//	*-state.tar.gz     the folder "state" of these two, from v0.4.0 on
+//	*-raft.tar.gz      their folder "raft", from v0.4.0 on
+//	backup.gz          a backup of the node, with its own data from v0.4.0 on
+//	backups.tar.gz     a folder of backups, from v0.4.0 on
+//
+// The command then runs the release's desk in a second network, with an officer, an approver and a
+// program:
+//
+//	desk.json           the trail's last hash, the proposals, and the program's requests with their answers
+//	desk.tar.gz         the desk's settings and folder, and its network
+//	desk-backup.tar.gz  a backup of the desk
 //
 // Each release is frozen only once, with its own program. The command appends the checksums of the
 // files to released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
-// this test network.
+// these test networks.
+//
+// Add the release to internal/releases too. The tests with the build tag "upgrade" pick their
+// programs from that list, and run them beside the current version. .ci/upgrade runs these tests.
 package main

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // CheckedIdentifier records the released program's answer for one identifier.
@@ -25,6 +27,15 @@ type CheckedIdentifier struct {
 	// RelatedListings contains the ids of the listings of enclosing IP ranges and domains.
 	OwnListings     []string `json:"own,omitempty"`
 	RelatedListings []string `json:"around,omitempty"`
+}
+
+func (c *CheckedIdentifier) setAnswer(answer reply) {
+	c.Advice, c.Listed = answer.Advice, answer.Listed
+	for _, reason := range answer.Reasons {
+		if reason.Listing != "" { // otherwise the reason is a rule
+			c.ReasonListings = append(c.ReasonListings, reason.Listing)
+		}
+	}
 }
 
 // subject is one identifier in all its spellings.
@@ -65,23 +76,42 @@ func distinctKinds(subjects []subject) []string {
 	return slices.Compact(kinds)
 }
 
-// checkAll queries the blacklist for every spelling, and for the device ids of earlier steps.
-func (s *fixtureBuilder) checkAll() []CheckedIdentifier {
+// listIdentifiers returns every spelling, and the device ids of earlier steps, without their answers.
+func (s *fixtureBuilder) listIdentifiers() (identifiers []CheckedIdentifier) {
 	subjects, err := readSubjects()
 	if err != nil && s.err == nil {
 		s.err = err
 	}
 	subjects = append(subjects, subject{"device", slices.Concat(devicesInEachListingState, alertedDevices, []string{"fixture-excepted", "fixture-by-a-quarantined-one", "fixture-unknown"})})
-	var results []CheckedIdentifier
 	for _, subject := range subjects {
 		for _, text := range subject.Spellings {
-			if s.err != nil {
-				return nil
-			}
-			results = append(results, s.checkIdentifier(subject.Kind, text, fmt.Sprintf("P-%d", len(results)+1)))
+			transactionID := fmt.Sprintf("P-%d", len(identifiers)+1)
+			identifiers = append(identifiers, CheckedIdentifier{Kind: subject.Kind, Text: text, TransactionID: transactionID})
 		}
 	}
-	return results
+	return identifiers
+}
+
+// concurrentChecks is how many programs checkAll runs at once. Most of their time is their start.
+const concurrentChecks = 8
+
+// checkAll queries the blacklist for each identifier, as a person would type it.
+func (s *fixtureBuilder) checkAll() []CheckedIdentifier {
+	identifiers := s.listIdentifiers()
+	if s.err != nil {
+		return nil
+	}
+	group, ctx := errgroup.WithContext(s.ctx)
+	group.SetLimit(concurrentChecks)
+	for i, identifier := range identifiers {
+		group.Go(func() error {
+			checker := &fixtureBuilder{ctx: ctx, program: s.program, dir: s.dir}
+			identifiers[i] = checker.checkIdentifier(identifier.Kind, identifier.Text, identifier.TransactionID)
+			return checker.err
+		})
+	}
+	s.err = group.Wait()
+	return identifiers
 }
 
 func (s *fixtureBuilder) checkIdentifier(kind, text, transactionID string) CheckedIdentifier {
@@ -94,14 +124,8 @@ func (s *fixtureBuilder) checkIdentifier(kind, text, transactionID string) Check
 	if s.err = err; err != nil {
 		return result
 	}
-	answer := s.parseReply(output)
+	result.setAnswer(s.parseReply(output))
 	lookup := s.parseReply(s.run(hubAppProfile, "", "list", "get", "--kind", kind, "--", text))
-	result.Advice, result.Listed = answer.Advice, answer.Listed
-	for _, reason := range answer.Reasons {
-		if reason.Listing != "" { // otherwise the reason is a rule
-			result.ReasonListings = append(result.ReasonListings, reason.Listing)
-		}
-	}
 	for _, l := range lookup.Listings {
 		result.OwnListings = append(result.OwnListings, l.ID)
 	}

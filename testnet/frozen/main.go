@@ -62,6 +62,8 @@ type Release struct {
 	// UndoableRange is the range of an import that can still be undone, such as "51-57". It is empty
 	// for releases before v0.3.0.
 	UndoableRange string `json:"undoable,omitempty"`
+	// Protocol is the network's protocol. It is zero for releases before v0.4.0.
+	Protocol int `json:"protocol,omitempty"`
 }
 
 // freeze runs a network with a released program and saves its data in outDir.
@@ -95,16 +97,22 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 	if err == nil {
 		err = s.save(outDir)
 	}
+	if err == nil {
+		err = freezeDesk(ctx, program, outDir)
+	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(outDir)) // leave no incomplete release behind
 	}
 	return nil
 }
 
-// save records the node's state, and saves its data three times: as a backup, after a clean
-// shutdown, and after SIGKILL.
+// backupFolder is the folder of backups in the network's directory.
+const backupFolder = "backups"
+
+// save records the node's state, and saves its data four times: in a backup file, in a folder of
+// backups, after a clean shutdown, and after SIGKILL.
 func (s *fixtureBuilder) save(outDir string) error {
-	release := Release{UndoableRange: s.undoableRange}
+	release := Release{UndoableRange: s.undoableRange, Protocol: s.firstProtocol}
 	facts, err := dialAndSurvey(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", hubAppProfile+".yaml"))
 	if err != nil {
 		return err
@@ -114,12 +122,14 @@ func (s *fixtureBuilder) save(outDir string) error {
 		return err
 	}
 	s.run("hub", "", "node", "backup", s.networkPath("backup"))
+	s.run("hub", "", "node", "backup", s.networkPath(backupFolder)+"/")
 	s.run("", "", "testnet", "stop", "--dir", s.networkPath(), "--node", "n1")
 	s.pack(filepath.Join(outDir, networkFile), "ca.pem", "ca.key", "profiles", "nodes/n1/*.*")
-	s.pack(filepath.Join(outDir, stoppedFile), "nodes/n1/data", "nodes/n1/anchor")
+	s.packNode(filepath.Join(outDir, stoppedFile))
 	s.compress(filepath.Join(outDir, backupFile), s.networkPath("backup"))
+	s.pack(filepath.Join(outDir, backupFolderFile), backupFolder)
 	release.Acknowledged = s.killDuringReports()
-	s.pack(filepath.Join(outDir, killedFile), "nodes/n1/data", "nodes/n1/anchor")
+	s.packNode(filepath.Join(outDir, killedFile))
 	if s.err != nil {
 		return s.err
 	}

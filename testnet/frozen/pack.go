@@ -17,18 +17,45 @@ import (
 
 // The files of a release.
 const (
-	releaseFile = "release.json"
-	answersFile = "asked.ndjson"
-	factsFile   = "survey.ndjson.gz" // the node's readable state, one fact per line
-	networkFile = "network.tar.gz"
-	stoppedFile = "stopped.tar.gz"
-	killedFile  = "killed.tar.gz"
-	backupFile  = "backup.gz"
+	releaseFile      = "release.json"
+	answersFile      = "asked.ndjson"
+	factsFile        = "survey.ndjson.gz" // the node's readable state, one fact per line
+	networkFile      = "network.tar.gz"
+	stoppedFile      = "stopped.tar.gz"
+	killedFile       = "killed.tar.gz"
+	backupFile       = "backup.gz"
+	backupFolderFile = "backups.tar.gz"
+
+	deskFile        = "desk.json"
+	deskNetworkFile = "desk.tar.gz"
+	deskBackupFile  = "desk-backup.tar.gz"
 )
 
 // fileSizeRecord is the key of the PAX record that stores a file's original length. packTree strips
 // trailing zeros, which are common because nodes preallocate their logs.
 const fileSizeRecord = "RISKNET.size"
+
+// partName returns the name of a further archive that belongs to file.
+func partName(file, part string) string {
+	return strings.TrimSuffix(file, ".tar.gz") + "-" + part + ".tar.gz"
+}
+
+// packNode archives the data of n1. The state and Raft's log get archives of their own, which keeps
+// the files small.
+func (s *fixtureBuilder) packNode(file string) {
+	entries, err := os.ReadDir(s.networkPath("nodes", "n1", "data"))
+	s.err = errors.Join(s.err, err)
+	rest := []string{"nodes/n1/anchor"}
+	for _, entry := range entries {
+		path := "nodes/n1/data/" + entry.Name()
+		if entry.Name() == "state" || entry.Name() == "raft" {
+			s.pack(partName(file, entry.Name()), path)
+			continue
+		}
+		rest = append(rest, path)
+	}
+	s.pack(file, rest...)
+}
 
 // pack archives the network's files and directories that match the patterns.
 func (s *fixtureBuilder) pack(file string, patterns ...string) {

@@ -75,8 +75,11 @@ func (s *fixtureBuilder) awaitOutput(want, profile string, args ...string) {
 	})
 }
 
+// retryTimeout is generous, because the machine may be busy.
+const retryTimeout = 5 * time.Minute
+
 func (s *fixtureBuilder) retryFunc(attempt func() error) {
-	for deadline := time.Now().Add(time.Minute); s.err == nil; s.pause(200 * time.Millisecond) {
+	for deadline := time.Now().Add(retryTimeout); s.err == nil; s.pause(200 * time.Millisecond) {
 		err := attempt()
 		if err == nil {
 			return

@@ -36,7 +36,7 @@ var habitualPayers = []string{"early@fixture.example", "recent@fixture.example"}
 func (s *fixtureBuilder) rollOutRules() {
 	s.formHabit(habitualPayers[0], 5000)
 	s.payAsKnownPayers("CNY")
-	s.run("hub", "", "rules", "publish", "--yes", s.writeFile("strict.yaml", rules+brakedRule))
+	s.run("hub", "", "rules", "publish", "--yes", s.writeFile("strict.yaml", s.hubRules()+brakedRule))
 	s.run("hub", "", "rules", "activate", brakedVersion, "--may-stop", "2%", "--no-trial", "--yes")
 	s.awaitOutput(`"watching"`, hubAppProfile, "rules", "brake")
 	s.payAsKnownPayers("USD")

@@ -20,19 +20,23 @@ type fixtureBuilder struct {
 	dir     string // working directory
 	err     error
 
+	firstProtocol int    // with which the network was founded
 	undoableRange string // see Release.UndoableRange
 }
 
 // reply holds the fields of the program's JSON output that the script needs.
 type reply struct {
-	ID        string `json:"id"`
-	Reporter  string `json:"reporter"`
-	Salt      string `json:"salt"`
-	Accepted  int    `json:"accepted"`
-	Advice    string `json:"advice"`
-	Listed    bool   `json:"listed"`
-	UndoRange string `json:"undo"`
-	Reasons   []struct {
+	ID         string `json:"id"`
+	Reporter   string `json:"reporter"`
+	Salt       string `json:"salt"`
+	Accepted   int    `json:"accepted"`
+	Advice     string `json:"advice"`
+	Listed     bool   `json:"listed"`
+	UndoRange  string `json:"undo"`
+	Protocol   int    `json:"protocol"`
+	TrailLines int    `json:"lines"`
+	TrailHash  string `json:"last_hash"`
+	Reasons    []struct {
 		Listing string `json:"listing"`
 	} `json:"reasons"`
 	Listings []struct {

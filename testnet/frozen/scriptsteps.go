@@ -57,6 +57,7 @@ dynamics: {subjects: 8}
 
 // runAll runs the whole script, which exercises as many features as possible.
 func (s *fixtureBuilder) runAll() {
+	s.readProtocol()
 	s.configure()
 	s.admitInstitutions()
 	s.run("hub", "", "list", "lives", "--set", "12=1800d", "--yes")
@@ -72,8 +73,8 @@ func (s *fixtureBuilder) runAll() {
 	s.run("auditor", "", "audit", "verify", "--save", s.networkPath("profiles", savedCheckpoint))
 	s.reportEveryNth("member-1", "own", 2)
 	s.reportEveryNth("third", "copy:fixture feed", 5)
-	s.run("hub", "", "rules", "publish", "--activate", "--yes", s.writeFile("rules.yaml", rules))
-	s.run("hub", "", "rules", "publish", "--yes", s.writeFile("later.yaml", strings.Replace(rules, "5000000", "9000000", 1)))
+	s.run("hub", "", "rules", "publish", "--activate", "--yes", s.writeFile("rules.yaml", s.hubRules()))
+	s.run("hub", "", "rules", "publish", "--yes", s.writeFile("later.yaml", strings.Replace(s.hubRules(), "5000000", "9000000", 1)))
 	s.changePolicy()
 	s.makeListingsInEachState()
 	s.makeExceptions()
@@ -86,6 +87,10 @@ func (s *fixtureBuilder) runAll() {
 	s.makeLinks()
 	s.undoableRange = s.makeUndos()
 	s.rollOutRules()
+	if s.firstProtocol >= ownDataProtocol {
+		s.useProtocol9()
+		s.makeOwnData()
+	}
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()
 	s.run("auditor", "", "audit", "prove", "--leaf", "9", "--since", s.networkPath("profiles", savedCheckpoint), "--out", s.networkPath("profiles", savedProof))
@@ -100,8 +105,9 @@ const (
 // configure adds settings and the institution's reporter id to the node's configuration.
 func (s *fixtureBuilder) configure() {
 	changes := map[string]any{}
-	if err := yaml.Unmarshal([]byte(nonDefaultSettings), &changes); err != nil {
-		s.err = errors.Join(s.err, err)
+	s.err = errors.Join(s.err, yaml.Unmarshal([]byte(nonDefaultSettings), &changes))
+	if s.firstProtocol >= ownDataProtocol {
+		s.err = errors.Join(s.err, yaml.Unmarshal([]byte(protocol9Settings), &changes))
 	}
 	s.editYAML(s.networkPath("profiles", "hub.yaml"), "", func(hub map[string]any) { changes["reporter"] = hub["reporter"] })
 	configPath := s.networkPath("nodes", "n1", "node.yaml")

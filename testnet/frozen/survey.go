@@ -89,6 +89,7 @@ func survey(ctx context.Context, hub, localClient *client.Client, now time.Time)
 	s.readLinks()
 	s.readInstitutionData(localClient)
 	s.readDrafts(now)
+	s.readOwnData(localClient)
 	return s.facts, s.err
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Types of facts that are local to the node. They are not replicated, so backups do not contain
-// them.
+// Types of facts that are local to the node. They are not replicated, so backups before
+// protocol 9 do not contain them.
 const (
 	factHold                = "hold"
 	factWarning             = "warning"

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Types of facts that a node derives from the payments that it has checked. Backups do not contain
-// them.
+// Types of facts that a node derives from the payments that it has checked. Backups before protocol 9
+// do not contain them.
 const (
 	factHabit = "habit"
 	factBrake = "brake"
@@ -20,7 +20,7 @@ const (
 // readHabits records the usual amounts of habitualPayers.
 func (s *surveyor) readHabits(localClient *client.Client) {
 	for _, payer := range habitualPayers {
-		decision, err := s.lookupPayer(localClient, payer)
+		decision, err := s.lookupPayer(localClient, payer, "CNY")
 		s.addError(err)
 		for _, facts := range decision.GetFacts() {
 			if facts.About != "payer" {
@@ -34,14 +34,14 @@ func (s *surveyor) readHabits(localClient *client.Client) {
 	}
 }
 
-// lookupPayer returns the stored answer to a check without an amount, which changes no habit. It
+// lookupPayer returns the stored answer to a check without an amount, which changes no counter. It
 // repeats the check while the node is still loading its counters.
-func (s *surveyor) lookupPayer(localClient *client.Client, payer string) (*apiv1.Decision, error) {
+func (s *surveyor) lookupPayer(localClient *client.Client, payer, currency string) (*apiv1.Decision, error) {
 	var q client.Question
-	if err := errors.Join(q.Set("payer.email", payer), q.Set("currency", "CNY")); err != nil {
+	if err := errors.Join(q.Set("payer.email", payer), q.Set("currency", currency), q.Set("phase", "pre")); err != nil {
 		return nil, err
 	}
-	isLoadingNote := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput }
+	isLoadingNote := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && !r.Own }
 	for {
 		answer, err := localClient.Check(s.ctx, &q)
 		if err != nil {
