@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/tier"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -26,13 +28,16 @@ func TestOpenReleasedData(t *testing.T) {
 	if err != nil || len(releases) == 0 {
 		t.Fatalf("found no release in testdata: %v", err)
 	}
-	for _, entry := range releases {
+	for i, entry := range releases {
 		r := loadRelease(t, filepath.Join("testdata", entry.Name()))
 		t.Run(entry.Name()+"/stopped", func(t *testing.T) {
 			t.Parallel()
-			n := r.open(t, func(dir string, _ node.Config) { unpack(t, r.file(stoppedFile), dir) })
+			n := r.open(t, func(dir string, _ node.Config) { unpackNode(t, r.file(stoppedFile), dir) })
 			if r.hasProtocol8Data() {
-				wantProtocol8Facts(t, r.facts)
+				wantRecorded(t, r.facts, protocol8Facts)
+			}
+			if r.hasOwnData() {
+				wantRecorded(t, r.facts, protocol9Facts)
 			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
@@ -43,10 +48,17 @@ func TestOpenReleasedData(t *testing.T) {
 				n.wantKnownPayers(t)
 				n.undoImport(t, r)
 			}
+			if r.hasOwnData() {
+				n.continueCounting(t)
+				n.undoOwnList(t)
+			}
 		})
+		if i < len(releases)-tier.Count(1, len(releases)) {
+			continue // the quick tests open the other forms of the data only for the newest release
+		}
 		t.Run(entry.Name()+"/killed", func(t *testing.T) {
 			t.Parallel()
-			n := r.open(t, func(dir string, _ node.Config) { unpack(t, r.file(killedFile), dir) })
+			n := r.open(t, func(dir string, _ node.Config) { unpackNode(t, r.file(killedFile), dir) })
 			for _, device := range r.Acknowledged {
 				if answer := n.check(t, "device", device); !answer.Listed {
 					t.Errorf("the report of %s was acknowledged, but it is not listed", device)
@@ -59,10 +71,18 @@ func TestOpenReleasedData(t *testing.T) {
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
 			n := r.open(t, r.restore(t))
-			n.wantFacts(t, withoutTypes(r.facts, missingInBackups...))
+			n.wantRestoredFacts(t, r)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
 		})
+		if r.hasOwnData() {
+			t.Run(entry.Name()+"/folder of backups", func(t *testing.T) {
+				t.Parallel()
+				n := r.open(t, r.restoreFolder(t))
+				n.wantRestoredFacts(t, r)
+				n.provokeAlerts(t, r)
+			})
+		}
 	}
 }
 
@@ -116,13 +136,13 @@ func verifySavedProof(t *testing.T, profiles string) {
 	}
 }
 
-// missingInBackups lists the types of facts (pieces of a node's state) that a backup does not restore.
-// For example, operators must set the limits for approving requests automatically (factPartner)
-// again after a restore.
+// missingInBackups lists the types of facts (pieces of a node's state) that a backup without own data
+// does not restore. For example, operators must set the limits for approving requests automatically
+// (factPartner) again after a restore.
 var missingInBackups = []string{factAlert, factInbox, factForwardedRequest, factDraft, factVerifiedPayerAdvice,
 	factPartner, factHabit, factBrake, factLink}
 
-// filesSavedWithBackup are the files that the manual tells operators to save along with a backup.
+// filesSavedWithBackup are the files that operators saved along with a backup without own data.
 var filesSavedWithBackup = []string{"overrides.json", "exceptions.log", "messages", "figures/", "decisions/",
 	"shared/escrows", "shared/confirmations"}
 
@@ -139,6 +159,12 @@ func (r *release) restore(t *testing.T) func(string, node.Config) {
 			t.Fatal(err)
 		}
 		defer file.Close()
+		if _, err := node.VerifyBackup(t.Context(), file, t.TempDir()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := file.Seek(0, io.SeekStart); err != nil {
+			t.Fatal(err)
+		}
 		if _, err := node.Restore(t.Context(), cfg, file); err != nil {
 			t.Fatal(err)
 		}
@@ -146,7 +172,9 @@ func (r *release) restore(t *testing.T) func(string, node.Config) {
 		if _, err := node.Recover(t.Context(), cfg, discardLog); err != nil {
 			t.Fatal(err)
 		}
-		unpack(t, r.file(stoppedFile), dir, filesSavedWithBackup...)
+		if !r.hasOwnData() {
+			unpack(t, r.file(stoppedFile), dir, filesSavedWithBackup...)
+		}
 	}
 }
 

@@ -19,9 +19,11 @@ func (r *release) hasProtocol8Data() bool {
 	return !slices.Contains([]string{"v0.1.0", "v0.2.0"}, filepath.Base(r.dir))
 }
 
-// protocol8Facts are values that the script leaves in a node. Each names the beginning of a fact's id,
-// and some of the fact's fields.
-var protocol8Facts = []struct{ idPrefix, fields string }{
+// wantedFact names the beginning of a fact's id, and some of the fact's fields.
+type wantedFact struct{ idPrefix, fields string }
+
+// protocol8Facts are values that the script leaves in a node.
+var protocol8Facts = []wantedFact{
 	{"listing", `{"state":"undone"}`},
 	{"listing", `{"origin":"link","state":"active","code":12}`},
 	{"staged", `{"version":3,"stage":"some","institutions":["example"],"mayStop":30000}`},
@@ -44,11 +46,11 @@ var protocol8Facts = []struct{ idPrefix, fields string }{
 	{"habit recent@fixture.example", `{"payments":12,"mean":20650,"spread":360}`},
 }
 
-// wantProtocol8Facts fails unless facts has all of protocol8Facts. Without it, a comparison with the
+// wantRecorded fails unless facts has all wanted facts. Without it, a comparison with the
 // recording would also pass if the recording lacked a kind of data.
-func wantProtocol8Facts(t *testing.T, facts []Fact) {
+func wantRecorded(t *testing.T, facts []Fact, wanted []wantedFact) {
 	t.Helper()
-	for _, want := range protocol8Facts {
+	for _, want := range wanted {
 		matches := func(f Fact) bool {
 			return strings.HasPrefix(f.ID, want.idPrefix) && isUnchanged(t, f.Value, json.RawMessage(want.fields))
 		}

@@ -57,6 +57,7 @@ func loadRelease(t *testing.T, dir string) *release {
 		t.Fatal(err)
 	}
 	r.answers, r.facts = decodeLines[CheckedIdentifier](t, answersText), decodeLines[Fact](t, gunzip(t, r.file(factsFile)))
+	r.facts = withoutRecounts(t, r.facts)
 	if len(r.answers) < 100 || len(r.facts) < 100 {
 		t.Fatalf("%s is incomplete: it has %d answers and %d facts", dir, len(r.answers), len(r.facts))
 	}
@@ -130,6 +131,18 @@ func unpack(t *testing.T, file, dir string, names ...string) {
 	}
 }
 
+// unpackNode is like unpack, for all archives that packNode has made of a node's data.
+func unpackNode(t *testing.T, file, dir string) {
+	t.Helper()
+	parts, err := filepath.Glob(partName(file, "*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, archive := range append(parts, file) {
+		unpack(t, archive, dir)
+	}
+}
+
 // openedRelease is a node that runs the current code on a release's data, with its clients.
 type openedRelease struct {
 	hub, localClient *client.Client
@@ -145,18 +158,29 @@ func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *op
 	dir := t.TempDir()
 	unpack(t, r.file(networkFile), dir)
 	renewCertificates(t, dir)
-	cfg, err := node.LoadConfig(filepath.Join(dir, "nodes", "n1", "node.yaml"))
+	cfg := loadNodeConfig(t, dir, "n1")
+	fill(dir, cfg)
+	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: startClock(r.Now)}
+	n.serve(t, cfg)
+	n.hub, n.localClient = n.client(t, "hub"), n.client(t, hubAppProfile)
+	return n
+}
+
+func loadNodeConfig(t *testing.T, dir, name string) node.Config {
+	t.Helper()
+	cfg, err := node.LoadConfig(filepath.Join(dir, "nodes", name, "node.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	cfg.FaultControl, cfg.Listen.Redis = "", ""
 	cfg.Stale.MaxAge, cfg.Limits.CheckWait = time.Hour, time.Minute // so that a slow machine does not change answers
-	fill(dir, cfg)
+	return cfg
+}
+
+// startClock returns a clock that runs on from a time in Unix milliseconds.
+func startClock(fromMillis int64) func() time.Time {
 	start := time.Now()
-	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: func() time.Time { return time.UnixMilli(r.Now).Add(time.Since(start)) }}
-	n.serve(t, cfg)
-	n.hub, n.localClient = n.client(t, "hub"), n.client(t, hubAppProfile)
-	return n
+	return func() time.Time { return time.UnixMilli(fromMillis).Add(time.Since(start)) }
 }
 
 // serve starts the node and waits until it is ready. The node stops when the test ends.
