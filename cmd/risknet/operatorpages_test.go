@@ -24,7 +24,7 @@ const pageScripts = "testdata/pages"
 // TestOperatorPages runs each script, and compares what the pages show with what was printed.
 func TestOperatorPages(t *testing.T) {
 	t.Parallel()
-	names := []string{"repair", "keys", "majority", "upgrade", "found", "members", "followers", "rules", "signing", "month", "joining", "agents"}
+	names := []string{"repair", "keys", "majority", "found", "members", "followers", "rules", "signing", "month", "joining", "agents"}
 	for i, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // the scripts mostly wait for leader elections
@@ -32,9 +32,6 @@ func TestOperatorPages(t *testing.T) {
 			env := []string{"PORTS=" + strconv.Itoa(2000+1000*i)}
 			if name == "agents" {
 				installed.Require(t, "softhsm2-util")
-			}
-			if name == "upgrade" {
-				env = append(env, "OLDER="+releasedBinary(t))
 			}
 			compareTypedBlocks(t, runPageScript(t, name, env))
 		})

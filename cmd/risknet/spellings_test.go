@@ -1,4 +1,4 @@
-//go:build guides
+//go:build guides && upgrade
 
 package main
 
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/internal/releases"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -20,11 +21,14 @@ var reportedSpellings = [][3]string{
 	{"wallet", "xrp:XVLhHMPHU98es4dbozjVtdWzVrDjtV5fdx1mHp98tDMoQXb", "xrp:rGWrZyQqhTp9Xu7G5Pkayo7bXjH4k4QYpf"}, {"merchant", "【0102/4711】", "0102/4711"},
 }
 
-// The last release makes its own tokens. It lists the subjects first, and the current program then gives
-// those listings their plain tokens.
+// plainTokensProtocol is the first protocol in which a listing has the token of its plain spelling.
+const plainTokensProtocol = 9
+
+// A release without plain tokens lists the subjects first, and the current program then gives those
+// listings their plain tokens.
 func TestReleasedProgramFindsTheSpellingThatWasReported(t *testing.T) {
-	released, dir := releasedBinary(t), t.TempDir()
 	t.Parallel()
+	released, dir := releases.Before(plainTokensProtocol).Program(t), t.TempDir()
 	run := func(program, want string, args ...string) {
 		t.Helper()
 		cmd := exec.Command(program, args...)

@@ -1,9 +1,10 @@
+//go:build upgrade
+
 package main
 
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
@@ -14,8 +15,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/releases"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -31,31 +33,33 @@ var legacySpellings = []string{
 
 // The network runs an earlier release, except for one institution and its node, which run the
 // current version. An identifier that one version blacklists must be found by the other.
-// RISKNET_RELEASED is the path of the released program.
 func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
-	oldProgram := os.Getenv("RISKNET_RELEASED")
-	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED is not set")
-	}
-	newProgram := buildCurrentProgram(t)
+	t.Parallel()
+	oldProgram := releases.Newest().Program(t)
+	newProgram := releases.CurrentProgram(t)
 	for _, c := range []struct{ name, reporterProgram, reporter, checkerProgram, checker string }{
 		{"the release creates the listings", oldProgram, "member-2", newProgram, "member-1"},
 		{"the current version creates the listings", newProgram, "member-1", oldProgram, "member-2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			n := startMixedNetwork(t, oldProgram, newProgram)
-			foundCount := 0
+			var accepted []CheckedIdentifier
 			for kind, values := range spellingsByKind(t) {
 				for _, value := range n.importValues(c.reporterProgram, c.reporter, kind, values) {
-					out, err := n.run(c.checkerProgram, c.checker, "check", "--subject", kind+"="+value, "-o", "json")
-					exit, _ := errors.AsType[*exec.ExitError](err)
-					switch {
-					case strings.Contains(out, `"listed":true`):
-						foundCount++
-					case c.checkerProgram == oldProgram && exit != nil && exit.ExitCode() == 2: // the release refuses this spelling
-					default:
-						t.Errorf("%s %q is not found: %s (%v)", kind, value, out, err)
-					}
+					id := "P-" + strconv.Itoa(len(accepted)+1)
+					accepted = append(accepted, CheckedIdentifier{Kind: kind, Text: value, TransactionID: id})
+				}
+			}
+			n.wantEqualRoots(newProgram) // the checker's node has the listings
+			foundCount := 0
+			for _, answer := range n.checkFile(c.checkerProgram, c.checker, accepted) {
+				switch {
+				case answer.Listed:
+					foundCount++
+				case c.checkerProgram == oldProgram && answer.IsRefused: // the release refuses this spelling
+				default:
+					t.Errorf("%s %q is not found: %+v", answer.Kind, answer.Text, answer)
 				}
 			}
 			if foundCount < 300 {
@@ -63,15 +67,6 @@ func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
 			}
 		})
 	}
-}
-
-func buildCurrentProgram(t *testing.T) string {
-	t.Helper()
-	newProgram := filepath.Join(t.TempDir(), "risknet")
-	if out, err := exec.Command("go", "build", "-o", newProgram, "../../cmd/risknet").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return newProgram
 }
 
 // spellingsByKind returns all test spellings.
@@ -106,10 +101,10 @@ type mixedNetwork struct {
 // startMixedNetwork starts a network with the old program, and then upgrades the second node.
 func startMixedNetwork(t *testing.T, oldProgram, newProgram string) *mixedNetwork {
 	n := &mixedNetwork{t: t, dir: filepath.Join(t.TempDir(), "net")}
-	if out, err := exec.Command(oldProgram, "testnet", "up", "--dir", n.dir, "--nodes", "3").CombinedOutput(); err != nil {
+	t.Cleanup(func() { _ = exec.Command(oldProgram, "testnet", "down", "--dir", n.dir).Run() })
+	if out, err := exec.Command(oldProgram, "testnet", "up", "--dir", n.dir, "--nodes", "3", "--timeout", await.Patience.String()).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	t.Cleanup(func() { _ = exec.Command(oldProgram, "testnet", "down", "--dir", n.dir).Run() })
 	var network testnet.Processes
 	text, err := os.ReadFile(filepath.Join(n.dir, "testnet.json"))
 	if err == nil {
@@ -128,17 +123,7 @@ func (n *mixedNetwork) upgradeNode(i int, newProgram string) {
 	n.t.Helper()
 	n.stopNode(i)
 	n.startProcess(i, exec.Command(newProgram, "node", "run", "--config", n.nodes[i].Config))
-	ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
-	defer cancel()
-	for {
-		out, err := n.run(newProgram, "member-1", "cluster", "wait", "--timeout", "10s")
-		if err == nil {
-			return
-		}
-		if ctx.Err() != nil {
-			n.t.Fatalf("%v: %s", err, out)
-		}
-	}
+	n.awaitOutput("", newProgram, "member-1", "cluster", "wait", "--timeout", "10s")
 }
 
 // stopNode stops a node if it is still running.
@@ -148,9 +133,8 @@ func (n *mixedNetwork) stopNode(i int) {
 	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		n.t.Fatal(err)
 	}
-	for syscall.Kill(pid, 0) == nil && n.t.Context().Err() == nil && !hasExited(pid) {
-		time.Sleep(50 * time.Millisecond) // poll, because the node may not be our child process
-	}
+	// The node may not be our child process, so Wait cannot be used.
+	await.Condition(n.t, "the node has stopped", func() bool { return syscall.Kill(pid, 0) != nil || hasExited(pid) })
 }
 
 func (n *mixedNetwork) startProcess(i int, cmd *exec.Cmd) {
@@ -168,10 +152,14 @@ func hasExited(pid int) bool {
 	return err != nil || bytes.Contains(stat, []byte(") Z "))
 }
 
-func (n *mixedNetwork) run(program, profile string, args ...string) (string, error) {
+func (n *mixedNetwork) command(program, profile string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, append([]string{"--profile", filepath.Join(n.dir, "profiles", profile+".yaml")}, args...)...)
 	cmd.Dir = n.dir
-	out, err := cmd.CombinedOutput()
+	return cmd
+}
+
+func (n *mixedNetwork) run(program, profile string, args ...string) (string, error) {
+	out, err := n.command(program, profile, args...).CombinedOutput()
 	return string(out), err
 }
 

@@ -1,3 +1,5 @@
+//go:build upgrade
+
 package main
 
 import (
@@ -9,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/releases"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -18,36 +21,27 @@ var newerDataMessages = []string{"install a newer risknet", "start the program t
 // After the protocol version is raised, a node is downgraded to the earlier release. The node must
 // not answer checks as if it were up to date, and must work again once it is upgraded.
 func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
-	oldProgram := os.Getenv("RISKNET_RELEASED")
-	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED is not set")
-	}
-	newProgram := buildCurrentProgram(t)
+	t.Parallel()
+	oldProgram := releases.Before(risk.ProtocolVersion).Program(t)
+	newProgram := releases.CurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	n.upgradeNode(0, newProgram)
 	n.upgradeNode(2, newProgram)
-	protocol := 0
-	out, err := n.run(newProgram, "hub", "cluster", "protocol")
-	if err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	if _, err := fmt.Sscanf(out, "protocol %d is in force", &protocol); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	protocol := n.protocol(newProgram)
 	if protocol == int(risk.ProtocolVersion) {
-		t.Skipf("the release supports the newest protocol, %d", protocol)
+		t.Skipf("the program in RISKNET_RELEASED supports the newest protocol, %d", protocol)
 	}
 	for protocol++; protocol <= int(risk.ProtocolVersion); protocol++ {
-		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
+		n.raiseProtocol(newProgram, protocol)
 		if protocol < min(7, int(risk.ProtocolVersion)) {
 			continue
 		}
-		n.reportCase(newProgram, fmt.Sprintf("0102/47%d", protocol), fmt.Sprintf("1380013800%d", protocol))
-		n.wantNewerDataRefused(2, oldProgram, fmt.Sprintf("phone=1380013800%d", protocol))
+		phone := fmt.Sprintf("138001380%02d", protocol)
+		n.reportCase(newProgram, fmt.Sprintf("0102/47%d", protocol), phone)
+		n.wantEqualRoots(newProgram) // the node has stored the raise
+		n.wantNewerDataRefused(2, oldProgram, "phone="+phone)
 		n.upgradeNode(2, newProgram)
-		if out, err := n.run(newProgram, "member-2", "check", "--subject", fmt.Sprintf("phone=1380013800%d", protocol), "-o", "json"); !strings.Contains(out, `"listed":true`) {
-			t.Fatalf("the node lacks the listing: %v: %s", err, out)
-		}
+		n.awaitOutput(`"listed":true`, newProgram, "member-2", "check", "--subject", "phone="+phone, "-o", "json")
 	}
 	n.wantEqualRoots(newProgram)
 }

@@ -1,3 +1,5 @@
+//go:build upgrade
+
 package main
 
 import (
@@ -6,10 +8,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/releases"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,11 +23,9 @@ import (
 // after all of them are upgraded. Activating a new rule set takes one signing key before version 5,
 // and two from then on.
 func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
-	oldProgram := os.Getenv("RISKNET_RELEASED")
-	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED is not set")
-	}
-	newProgram := buildCurrentProgram(t)
+	t.Parallel()
+	oldProgram := releases.Before(risk.ProtocolVersion).Program(t)
+	newProgram := releases.CurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	n.makeOneKeyProfile() // the profile "one" signs with a single hub key
 	protocol := n.protocol(newProgram)
@@ -49,7 +53,7 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	n.upgradeNode(0, newProgram)
 	n.upgradeNode(2, newProgram)
 	for protocol++; protocol <= latestProtocol; protocol++ {
-		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
+		n.raiseProtocol(newProgram, protocol)
 	}
 	n.wantResult(newProgram, "one", "a new rule set must be signed with 2 hub keys, but you are using only 1", "rules", "publish", n.writeNumberedRuleSet(4), "--activate", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "rollback", "2", "--yes")
@@ -60,12 +64,26 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	n.wantResult(newProgram, "hub", "", "audit", "verify", "--state")
 }
 
-// wantBrake checks the state of the brake at the node of member-1. The brake reverts rules that stop too
+// wantBrake waits for a state of the brake at the node of member-1. The brake reverts rules that stop too
 // many payments.
 func (n *mixedNetwork) wantBrake(program, want string) {
 	n.t.Helper()
-	if got := n.awaitMatch(`"state":"(\w+)"`, program, "member-1", "rules", "brake", "-o", "json"); got != want {
-		n.t.Errorf("the brake is %s, want %s", got, want)
+	n.awaitOutput(`"state":"`+want+`"`, program, "member-1", "rules", "brake", "-o", "json")
+}
+
+// raiseProtocol repeats the raise until it is in force. The command refuses while a node is too
+// slow to answer.
+func (n *mixedNetwork) raiseProtocol(program string, protocol int) {
+	n.t.Helper()
+	ctx := await.Context(n.t)
+	for {
+		out, err := n.run(program, "hub", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
+		if n.protocol(program) == protocol {
+			return
+		}
+		if !loop.Pause(ctx, pollInterval) {
+			n.t.Fatalf("the protocol was not raised to %d: %v: %s", protocol, err, out)
+		}
 	}
 }
 
@@ -116,24 +134,30 @@ func (n *mixedNetwork) wantResult(program, profile, wantError string, args ...st
 	}
 }
 
-// wantEqualRoots fails unless all nodes have the same state.
+// wantEqualRoots waits until all nodes have the same state.
 func (n *mixedNetwork) wantEqualRoots(program string) {
 	n.t.Helper()
-	out, err := n.run(program, "hub", "cluster", "status", "-o", "json")
-	if err != nil {
-		n.t.Fatalf("%v: %s", err, out)
+	ctx := await.Context(n.t)
+	for {
+		out, err := n.run(program, "hub", "cluster", "status", "-o", "json")
+		if err == nil && hasEqualRoots(out, len(n.nodes)) {
+			return
+		}
+		if !loop.Pause(ctx, pollInterval) {
+			n.t.Fatalf("the nodes have different states: %v: %s", err, out)
+		}
 	}
+}
+
+// hasEqualRoots reports whether the output of "cluster status" has the same root for all nodes.
+func hasEqualRoots(status string, nodes int) bool {
 	var rows []struct {
 		Size uint64 `json:"size"`
 		Root string `json:"root"`
 	}
-	arrayJSON := out[strings.Index(out, "["):]
-	if err := json.NewDecoder(strings.NewReader(arrayJSON)).Decode(&rows); err != nil || len(rows) != 3 {
-		n.t.Fatalf("%v: %s", err, out)
+	_, array, _ := strings.Cut(status, "[")
+	if err := json.NewDecoder(strings.NewReader("[" + array)).Decode(&rows); err != nil || len(rows) != nodes {
+		return false
 	}
-	for _, row := range rows {
-		if row != rows[0] {
-			n.t.Errorf("the nodes have different states: %s", out)
-		}
-	}
+	return rows[0].Root != "" && len(slices.Compact(rows)) == 1
 }

@@ -1,3 +1,5 @@
+//go:build upgrade
+
 package main
 
 import (
@@ -18,6 +20,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/releases"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 )
@@ -74,8 +77,11 @@ func startRehearsal(t *testing.T, program string) *rehearsal {
 
 func (r *rehearsal) runNode(i int) {
 	r.startProcess(i, exec.Command(r.program, "node", "run", "--config", r.nodes[i].Config))
-	r.asHub("cluster", "wait", "--voters", fmt.Sprint(len(r.nodes)))
+	r.asHub("cluster", "wait", "--voters", fmt.Sprint(len(r.nodes)), "--timeout", await.Patience.String())
 }
+
+// checkTimeout is far above a payment system's, because the test is about lost answers and not about speed.
+const checkTimeout = 30 * time.Second
 
 // startPaying checks 50 payments a second. The function that it returns stops that, and gives the decisions.
 func (r *rehearsal) startPaying() func() []string {
@@ -86,7 +92,7 @@ func (r *rehearsal) startPaying() func() []string {
 	pay := func() {
 		payment := ask.Payment{TransactionID: fmt.Sprint("U-", len(decisions)), Amount: 100, Currency: "CNY"}
 		payment.Subjects = []ask.Subject{ask.Payee("merchant", "0102/"+payment.TransactionID)}
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 		defer cancel()
 		answer, err := payments.Check(ctx, payment)
 		if err != nil {
@@ -114,14 +120,14 @@ func (r *rehearsal) startPaying() func() []string {
 	}
 }
 
-// The steps are those of docs/operate/upgrade.md. RISKNET_RELEASED is the program of the last release.
+// The steps are those of docs/operate/upgrade.md.
 func TestRehearseTheUpgrade(t *testing.T) {
-	if os.Getenv("RISKNET_RELEASED") == "" {
-		t.Skip("RISKNET_RELEASED is not set")
-	}
-	newProgram := buildCurrentProgram(t)
-	r := startRehearsal(t, os.Getenv("RISKNET_RELEASED"))
-	answers := r.checkAll()
+	t.Parallel()
+	oldProgram := releases.Newest().Program(t)
+	newProgram := releases.CurrentProgram(t)
+	r := startRehearsal(t, oldProgram)
+	identifiers := r.listIdentifiers()
+	answers := r.checkFile(oldProgram, hubAppProfile, identifiers)
 	node := &openedRelease{hub: r.dial("hub"), localClient: r.dial(hubAppProfile), now: time.Now}
 	facts, err := survey(t.Context(), node.hub, node.localClient, time.Now())
 	r.must(err)
@@ -134,7 +140,7 @@ func TestRehearseTheUpgrade(t *testing.T) {
 		r.runNode(i)
 	}
 	for protocol := r.protocol(newProgram) + 1; protocol <= int(risk.ProtocolVersion); protocol++ {
-		r.asHub("cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
+		r.raiseProtocol(newProgram, protocol)
 	}
 	r.asHub("audit", "verify", "--state")
 	decisions := stopPaying()
@@ -145,12 +151,12 @@ func TestRehearseTheUpgrade(t *testing.T) {
 		}
 	}
 	node.hub, node.localClient = r.dial("hub"), r.dial(hubAppProfile) // at n1 again
-	facts = withoutTypes(facts, factHead)
+	facts = withoutTypes(facts, factHead, factPaidToday)              // a day may end during the test
 	// n2 now takes over the brake of n1, which gives these entries a later time.
 	facts = slices.DeleteFunc(facts, func(f Fact) bool { return f.ID == "inbox rules-braked" || f.ID == "inbox members-braked" })
-	node.wantFacts(t, facts)
+	node.wantFacts(t, withoutRecounts(t, facts))
 	node.wantAnswers(t, answers)
-	for i, answer := range r.checkAll() {
+	for i, answer := range r.checkFile(newProgram, hubAppProfile, identifiers) {
 		if !reflect.DeepEqual(answer, answers[i]) {
 			t.Logf("the changelog must explain why %+v is now %+v", answers[i], answer)
 		}

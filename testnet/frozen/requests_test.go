@@ -1,3 +1,5 @@
+//go:build upgrade
+
 package main
 
 import (
@@ -7,17 +9,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/releases"
 )
 
 // member-1 runs the current version, while the hub and member-2 run an earlier release. They
-// exchange hold requests and complaints in both directions. RISKNET_RELEASED is the path of the
-// released program.
+// exchange hold requests and complaints in both directions.
 func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
-	oldProgram := os.Getenv("RISKNET_RELEASED")
-	if oldProgram == "" {
-		t.Skip("RISKNET_RELEASED is not set")
-	}
-	newProgram := buildCurrentProgram(t)
+	t.Parallel()
+	oldProgram := releases.Newest().Program(t)
+	newProgram := releases.CurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	if protocol := n.protocol(newProgram); protocol < 7 {
 		t.Skipf("the released program creates a network with protocol %d, which is too old for complaints and product permits", protocol)
@@ -107,6 +110,9 @@ func (n *mixedNetwork) addSealingKey(program, institution string) {
 	}
 }
 
+// pollInterval is the pause before a command is repeated. Each attempt starts a process.
+const pollInterval = 200 * time.Millisecond
+
 // awaitOutput repeats a command until its output contains text, because changes take time to reach
 // other nodes.
 func (n *mixedNetwork) awaitOutput(text, program, profile string, args ...string) {
@@ -118,12 +124,13 @@ func (n *mixedNetwork) awaitOutput(text, program, profile string, args ...string
 func (n *mixedNetwork) awaitMatch(pattern, program, profile string, args ...string) string {
 	n.t.Helper()
 	regex := regexp.MustCompile(pattern)
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+	ctx := await.Context(n.t)
+	for {
 		out, err := n.run(program, profile, args...)
 		if match := regex.FindStringSubmatch(out); err == nil && match != nil {
 			return match[1]
 		}
-		if time.Now().After(deadline) {
+		if !loop.Pause(ctx, pollInterval) {
 			n.t.Fatalf("the output of %s %s does not match %s: %v: %s", filepath.Base(program), strings.Join(args, " "), pattern, err, out)
 		}
 	}

@@ -1,4 +1,4 @@
-# A network of the last release, whose program is $OLDER, is upgraded.
+# A network of a release, whose program is $OLDER, is upgraded and raised to $PROTOCOL.
 . "${BASH_SOURCE%/*}/lib.sh"
 newer=$(type -P risknet)
 mkdir bin
@@ -17,7 +17,7 @@ risknet cluster wait --voters 3
 page operate/upgrade#upgrade-the-nodes 2 n2=n3
 
 page operate/upgrade#raise-the-protocol 1
-risknet cluster protocol -o json | jq -e '.protocol == 9'
+risknet cluster protocol -o json | jq -e ".protocol == $PROTOCOL"
 report member-1 203.0.113.7 203.0.113.8
 listed member-2 203.0.113.7
 page operate/upgrade#publish-the-new-starter-rules 1

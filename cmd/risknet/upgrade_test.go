@@ -1,0 +1,22 @@
+//go:build guides && upgrade
+
+package main
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/risk"
+)
+
+// The page raises the protocol, so it begins with the newest release that lacks today's protocol.
+func TestUpgradePage(t *testing.T) {
+	t.Parallel()
+	older := releases.Before(risk.ProtocolVersion).Program(t)
+	env := []string{"PORTS=" + upgradePorts, "OLDER=" + older, fmt.Sprint("PROTOCOL=", risk.ProtocolVersion)}
+	compareTypedBlocks(t, runPageScript(t, "upgrade", env))
+}
+
+// upgradePorts is the first of 1,000 ports that TestOperatorPages does not use.
+const upgradePorts = "13000"

@@ -1,0 +1,36 @@
+// Package releases lists the releases of risknet, and gives tests their programs.
+package releases
+
+import (
+	"slices"
+)
+
+// Release is a version whose programs and data must keep working.
+type Release struct {
+	Name   string
+	Commit string
+	// Protocol is the newest protocol that the release supports.
+	Protocol uint32
+}
+
+// All lists the releases, the oldest first. A test in testnet/frozen fails if a frozen release is
+// missing.
+var All = []Release{
+	{"v0.1.0", "13a3970", 2},
+	{"v0.2.0", "e40fe86b", 7},
+	{"v0.3.0", "5d24b7dd", 8},
+	{"v0.4.0", "867b47ad", 9},
+}
+
+// Newest returns the last release.
+func Newest() Release { return All[len(All)-1] }
+
+// Before returns the newest release that does not support a protocol. It panics if all do.
+func Before(protocol uint32) Release {
+	for _, release := range slices.Backward(All) {
+		if release.Protocol < protocol {
+			return release
+		}
+	}
+	panic("every release supports this protocol")
+}
