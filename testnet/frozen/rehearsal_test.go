@@ -154,6 +154,8 @@ func TestRehearseTheUpgrade(t *testing.T) {
 	facts = withoutTypes(facts, factHead, factPaidToday)              // a day may end during the test
 	// n2 now takes over the brake of n1, which gives these entries a later time.
 	facts = slices.DeleteFunc(facts, func(f Fact) bool { return f.ID == "inbox rules-braked" || f.ID == "inbox members-braked" })
+	// An entry gets a new cursor when n1 merges the copy of n2.
+	facts = withoutFields(t, facts, factInbox+" ", "cursor")
 	node.wantFacts(t, withoutRecounts(t, facts))
 	node.wantAnswers(t, answers)
 	for i, answer := range r.checkFile(newProgram, hubAppProfile, identifiers) {
