@@ -13,12 +13,23 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/releases"
 	"github.com/risknet/risknet/risk"
 )
 
-// protocolByRelease maps the commit of each earlier release to the newest protocol version that it
-// supports.
-var protocolByRelease = map[string]uint32{"13a3970": 2, "e40fe86b": 7, "5d24b7dd": 8}
+// protocolByRelease maps the commit of each release that lacks today's protocol version to the newest
+// one that it supports.
+var protocolByRelease = olderProtocols()
+
+func olderProtocols() map[string]uint32 {
+	protocols := map[string]uint32{}
+	for _, release := range releases.All {
+		if release.Protocol < risk.ProtocolVersion {
+			protocols[release.Commit] = release.Protocol
+		}
+	}
+	return protocols
+}
 
 // missingReleaseError counts as a missing program.
 type missingReleaseError struct{ error }
