@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"bytes"
+	"io"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -182,5 +184,26 @@ func TestHeartbeatOfAnOlderTermIsRefused(t *testing.T) {
 		if err != nil || answer.Success || answer.Term != 2 {
 			t.Errorf("got %+v, %v; want a refusal with term 2", answer, err)
 		}
+	})
+}
+
+// Raft's main loop does nothing else while it reads an image, so the follower cannot vote meanwhile.
+func TestStalledImageIsAwaitedOnce(t *testing.T) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		l := newScriptedLeader(n)
+		request := &raft.InstallSnapshotRequest{
+			RPCHeader: l.header, Term: l.term, SnapshotVersion: raft.SnapshotVersionMax, Size: 1 << 30,
+			LastLogIndex: 1, LastLogTerm: 1, Configuration: l.log[0].Data, ConfigurationIndex: 1,
+		}
+		rest, paused := io.Pipe()
+		defer paused.Close()
+		image := io.MultiReader(bytes.NewReader(make([]byte, 1<<20)), rest)
+		id, target := l.target()
+		go func() {
+			_ = l.sender.trans.NetworkTransport.InstallSnapshot(id, target, request, new(raft.InstallSnapshotResponse), image)
+		}()
+		n.sleep(6 * l.follower.cfg.IOTimeout)
+		l.term = 2
+		l.sendEntries(0, 1, 1)
 	})
 }

@@ -196,7 +196,7 @@ func (in *snapshotSink) Write(p []byte) (int, error) {
 	if in.staging == nil {
 		// Raft's main loop is calling, so no entry is appended between this test and the installation.
 		if in.store.hasEntry(in.at.Index, in.at.Term) {
-			return 0, errImageNotNeeded
+			return 0, quietError{errImageNotNeeded}
 		}
 		staging, err := in.store.machine.StageImage()
 		if err != nil {

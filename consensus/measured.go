@@ -32,7 +32,9 @@ func (c *callerConn) Read(p []byte) (int, error) {
 		return 0, c.refuse(wrong)
 	}
 	if image { // an image is not kept in memory
-		c.since = time.Time{}
+		if n > 0 { // raft reads on after a timeout, and must not wait a second time
+			c.since = time.Time{}
+		}
 		return n, err
 	}
 	c.held.Add(int64(n))
