@@ -113,6 +113,27 @@ func TestExceptionNeedsTwoPersonsAndIsReleasedOnce(t *testing.T) {
 	wantStopped(site, "member-1", casino, true)
 }
 
+func TestNewExceptionLendsItsIdentifierToNoOther(t *testing.T) {
+	site, officer, approver := startTeam(t)
+	release(approver, proposeException(officer, "0102/OTHER", "deny"), "0102/OTHER")
+	colleague := site.SignIn("bo", "approvers")
+	release(colleague, proposeException(officer, casino, "allow"), casino)
+	// The colleague has seen only the second identifier.
+	list := colleague.Get("exceptions").Want(200, casino)
+	if rows := regexp.MustCompile(`(?s)<tr.*?</tr>`).FindAllString(list.HTML, -1); countContaining(rows, casino) != 1 {
+		t.Errorf("want %s in one row of %q", casino, rows)
+	}
+}
+
+func countContaining(texts []string, part string) (count int) {
+	for _, text := range texts {
+		if strings.Contains(text, part) {
+			count++
+		}
+	}
+	return count
+}
+
 func TestApproverReleasesOnlyWhatHeHasSeen(t *testing.T) {
 	site, officer, approver := startTeam(t)
 	proposal := proposeException(officer, casino, "allow")

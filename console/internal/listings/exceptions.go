@@ -243,19 +243,14 @@ func (h *Handlers) withAuthor(pc *web.Page) context.Context {
 }
 
 func (h *Handlers) addException(pc *web.Page) error {
-	var stored []*apiv1.Override
 	exception, err := submittedException(pc)
 	if err == nil {
-		stored, err = h.Node.PutOverride(h.withAuthor(pc), exception)
+		_, err = h.Node.PutOverride(h.withAuthor(pc), exception)
 	}
 	if err != nil {
 		return err
 	}
-	for _, override := range stored {
-		if subject, err := web.ParseSubject(exceptionSubject(override)); err == nil && h.Identifiers.Lookup(subject) == "" {
-			h.RememberIdentifier(subject, exception.Value)
-		}
-	}
+	h.rememberTypedIdentifier(pc.Context(), exception.Kind, exception.Value)
 	return pc.Redirect("exceptions")
 }
 

@@ -79,15 +79,15 @@ func (h *Handlers) importTask(r *report, l web.Locale, isDryRun bool) func(conte
 		result.Tier = importer.Template.Body.Tier
 		result.recordFormat(rows)
 		if !isDryRun && err == nil && r.file == nil {
-			h.rememberReportedIdentifier(ctx, importer.Template.Kind, r.values.Get("value"))
+			h.rememberTypedIdentifier(ctx, importer.Template.Kind, r.values.Get("value"))
 		}
 		return result, err
 	}
 }
 
-// rememberReportedIdentifier caches a reported identifier in memory, so that the listings page can
-// show it. If caching fails, the page shows only the identifier's kind.
-func (h *Handlers) rememberReportedIdentifier(ctx context.Context, kind risk.Kind, value string) {
+// rememberTypedIdentifier caches an identifier in memory, so that pages can
+// show it. If caching fails, they show only the identifier's kind.
+func (h *Handlers) rememberTypedIdentifier(ctx context.Context, kind risk.Kind, value string) {
 	if s, err := h.Node.ListedSubject(ctx, kind, value); err == nil {
 		h.RememberIdentifier(s, value)
 	}
