@@ -62,7 +62,7 @@ func parseDuration(text string) (time.Duration, error) {
 		return d, nil
 	}
 	if number, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(number) < 1e6 {
-		return 0, problem.Errorf("%s has no unit; write %ss for seconds", quoteShort(text), quoteShort(text))
+		return 0, problem.Errorf("%[1]s has no unit; write %[1]ss for seconds, or %[1]sm for minutes", quoteShort(text))
 	} else if err == nil && math.Abs(number) < math.MaxInt64 {
 		return 0, problem.Errorf("%s has no unit; if you mean nanoseconds, write %s", quoteShort(text), time.Duration(number))
 	}

@@ -78,7 +78,7 @@ func TestDecodeAcceptsUnambiguousValues(t *testing.T) {
 
 func TestDecodeRejectsAmbiguousValues(t *testing.T) {
 	for text, want := range map[string]string{
-		"wait: 5":                       "line 1: wait: 5 has no unit; write 5s for seconds",
+		"wait: 5":                       "line 1: wait: 5 has no unit; write 5s for seconds, or 5m for minutes",
 		"wait: '5'":                     "wait: 5 has no unit",
 		"wait: 5000000000":              "wait: 5000000000 has no unit; if you mean nanoseconds, write 5s",
 		"wait: soon":                    "wait: soon is not a duration; write a number followed by h, m, s or ms",
