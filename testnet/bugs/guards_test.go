@@ -69,7 +69,7 @@ var guards = map[string]bug{
 	"a server's claim to be the leader is verified": {"consensus/sender.go",
 		"return t.leaderClaims.verifyLeader(server, term)", "return nil", "consensus", "TestMessagesFromOthersThanTheLeaderChangeNothing"},
 	"only the leader can transfer leadership": {"consensus/sender.go",
-		"if leader != server {", "if false {", "consensus", "TestMessagesFromOthersThanTheLeaderChangeNothing"},
+		"if leader != server {", "if false && leader != server {", "consensus", "TestMessagesFromOthersThanTheLeaderChangeNothing"},
 	"a candidate must be a voter": {"consensus/sender.go",
 		"return t.checkCandidate(server)", "return nil", "consensus", "TestServerWithoutAVote"},
 	"a claim to lead in an old term is refused": {"consensus/claims.go",
