@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/internal/installed"
 	"github.com/risknet/risknet/internal/publicnames"
 )
 
@@ -26,7 +27,7 @@ func TestReleasedNamesOfTheLibrariesStillExist(t *testing.T) {
 		publicnames.PythonFile: {publicnames.Python, "../sdk/python", []string{"python3"}},
 	} {
 		t.Run(file, func(t *testing.T) {
-			requireInstalled(t, library.requirements...)
+			installed.Require(t, library.requirements...)
 			current, err := library.list(library.dir)
 			must(t, err)
 			problems, err := publicnames.CompareWithReleases("..", file, current)
@@ -65,7 +66,7 @@ var javaChanges = map[string]sourceChange{
 }
 
 func TestOnlyIncompatibleChangesOfJavaAreDetected(t *testing.T) {
-	requireInstalled(t, "javac")
+	installed.Require(t, "javac")
 	testChanges(t, javaChanges, func(declarations map[string]string) ([]string, error) {
 		dir := t.TempDir()
 		must(t, os.MkdirAll(filepath.Join(dir, "spring-boot-starter/target/classes"), 0o700))
@@ -108,7 +109,7 @@ var pythonChanges = map[string]sourceChange{
 }
 
 func TestOnlyIncompatibleChangesOfPythonAreDetected(t *testing.T) {
-	requireInstalled(t, "python3")
+	installed.Require(t, "python3")
 	testChanges(t, pythonChanges, func(declarations map[string]string) ([]string, error) {
 		source := "from dataclasses import dataclass\nfrom enum import Enum\nfrom typing import Literal\n__all__ = []\n"
 		for name, declaration := range declarations {
