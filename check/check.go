@@ -24,6 +24,7 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	}
 	w := q.work
 	w.countLookups()
+	w.addMissingControls()
 	w.addNotes(q)
 	w.setVelocity(q)
 	w.setProducts(q)
@@ -45,6 +46,10 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	if w.own != nil || len(q.OwnFacts) > 0 {
 		w.addOwnRules(q)
 	}
+	if q.IsSuspended {
+		w.keepOwnControlsAlone(q)
+	}
+	w.markOldControls()
 	w.countPayment(q)
 	w.finish()
 	return nil
@@ -58,6 +63,7 @@ func (c *Checker) Review(q *Query, v *risk.Verdict) error {
 		return err
 	}
 	q.work.countLookups()
+	q.work.addMissingControls()
 	if v.Advice > risk.Observe {
 		q.work.setSettlement()
 	}
@@ -70,6 +76,7 @@ func (c *Checker) Preview(q *Query, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
 	}
+	q.work.addMissingControls()
 	if v.Advice > risk.Observe {
 		v.Advice = q.work.setSettlement()
 	}
@@ -87,6 +94,7 @@ func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 	}
 	w := q.work
 	w.checker, w.verdict = c, v
+	w.loadOwnControls(q)
 	for try := 1; ; try++ {
 		view := c.Load()
 		if view.source == nil {
@@ -115,7 +123,7 @@ func (w *workspace) reset(view *View, q *Query) {
 		q.Foreign.reset()
 	}
 	w.selectRules(view, q, w.now)
-	w.ownWork.hasVerdict = false
+	w.ownWork.final = nil
 	w.subjects, w.inForce, w.matching = q.Subjects, w.inForce[:0], w.matching[:0]
 	w.resetTallies()
 	w.resetPayee()

@@ -16,7 +16,8 @@ type Checker struct {
 	membershipCache *membershipCache
 
 	view           atomic.Pointer[View]
-	viewCompleteAt atomic.Pointer[time.Time] // see MarkViewComplete
+	viewCompleteAt atomic.Pointer[time.Time]        // see MarkViewComplete
+	ownControls    atomic.Pointer[OwnControlsState] // nil while they are complete, and cannot become old
 
 	building    atomic.Bool
 	buildSignal chan struct{} // signaled when the filter may need a build

@@ -1,8 +1,6 @@
 package check
 
 import (
-	"strings"
-
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
@@ -53,7 +51,10 @@ func (w *workspace) addOwnLists(q *Query, subject int) {
 			fingerprint := w.checker.hasher.fingerprintOf(asked[i].Kind, &asked[i].Token)
 			if e, isInForce := set.find(fingerprint, Key{asked[i].Kind, asked[i].Token}, w.now); isInForce {
 				texts := lists.texts[e.Comment]
-				w.addReason(risk.Reason{Rule: risk.ReasonOverride, Advice: e.Advice, Text: texts[0], TextZH: texts[1], Subject: subject, Expires: e.Expires})
+				w.addReason(risk.Reason{
+					Rule: risk.ReasonOverride, IsOwnList: true, Advice: e.Advice,
+					Text: texts[0], TextZH: texts[1], Subject: subject, Expires: e.Expires,
+				})
 				break
 			}
 		}
@@ -63,5 +64,5 @@ func (w *workspace) addOwnLists(q *Query, subject int) {
 // isOwnHold reports whether an own list holds or delays the money. Such an advice lets a payment go on, so it
 // must not replace one that stops it.
 func isOwnHold(r *risk.Reason) bool {
-	return r.Advice.IsAboutMoney() && r.Rule == risk.ReasonOverride && strings.HasPrefix(r.Text, "on an own list")
+	return r.IsOwnList && r.Advice.IsAboutMoney()
 }

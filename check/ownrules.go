@@ -115,7 +115,7 @@ func (q *Query) FactsFor(program *rules.Program) *rules.Facts {
 
 // ReadOwnFacts returns the facts that the own set has read in the last check of q, or nil if none has run.
 func (q *Query) ReadOwnFacts() *rules.OwnFacts {
-	if q.work.own == nil || !q.work.ownWork.hasVerdict {
+	if q.work.own == nil || q.work.ownWork.final == nil {
 		return nil
 	}
 	return &q.work.ownWork.facts

@@ -14,8 +14,9 @@ import (
 
 // ownWorkspace is the part of a workspace for own rules.
 type ownWorkspace struct {
-	hasVerdict bool
+	final      *risk.Verdict // verdict or alone; nil if the network's verdict is final
 	verdict    risk.Verdict
+	alone      risk.Verdict // see keepOwnControlsAlone
 	decision   rules.Decision
 	stops      []string // ids of the running rules that stop the payment
 	facts      rules.OwnFacts
@@ -26,10 +27,7 @@ type ownWorkspace struct {
 // FinalVerdict returns the verdict for the caller, given the network's from the last check of q. It is
 // valid until the next check.
 func (q *Query) FinalVerdict(network *risk.Verdict) *risk.Verdict {
-	if q.work.ownWork.hasVerdict {
-		return &q.work.ownWork.verdict
-	}
-	return network
+	return cmp.Or(q.work.ownWork.final, network)
 }
 
 // addOwnRules makes the final verdict, and leaves it in w.verdict.
@@ -39,7 +37,7 @@ func (w *workspace) addOwnRules(q *Query) {
 	shadow := append(final.Shadow[:0], network.Shadow...)
 	*final = *network
 	final.Reasons, final.Shadow = reasons, shadow
-	w.verdict, w.ownWork.hasVerdict = final, true
+	w.verdict, w.ownWork.final = final, final
 
 	w.readOwnFacts(q)
 	if w.own != nil {
@@ -97,14 +95,7 @@ func (w *workspace) ownRuleAffectedByUnknownWords(program *rules.Program, d *rul
 // raised separately, because the "stricter" hold_funds would let a stopped payment go on.
 func (w *workspace) addOwnMeasures(q *Query, network *risk.Verdict) {
 	v := w.verdict
-	var stop, passing risk.Advice
-	for i := len(network.Reasons); i < len(v.Reasons); i++ {
-		if advice := v.Reasons[i].Advice; advice.StopsPayer() {
-			stop = max(stop, advice)
-		} else {
-			passing = max(passing, advice)
-		}
-	}
+	stop, passing := strictestMeasures(v.Reasons[len(network.Reasons):])
 	if passing.IsAboutMoney() {
 		v.Settlement, v.SettlementUntil = max(v.Settlement, passing), 0
 	}
@@ -114,6 +105,18 @@ func (w *workspace) addOwnMeasures(q *Query, network *risk.Verdict) {
 		stop = 0
 	}
 	v.Advice = cmp.Or(stop, max(network.Advice, passing))
+}
+
+// strictestMeasures returns the strictest advice that stops the payer, and the strictest that does not.
+func strictestMeasures(reasons []risk.Reason) (stop, passing risk.Advice) {
+	for i := range reasons {
+		if advice := reasons[i].Advice; advice.StopsPayer() {
+			stop = max(stop, advice)
+		} else {
+			passing = max(passing, advice)
+		}
+	}
+	return stop, passing
 }
 
 // waivesOwnStepUp reports whether the payer has passed an identity check, and adds the reason once.

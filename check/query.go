@@ -32,6 +32,9 @@ type Query struct {
 	IsPast bool
 	// OwnFacts are for the institution's own rules.
 	OwnFacts []risk.Fact
+	// IsSuspended marks a caller that was live and is suspended. If its own rules, lists or exceptions are
+	// stricter than observe, [Query.FinalVerdict] has their advice alone.
+	IsSuspended bool
 
 	work *workspace
 }
@@ -130,8 +133,9 @@ type workspace struct {
 
 	isRecheck bool // the payment was answered before; see [Checker.CheckAgain]
 
-	own     *ownRules // nil if no own set runs for the caller
-	ownWork ownWorkspace
+	own         *ownRules         // nil if no own set runs for the caller
+	ownControls *OwnControlsState // nil if nothing is to be said about them
+	ownWork     ownWorkspace
 }
 
 // subjectListing pairs a listing that is in force with the index of its subject.

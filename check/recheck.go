@@ -15,6 +15,7 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 	}
 	w := q.work
 	w.countLookups()
+	w.addMissingControls()
 	w.copyVelocity(original)
 	w.isRecheck = true // so that the metrics do not count unknown field values twice
 	w.runRules()

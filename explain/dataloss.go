@@ -28,9 +28,13 @@ func explainDataLoss(e *apiv1.InboxEntry) []Text {
 	if loss.CopiedUntilMs != 0 {
 		texts = append(texts, i18n.Textf("the other kinds may lack changes after %[1]s", formatUTC(loss.CopiedUntilMs)))
 	}
-	switch {
-	case e.State == "done":
+	if e.State == "done" {
 		return texts
+	}
+	if loss.LacksControls {
+		texts = append(texts, i18n.Textf("without your own rules, lists and exceptions, the node is not ready and its answers are stale"))
+	}
+	switch {
 	case loss.PausesEscrows:
 		return append(texts, i18n.Textf("orders in escrow have no to_do: record what your settlement system has paid "+
 			"since the backup, then close this entry"))

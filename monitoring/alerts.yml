@@ -283,7 +283,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} may lack exceptions that your institution added while it was down."
+          summary: "{{ $labels.instance }} gets no copy from another node of its institution, so it may lack own rules, lists, exceptions and payments."
           log: "the own exceptions may be old"
           runbook: docs/desk/exceptions.md
       - alert: RisknetExceptionsEnded

@@ -25,6 +25,7 @@ import (
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/internal/ownlists"
 	"github.com/risknet/risknet/node/internal/siblings"
@@ -68,6 +69,7 @@ type features struct {
 	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
 	counterSync     *countersync.Keeper
 	losses          *losses.Keeper
+	ownControls     *owncontrols.Guard
 	backups         *backups.Service
 }
 
@@ -91,6 +93,9 @@ func (n *Node) openFeatures() (err error) {
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		resp := n.Status()
 		resp.Recording = n.features.recordingFor(ctx, n.disk)
+		if callerOf(ctx).Institution == f.env.Institution() {
+			resp.OwnControls = f.ownControls.Status()
+		}
 		if req.Process != "" {
 			n.replication.answerCloneQuery(ctx, req, resp)
 		}
@@ -226,6 +231,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return reopenIfDamaged(f.lookback.Run(ctx)) })
 	group.Go(func() error { return f.stoppedPayments.Run(ctx) })
 	group.Go(func() error { return f.losses.Run(ctx) })
+	group.Go(func() error { return f.ownControls.Run(ctx) })
 	group.Go(func() error { return f.inbox.Run(ctx) })
 	group.Go(func() error { return f.links.Run(ctx) })
 	group.Go(func() error { return f.answers.Run(ctx) })

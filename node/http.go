@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/node/connect"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/partners"
@@ -78,20 +79,41 @@ func (a *access) callerOfHTTP(r *http.Request) Identity {
 }
 
 // readyz answers 200 if the node is ready, and otherwise 503 with the reason.
-func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
-	if err := n.ready(); err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
+	err := n.readyForClients()
+	if err == nil {
+		fmt.Fprintln(w, "ok")
 		return
 	}
-	fmt.Fprintln(w, "ok")
+	if errors.Is(err, readiness.ErrNeedsOperator) {
+		w.Header().Set(readiness.NeedsOperatorHeader, "1")
+	}
+	if errors.Is(err, errOwnDataIncomplete) && !n.access.isOwnInstitution(n.access.callerOfHTTP(r)) {
+		err = errOwnDataIncomplete
+	}
+	http.Error(w, err.Error(), http.StatusServiceUnavailable)
+}
+
+// errOwnDataIncomplete is all that other institutions learn of a node that lacks its own controls.
+var errOwnDataIncomplete = errors.New("not ready: the own data may be incomplete")
+
+// readyForClients returns nil if clients should use this node, and otherwise the reason why they should
+// not. A node that is not ready may still answer payment checks, for example from stale data.
+func (n *Node) readyForClients() error {
+	if err := n.ready(); err != nil {
+		return err
+	}
+	if err := n.features.ownControls.Lack(); err != nil {
+		return fmt.Errorf("%w: %w", errOwnDataIncomplete, err)
+	}
+	return nil
 }
 
 // If the age of the data exceeds neverConfirmedAge, the node has never confirmed that its data is up to
 // date.
 const neverConfirmedAge = 100 * 365 * 24 * time.Hour
 
-// ready returns nil if clients should use this node, and otherwise the reason why they should not.
-// A node that is not ready may still answer payment checks, for example from stale data.
+// ready returns nil if the node has the current shared state, so that other nodes can rely on it.
 //
 // A node is ready only if it has recently confirmed with the leader that its view (its copy of the
 // data) includes all committed commands. The leader must have a quorum, and the confirmation must be

@@ -33,7 +33,7 @@ func (n *Node) newMetrics() *metrics {
 	m.registry.MustRegister(m.submits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }},
 		alarms.NewMetric(n.log, n.allAlarms))
-	m.registerProgram(&n.base, n.ready)
+	m.registerProgram(&n.base, n.readyForClients)
 	m.registerView(n.checker, n.institution)
 	m.registerRaft(n.replication, &n.features)
 	m.registerDisk(n.disk)
@@ -41,6 +41,8 @@ func (n *Node) newMetrics() *metrics {
 	m.registerJournal(&n.features)
 	m.registerDecisions(&n.features)
 	m.registerPartners(&n.features)
+	m.gauge("risknet_sibling_lag_seconds", "Longest time for which another node of this institution has given no copy of its own data. 0 without such nodes.",
+		func() float64 { return n.features.ownControls.Lag().Seconds() })
 	m.gauge("risknet_stops_unusual", "1 while this institution's nodes are stopping more payments than usual. See the inbox for the cause.",
 		func() float64 { return boolValue(n.features.paymentCounts.HasUnusualStops()) })
 	return m

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/ownrules"
 	"github.com/risknet/risknet/node/ledgerhttp"
 	"github.com/risknet/risknet/node/renewal"
@@ -210,6 +211,7 @@ func (n *Node) openState() error {
 		return err
 	}
 	n.features.trials.Brake, n.features.trials.OwnRules = n.rules.brake, n.rules.own
+	n.features.ownControls = owncontrols.New(n.features.env, n.checker)
 	n.access = newAccess(&n.base, n.store)
 	if err := n.reloadState(); err != nil {
 		return err
@@ -332,7 +334,7 @@ func (n *Node) Abandon() {
 }
 
 // Ready returns nil if clients should use this node, and otherwise the reason why they should not.
-func (n *Node) Ready() error { return n.ready() }
+func (n *Node) Ready() error { return n.readyForClients() }
 
 // Head returns the size and root hash of the ledger, as payment checks currently see it.
 func (n *Node) Head() risk.Head { return n.checker.Load().Head }

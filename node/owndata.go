@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,9 +29,10 @@ func prepareOwnData(cfg *Config, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	hasAnchor := isPresent(cfg.Anchor, headFile) || isPresent(cfg.Anchor, losses.AnchorFile)
 	return losses.Prepare(cfg.Data, losses.Evidence{
 		IsNewDir:     !hasState && !isPresent(cfg.Data, incarnationFile),
-		HasRunBefore: isPresent(cfg.Anchor, headFile) || cfg.Founding != "" && isPresent(cfg.Founding+".done"),
+		HasRunBefore: hasAnchor || cfg.Founding != "" && isPresent(cfg.Founding+".done"),
 	}, now.UnixMilli())
 }
 
@@ -57,7 +59,22 @@ func (n *Node) startOwnData() error {
 	n.recovery.onEarlierServer = f.losses.RecordEarlierServer
 	return f.losses.Start(losses.Dependencies{
 		Inbox: f.inbox, Ready: n.ready, Servers: servers, OwnServer: self.raftServerID(),
+		HasControls: n.hasOwnControls, OnControls: f.ownControls.SetLoss,
 	})
+}
+
+// hasOwnControls reports whether any own rule, list or exception is in force.
+func (n *Node) hasOwnControls() bool {
+	view, now := n.checker.Load(), n.now().UnixMilli()
+	if view.OwnRules().Program != nil || n.features.ownLists.CountBefore(math.MaxUint32) > 0 {
+		return true
+	}
+	for _, exception := range view.Exceptions().All() {
+		if exception.InForce(now) {
+			return true
+		}
+	}
+	return false
 }
 
 // An institution submits commands under a pseudonym, its reporter id. The shared state does not

@@ -41,7 +41,15 @@ func (o *ownInstitution) load(s *store.Store) error {
 	if err != nil {
 		return err
 	}
+	suspension, err := s.Suspension(o.reporter)
+	if err != nil {
+		return err
+	}
+	if suspension != nil { // first, so that no check finds the own controls turned off
+		o.answerUsage.SetSuspension(suspension)
+	}
 	o.answerUsage.Set(inst)
+	o.answerUsage.SetSuspension(suspension)
 	o.setLeft(inst)
 	return nil
 }

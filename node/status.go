@@ -17,8 +17,8 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 	digest := n.store.Digest()
 	epochs, commitments := n.tokenKeyCommitments()
 	// An exception is the institution's custom advice for one identifier. The status reports how
-	// many exceptions are not yet hashed with the newest key, and whether this node has yet to fetch
-	// the exceptions from the institution's other nodes.
+	// many exceptions are not yet hashed with the newest key, and whether this node lacks a recent
+	// copy from another node of the institution.
 	//
 	// Departure is "suspended" or "exited" if the institution has left the network.
 	return &apiv1.NodeStatusResponse{
@@ -29,7 +29,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		Ready: n.ready() == nil, Server: n.recovery.self.raftServerID(), LedgerFrom: n.store.LedgerFrom(),
 		TokenEpochs: epochs, Term: stats.Term, CertificateExpiresAtMs: n.creds.Expires().UnixMilli(),
 		ExceptionsLeftBehind: n.features.countLeftBehind(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
-		ExceptionsAlone:  n.features.exceptions.OutdatedAlarm() != nil,
+		ExceptionsAlone:  n.features.ownControls.Alarm() != nil,
 		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
 		Alarms: n.alarms(), Raft: n.cfg.Listen.Raft, Process: n.process.String(),
 	}
@@ -103,7 +103,7 @@ func (n *Node) allAlarms() []string {
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
 		messages = append(messages, noNetworkPrefix+problem.Error())
 	}
-	errs := []error{loadError(&n.checkpoints.diverged), n.features.exceptions.OutdatedAlarm(), loadError(&n.recovery.wrongAddress), n.keys.Err()}
+	errs := []error{loadError(&n.checkpoints.diverged), n.features.ownControls.Alarm(), loadError(&n.recovery.wrongAddress), n.keys.Err()}
 	if record := n.access.ownRecord(); record != nil {
 		errs = append(errs, n.creds.CheckHosts(hostsOf(record)))
 	}

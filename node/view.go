@@ -54,6 +54,11 @@ func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
 			n.log.Error("alarm", "error", err)
 		}
 	}
+	if changes.NodesChanged { // first, so that no answer lacks the mark of a silent sibling
+		if err := n.features.ownControls.FindSiblings(); err != nil {
+			n.log.Error("alarm", "error", err)
+		}
+	}
 	n.checker.ApplyBatch(batch)
 	n.rules.brake.Follow(&batch)
 	n.features.lookback.HandleTransaction(&changes)
@@ -119,6 +124,9 @@ func (n *Node) resetView() error {
 		return err
 	}
 	if err := errors.Join(n.rules.brake.AdjustBaseline(&view), n.keys.Permits.Load(n.store), n.access.load(), n.institution.load(n.store), n.recovery.peerDirectory.save()); err != nil {
+		return err
+	}
+	if err := n.features.ownControls.FindSiblings(); err != nil {
 		return err
 	}
 	if n.checker.Load().Head.Size == 0 {

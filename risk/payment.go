@@ -80,7 +80,8 @@ type Reason struct {
 	// that is stricter than [Observe].
 	AppliesToPayer bool
 
-	IsOwn                    bool // it comes from the institution's own rule set, or is about its facts
+	IsOwn                    bool // it comes from the institution's own rule set, or is about its facts or controls
+	IsOwnList                bool // with [ReasonOverride]: it comes from an own list, not from an exception
 	Limit                    AmountLimit
 	PublicText, PublicTextZH string // what a customer may be told about a rule; may be empty
 }
@@ -102,6 +103,10 @@ const (
 	ReasonIdentity  = "identity_check" // the payer is already identified, so step_up is skipped
 	ReasonInput     = "input"          // a part of the query was unreadable or was ignored
 	ReasonListing   = "listing"
+
+	// ReasonOwnControlsOld changes no advice. The node may lack recent changes to the institution's own
+	// rules, lists and exceptions.
+	ReasonOwnControlsOld = "own_controls_old"
 )
 
 // Verdict is the complete answer to one check, which asks whether a payment may proceed.
@@ -127,6 +132,7 @@ type Verdict struct {
 	Limit         AmountLimit // see [Limits.Smallest]
 	OwnRules      string      // id of the institution's own rule set, if it has run
 	NetworkAdvice Advice      // with OwnRules: the advice without that set
+	IsOwnAlone    bool        // it has only the advice of own rules, lists and exceptions, which binds a suspended institution
 }
 
 // ValidPaymentCache caches the currency, countries, channel and scene (domestic or cross-border) of a

@@ -332,6 +332,15 @@ func (s *Store) Revocations() ([]*risk.Revocation, error) {
 	return collect(s, risk.TableRevocations, risk.ReadRevocation)
 }
 
+// Suspension returns an institution's suspension; see [risk.LoadSuspension].
+func (s *Store) Suspension(reporter risk.ID) (suspension *risk.Suspension, err error) {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
+		suspension, err = risk.LoadSuspension(&reader{meta: m, txn: txn}, reporter)
+		return err
+	})
+	return suspension, err
+}
+
 // Institution returns an institution, or nil if there is none with this id.
 func (s *Store) Institution(reporter risk.ID) (inst *risk.Institution, err error) {
 	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {

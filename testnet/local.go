@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -191,7 +192,8 @@ func (l *Local) planned(name string) (*PlannedNode, error) {
 	return nil, fmt.Errorf("node %q not found", name)
 }
 
-// AwaitReady waits until a node has caught up and can answer checks.
+// AwaitReady waits until a node has caught up and can answer checks. If only a person can give it its own
+// rules, lists and exceptions back, its answers are still stale.
 func (l *Local) AwaitReady(ctx context.Context, name string) error {
 	r, ok := l.running[name]
 	if !ok {
@@ -199,7 +201,7 @@ func (l *Local) AwaitReady(ctx context.Context, name string) error {
 	}
 	for {
 		err := r.current.Load().Ready()
-		if err == nil {
+		if err == nil || errors.Is(err, readiness.ErrNeedsOperator) {
 			return nil
 		}
 		select {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/readiness"
 )
 
 // probe asks nodes over HTTP whether they are ready.
@@ -55,7 +56,11 @@ func (p *probe) ready(ctx context.Context, address string) error {
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 512))
-		return fmt.Errorf("%s", strings.TrimSpace(string(text)))
+		reason := strings.TrimSpace(string(text))
+		if resp.Header.Get(readiness.NeedsOperatorHeader) != "" {
+			return fmt.Errorf("%s; %w", reason, readiness.ErrNeedsOperator)
+		}
+		return errors.New(reason)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/settings"
 )
 
@@ -223,7 +224,7 @@ func (p *Processes) awaitReady(ctx context.Context, n *ProcessNode) error {
 	lastErr := errors.New("no response yet")
 	for {
 		err := probe.ready(ctx, n.HTTP)
-		if err == nil {
+		if err == nil || errors.Is(err, readiness.ErrNeedsOperator) {
 			return nil
 		}
 		if ctx.Err() == nil {
@@ -398,7 +399,8 @@ func (p *Processes) notRunningError(name string) error {
 	return problem.Errorf("%s is not running; start it with `risknet testnet restart --dir %s --node %s`", name, p.Dir, name)
 }
 
-// Restart stops a node if it is running, starts it, and returns when it is ready.
+// Restart stops a node if it is running, starts it, and returns when it is ready, or when only a person
+// can make it ready; see [Processes.Status].
 func (p *Processes) Restart(ctx context.Context, name string) error {
 	n, err := p.Node(name)
 	if err != nil {

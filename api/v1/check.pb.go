@@ -823,7 +823,8 @@ type CheckResponse struct {
 	Root []byte `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`
 	// How long ago the node last knew that its view was complete.
 	AgeMs int64 `protobuf:"varint,9,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
-	Stale bool  `protobuf:"varint,10,opt,name=stale,proto3" json:"stale,omitempty"`
+	// The view is too old, or the node lacks the caller's own rules, lists or exceptions.
+	Stale bool `protobuf:"varint,10,opt,name=stale,proto3" json:"stale,omitempty"`
 	// Ids of rules in shadow mode that would have spoken.
 	Shadow []string `protobuf:"bytes,11,rep,name=shadow,proto3" json:"shadow,omitempty"`
 	// Only with explain.
@@ -831,7 +832,8 @@ type CheckResponse struct {
 	// Set in a batch when this one question could not be asked.
 	Error string `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`
 	// The caller's institution is not live: the verdict is computed and must not
-	// be enforced.
+	// be enforced. While a member that was live is suspended, this is left out if an own rule, list or
+	// exception is stricter than observe. The answer then has only their advice.
 	Unenforced bool `protobuf:"varint,14,opt,name=unenforced,proto3" json:"unenforced,omitempty"`
 	// For each subject that is listed: what its listings come to together.
 	Weights []*Weight `protobuf:"bytes,15,rep,name=weights,proto3" json:"weights,omitempty"`
@@ -1409,8 +1411,9 @@ func (x *Weight) GetSettlementUntilMs() int64 {
 type Reason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the rule that spoke, or stale, damage, rule_error, local_override, input,
-	// protected or identity_check. With identity_check the reasons whose advice is step_up are
-	// answered, and the advice of the whole answer is that of the others.
+	// protected, own_controls_old or identity_check. With identity_check the reasons whose advice is
+	// step_up are answered, and the advice of the whole answer is that of the others. own_controls_old
+	// changes no advice: the node may lack recent changes to own rules, lists and exceptions, or payments.
 	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
 	// Id of the listing that spoke.
 	Listing string `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
@@ -1437,7 +1440,7 @@ type Reason struct {
 	// Only in answers to another institution, which needs it to apply its own exceptions: the reason is
 	// not about the payee or its money. From protocol 8 on.
 	OfPayer bool `protobuf:"varint,17,opt,name=of_payer,json=ofPayer,proto3" json:"of_payer,omitempty"`
-	// It comes from the institution's own rule set, or is about its facts.
+	// It comes from the institution's own rule set, or is about its facts or the age of its controls.
 	Own bool `protobuf:"varint,18,opt,name=own,proto3" json:"own,omitempty"`
 	// The amount of a rule with the advice limit.
 	LimitAmount *int64 `protobuf:"varint,19,opt,name=limit_amount,json=limitAmount,proto3,oneof" json:"limit_amount,omitempty"`

@@ -738,6 +738,8 @@ type DataLoss struct {
 	CopiedUntilMs int64 `protobuf:"varint,3,opt,name=copied_until_ms,json=copiedUntilMs,proto3" json:"copied_until_ms,omitempty"`
 	// Orders in escrow have no to_do until the entry is done.
 	PausesEscrows bool `protobuf:"varint,4,opt,name=pauses_escrows,json=pausesEscrows,proto3" json:"pauses_escrows,omitempty"`
+	// The node lacks own rules, lists or exceptions, so it is not ready and gives stale answers.
+	LacksControls bool `protobuf:"varint,5,opt,name=lacks_controls,json=lacksControls,proto3" json:"lacks_controls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -796,6 +798,13 @@ func (x *DataLoss) GetCopiedUntilMs() int64 {
 func (x *DataLoss) GetPausesEscrows() bool {
 	if x != nil {
 		return x.PausesEscrows
+	}
+	return false
+}
+
+func (x *DataLoss) GetLacksControls() bool {
+	if x != nil {
+		return x.LacksControls
 	}
 	return false
 }
@@ -1233,12 +1242,13 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\ais_link\x18Q \x01(\bR\x06isLink\x121\n" +
 	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\x12(\n" +
 	"\x04loss\x18_ \x01(\v2\x14.risknet.v1.DataLossR\x04loss\x12\x1b\n" +
-	"\town_rules\x18` \x01(\tR\bownRules\"\x83\x01\n" +
+	"\town_rules\x18` \x01(\tR\bownRules\"\xaa\x01\n" +
 	"\bDataLoss\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\tR\x05kinds\x12&\n" +
 	"\x0fcopied_until_ms\x18\x03 \x01(\x03R\rcopiedUntilMs\x12%\n" +
-	"\x0epauses_escrows\x18\x04 \x01(\bR\rpausesEscrows\"^\n" +
+	"\x0epauses_escrows\x18\x04 \x01(\bR\rpausesEscrows\x12%\n" +
+	"\x0elacks_controls\x18\x05 \x01(\bR\rlacksControls\"^\n" +
 	"\x0fConflictingStep\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +

@@ -678,6 +678,16 @@ func (m *DataLoss) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LacksControls {
+		i--
+		if m.LacksControls {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.PausesEscrows {
 		i--
 		if m.PausesEscrows {
@@ -1314,6 +1324,9 @@ func (m *DataLoss) SizeVT() (n int) {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.CopiedUntilMs))
 	}
 	if m.PausesEscrows {
+		n += 2
+	}
+	if m.LacksControls {
 		n += 2
 	}
 	n += len(m.unknownFields)
@@ -3456,6 +3469,26 @@ func (m *DataLoss) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.PausesEscrows = bool(v != 0)
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LacksControls", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.LacksControls = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

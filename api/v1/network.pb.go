@@ -4624,8 +4624,8 @@ type NodeStatusResponse struct {
 	ExceptionsLeftBehind uint64 `protobuf:"varint,22,opt,name=exceptions_left_behind,json=exceptionsLeftBehind,proto3" json:"exceptions_left_behind,omitempty"`
 	// The newest protocol that this node's program applies; zero where it does not say.
 	AppliesProtocol uint32 `protobuf:"varint,23,opt,name=applies_protocol,json=appliesProtocol,proto3" json:"applies_protocol,omitempty"`
-	// Since it started, this node has heard none of the others of its institution: what they
-	// know of its own exceptions may be missing.
+	// This node has had no copy from another node of its institution since its start, or for
+	// stale.max_age. It may lack that node's changes and payments.
 	ExceptionsAlone bool `protobuf:"varint,24,opt,name=exceptions_alone,json=exceptionsAlone,proto3" json:"exceptions_alone,omitempty"`
 	// What the ledger would commit to for each key of token_epochs, in the same order; empty
 	// if the program does not say. They tell two keys apart and give neither away.
@@ -4650,7 +4650,9 @@ type NodeStatusResponse struct {
 	// expired lately may still be among them: up to 0.1 ms ago for each listing in the state.
 	InForce *uint64 `protobuf:"varint,70,opt,name=in_force,json=inForce,proto3,oneof" json:"in_force,omitempty"`
 	// Only for the node's own institution, and only if the node records checks.
-	Recording     *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
+	Recording *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
+	// Only for the node's own institution.
+	OwnControls   *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4902,6 +4904,94 @@ func (x *NodeStatusResponse) GetRecording() *Recording {
 	return nil
 }
 
+func (x *NodeStatusResponse) GetOwnControls() *OwnControls {
+	if x != nil {
+		return x.OwnControls
+	}
+	return nil
+}
+
+// OwnControls says how well a node keeps its institution's own rules, lists and exceptions.
+type OwnControls struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node lacks some or all of them, and gives its institution stale answers.
+	Missing bool `protobuf:"varint,1,opt,name=missing,proto3" json:"missing,omitempty"`
+	// Its answers have the reason own_controls_old.
+	Old bool `protobuf:"varint,2,opt,name=old,proto3" json:"old,omitempty"`
+	// The institution's nodes from which it has no recent copy.
+	SilentNodes []string `protobuf:"bytes,3,rep,name=silent_nodes,json=silentNodes,proto3" json:"silent_nodes,omitempty"`
+	// The setting backup.dir, or editors, is empty.
+	NoBackups     bool `protobuf:"varint,4,opt,name=no_backups,json=noBackups,proto3" json:"no_backups,omitempty"`
+	NoEditors     bool `protobuf:"varint,5,opt,name=no_editors,json=noEditors,proto3" json:"no_editors,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnControls) Reset() {
+	*x = OwnControls{}
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnControls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnControls) ProtoMessage() {}
+
+func (x *OwnControls) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnControls.ProtoReflect.Descriptor instead.
+func (*OwnControls) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *OwnControls) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
+func (x *OwnControls) GetOld() bool {
+	if x != nil {
+		return x.Old
+	}
+	return false
+}
+
+func (x *OwnControls) GetSilentNodes() []string {
+	if x != nil {
+		return x.SilentNodes
+	}
+	return nil
+}
+
+func (x *OwnControls) GetNoBackups() bool {
+	if x != nil {
+		return x.NoBackups
+	}
+	return false
+}
+
+func (x *OwnControls) GetNoEditors() bool {
+	if x != nil {
+		return x.NoEditors
+	}
+	return false
+}
+
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4910,7 +5000,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5012,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5025,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 type StatusResponse struct {
@@ -4949,7 +5039,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4961,7 +5051,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4974,7 +5064,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -5024,14 +5114,16 @@ type StatusRow struct {
 	Alarms  []string `protobuf:"bytes,60,rep,name=alarms,proto3" json:"alarms,omitempty"`
 	InForce *uint64  `protobuf:"varint,70,opt,name=in_force,json=inForce,proto3,oneof" json:"in_force,omitempty"`
 	// Only for the node's own institution, and only if the node records checks.
-	Recording     *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
+	Recording *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
+	// Only for the node's own institution.
+	OwnControls   *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5043,7 +5135,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5056,7 +5148,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StatusRow) GetName() string {
@@ -5206,6 +5298,13 @@ func (x *StatusRow) GetRecording() *Recording {
 	return nil
 }
 
+func (x *StatusRow) GetOwnControls() *OwnControls {
+	if x != nil {
+		return x.OwnControls
+	}
+	return nil
+}
+
 type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The clock of the node that asks, milliseconds since the Unix epoch; zero if it
@@ -5220,7 +5319,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5331,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5344,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -5276,7 +5375,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5288,7 +5387,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5301,7 +5400,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5333,7 +5432,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5444,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5457,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 type BackupPart struct {
@@ -5370,7 +5469,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5382,7 +5481,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5395,7 +5494,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5416,7 +5515,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5428,7 +5527,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5441,7 +5540,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -5468,7 +5567,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5480,7 +5579,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5493,7 +5592,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5513,7 +5612,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5525,7 +5624,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5538,7 +5637,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5571,7 +5670,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5682,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5695,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -5665,7 +5764,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5677,7 +5776,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5690,7 +5789,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -5710,7 +5809,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5722,7 +5821,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5735,7 +5834,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -5756,7 +5855,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5768,7 +5867,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5781,7 +5880,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -5804,7 +5903,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5816,7 +5915,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5829,7 +5928,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -5860,7 +5959,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5872,7 +5971,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5885,7 +5984,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -5939,7 +6038,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5951,7 +6050,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5964,7 +6063,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -6075,7 +6174,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6087,7 +6186,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6100,7 +6199,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -6124,7 +6223,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6136,7 +6235,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6149,7 +6248,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6185,7 +6284,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6197,7 +6296,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6210,7 +6309,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Recording) GetHoldsMs() int64 {
@@ -6603,7 +6702,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\xcd\a\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\x89\b\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -6637,12 +6736,21 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06moment\x18? \x01(\x04R\x06moment\x12\x14\n" +
 	"\x05twice\x18@ \x01(\tR\x05twice\x12\x1e\n" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
-	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecordingB\v\n" +
-	"\t_in_force\"\x0f\n" +
+	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
+	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControlsB\v\n" +
+	"\t_in_force\"\x9a\x01\n" +
+	"\vOwnControls\x12\x18\n" +
+	"\amissing\x18\x01 \x01(\bR\amissing\x12\x10\n" +
+	"\x03old\x18\x02 \x01(\bR\x03old\x12!\n" +
+	"\fsilent_nodes\x18\x03 \x03(\tR\vsilentNodes\x12\x1d\n" +
+	"\n" +
+	"no_backups\x18\x04 \x01(\bR\tnoBackups\x12\x1d\n" +
+	"\n" +
+	"no_editors\x18\x05 \x01(\bR\tnoEditors\"\x0f\n" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"\xdc\x05\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"\x98\x06\n" +
 	"\tStatusRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -6666,7 +6774,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x10reporter_missing\x18\x1f \x01(\bR\x0freporterMissing\x12\x16\n" +
 	"\x06alarms\x18< \x03(\tR\x06alarms\x12\x1e\n" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
-	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecordingB\v\n" +
+	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
+	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControlsB\v\n" +
 	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +
@@ -6799,7 +6908,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -6867,50 +6976,51 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*OverridesResponse)(nil),        // 63: risknet.v1.OverridesResponse
 	(*NodeStatusRequest)(nil),        // 64: risknet.v1.NodeStatusRequest
 	(*NodeStatusResponse)(nil),       // 65: risknet.v1.NodeStatusResponse
-	(*StatusRequest)(nil),            // 66: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 67: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 68: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 69: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 70: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 71: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 72: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 73: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 74: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 75: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 76: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 77: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 78: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 79: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 80: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 81: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 82: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 83: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 84: risknet.v1.CosignResponse
-	(*Recording)(nil),                // 85: risknet.v1.Recording
-	(*Head)(nil),                     // 86: risknet.v1.Head
-	(*Scope)(nil),                    // 87: risknet.v1.Scope
-	(*Exit)(nil),                     // 88: risknet.v1.Exit
-	(*Taken)(nil),                    // 89: risknet.v1.Taken
+	(*OwnControls)(nil),              // 66: risknet.v1.OwnControls
+	(*StatusRequest)(nil),            // 67: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 68: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 69: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 70: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 71: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 72: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 73: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 74: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 75: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 76: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 77: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 78: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 79: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 80: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 81: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 82: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 83: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 84: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 85: risknet.v1.CosignResponse
+	(*Recording)(nil),                // 86: risknet.v1.Recording
+	(*Head)(nil),                     // 87: risknet.v1.Head
+	(*Scope)(nil),                    // 88: risknet.v1.Scope
+	(*Exit)(nil),                     // 89: risknet.v1.Exit
+	(*Taken)(nil),                    // 90: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	86, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	87, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	86, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	87, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	86, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	87, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	87, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	88, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	88, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	89, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	89, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	90, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	86, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	87, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -6923,102 +7033,104 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	86, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	87, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	87, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	88, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	87, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	88, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	87, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	88, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
 	59, // 38: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
 	58, // 39: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
 	58, // 40: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	85, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	68, // 42: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	85, // 43: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	79, // 44: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	81, // 45: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	82, // 46: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	87, // 47: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	87, // 48: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 49: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 50: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 51: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 52: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 53: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 54: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 55: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 56: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 57: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 58: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 59: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 60: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 61: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 62: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 63: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 64: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 65: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 66: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 67: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 68: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	62, // 69: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	62, // 70: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	79, // 71: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	60, // 72: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	60, // 73: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	64, // 74: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	66, // 75: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	71, // 76: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	73, // 77: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 78: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	69, // 79: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	75, // 80: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	77, // 81: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	83, // 82: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	79, // 83: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	80, // 84: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 85: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 86: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 87: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 88: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 89: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 90: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 91: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 92: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 93: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 94: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 95: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 96: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 97: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 98: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 99: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 100: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 101: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 102: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	63, // 103: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 104: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 105: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	63, // 106: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	81, // 107: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	61, // 108: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	61, // 109: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	65, // 110: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	67, // 111: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	72, // 112: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	74, // 113: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 114: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	70, // 115: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	76, // 116: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	78, // 117: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	84, // 118: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	81, // 119: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	81, // 120: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	85, // [85:121] is the sub-list for method output_type
-	49, // [49:85] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	86, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	66, // 42: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
+	69, // 43: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	86, // 44: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	66, // 45: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	80, // 46: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	82, // 47: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	83, // 48: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	88, // 49: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	88, // 50: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 51: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 52: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 53: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 54: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 55: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 56: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 57: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 58: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 59: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 60: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 61: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 62: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 63: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 64: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 65: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 66: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 67: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 68: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 69: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 70: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	62, // 71: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	62, // 72: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	80, // 73: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	60, // 74: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	60, // 75: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	64, // 76: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	67, // 77: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	72, // 78: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	74, // 79: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 80: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	70, // 81: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	76, // 82: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	78, // 83: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	84, // 84: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	80, // 85: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	81, // 86: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 87: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 88: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 89: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 90: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 91: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 92: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 93: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 94: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 95: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 96: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 97: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 98: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 99: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 100: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 101: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 102: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 103: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 104: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	63, // 105: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 106: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 107: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	63, // 108: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	82, // 109: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	61, // 110: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	61, // 111: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	65, // 112: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	68, // 113: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	73, // 114: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	75, // 115: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 116: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	71, // 117: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	77, // 118: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	79, // 119: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	85, // 120: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	82, // 121: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	82, // 122: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	87, // [87:123] is the sub-list for method output_type
+	51, // [51:87] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7030,14 +7142,14 @@ func file_risknet_v1_network_proto_init() {
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[24].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[65].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[68].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[69].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   86,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

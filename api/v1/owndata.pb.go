@@ -443,6 +443,10 @@ type MeetSiblingResponse struct {
 	Generation    string                 `protobuf:"bytes,1,opt,name=generation,proto3" json:"generation,omitempty"`
 	PausesEscrows bool                   `protobuf:"varint,2,opt,name=pauses_escrows,json=pausesEscrows,proto3" json:"pauses_escrows,omitempty"`
 	Contacts      []*SiblingContact      `protobuf:"bytes,3,rep,name=contacts,proto3" json:"contacts,omitempty"`
+	// The node may lack own rules, lists or exceptions, so a copy from it is no cure for a node that lacks them.
+	LacksControls bool `protobuf:"varint,4,opt,name=lacks_controls,json=lacksControls,proto3" json:"lacks_controls,omitempty"`
+	// With lacks_controls: it has lost nothing, but is new and waits for its first copy.
+	IsNew         bool `protobuf:"varint,5,opt,name=is_new,json=isNew,proto3" json:"is_new,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -496,6 +500,20 @@ func (x *MeetSiblingResponse) GetContacts() []*SiblingContact {
 		return x.Contacts
 	}
 	return nil
+}
+
+func (x *MeetSiblingResponse) GetLacksControls() bool {
+	if x != nil {
+		return x.LacksControls
+	}
+	return false
+}
+
+func (x *MeetSiblingResponse) GetIsNew() bool {
+	if x != nil {
+		return x.IsNew
+	}
+	return false
 }
 
 // SiblingContact is the last contact with one generation of a node's data.
@@ -690,13 +708,15 @@ const file_risknet_v1_owndata_proto_rawDesc = "" +
 	"\n" +
 	"generation\x18\x01 \x01(\tR\n" +
 	"generation\x12%\n" +
-	"\x0epauses_escrows\x18\x02 \x01(\bR\rpausesEscrows\"\x94\x01\n" +
+	"\x0epauses_escrows\x18\x02 \x01(\bR\rpausesEscrows\"\xd2\x01\n" +
 	"\x13MeetSiblingResponse\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\tR\n" +
 	"generation\x12%\n" +
 	"\x0epauses_escrows\x18\x02 \x01(\bR\rpausesEscrows\x126\n" +
-	"\bcontacts\x18\x03 \x03(\v2\x1a.risknet.v1.SiblingContactR\bcontacts\"}\n" +
+	"\bcontacts\x18\x03 \x03(\v2\x1a.risknet.v1.SiblingContactR\bcontacts\x12%\n" +
+	"\x0elacks_controls\x18\x04 \x01(\bR\rlacksControls\x12\x15\n" +
+	"\x06is_new\x18\x05 \x01(\bR\x05isNew\"}\n" +
 	"\x0eSiblingContact\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1e\n" +
 	"\n" +

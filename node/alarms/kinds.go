@@ -54,8 +54,7 @@ var kinds = []kind{
 	{"new_life", []string{"this node is rebuilt from the other nodes"}, event},
 	{"forked", []string{"another node has another root at this size"}, event},
 	{"diverged", []string{"it has diverged, signs nothing more"}, condition},
-	// An exception is the institution's custom advice for one identifier. This node may have missed
-	// changes to the exceptions.
+	// This node may have missed changes and payments at the institution's other nodes.
 	{"exceptions_old", []string{"the own exceptions may be old"}, condition},
 	{"exceptions_ended", []string{"own exceptions have no effect any more"}, condition},
 	{"journal_lost", []string{"the journal begins anew, what it held is lost"}, event},

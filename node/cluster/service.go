@@ -120,14 +120,14 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	row.LedgerFrom, row.TokenEpochs = nodeStatus.LedgerFrom, nodeStatus.TokenEpochs
 	// An exception is an institution's custom advice for one identifier. ExceptionsLeftBehind
 	// counts the exceptions that are not yet hashed with the newest key. ExceptionsAlone means that
-	// the node has not yet been able to fetch exceptions from its institution's other nodes.
+	// the node has no recent copy from another node of its institution.
 	row.CertificateExpiresAtMs, row.ExceptionsLeftBehind = nodeStatus.CertificateExpiresAtMs, nodeStatus.ExceptionsLeftBehind
 	// AppliesProtocol is the newest protocol version that the node supports.
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
 	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce
-	if nodeStatus.Recording != nil && s.Caller(ctx).Institution == n.Institution {
-		row.Recording = nodeStatus.Recording
+	if s.Caller(ctx).Institution == n.Institution {
+		row.Recording, row.OwnControls = nodeStatus.Recording, nodeStatus.OwnControls
 	}
 	return row
 }

@@ -39,9 +39,8 @@ type State interface {
 type Keeper struct {
 	apiv1.UnimplementedOverridesServer
 	*replicatedSet
-	state         State
-	peerResponses peerContact // owned by Run, except for awaitsFirstResponse
-	orphans       orphanedExceptions
+	state   State
+	orphans orphanedExceptions
 
 	fetches, answeredFetches atomic.Int64 // since the start
 }
@@ -94,6 +93,8 @@ func (k *Keeper) load() error {
 	scopes = scopes.union(requiredScopes(applied))
 	k.scopes.Store(&scopes)
 	k.publish(k.set)
+	k.raiseVersion(applied)
+	k.reportVersion()
 	return nil
 }
 
@@ -129,11 +130,15 @@ func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
 	return changes, nil
 }
 
+var errMayBeOutdated = errors.New("the own exceptions may be old: none of this institution's other nodes has responded since startup; start another node")
+
 // OutdatedAlarm returns an error if none of the institution's other nodes has responded since
 // startup, because the exceptions may then be out of date. It returns nil if there are no other
 // nodes.
+//
+// Deprecated: A node's status also reports other nodes that fall silent later.
 func (k *Keeper) OutdatedAlarm() error {
-	if k.peerResponses.awaitsFirstResponse.Load() {
+	if k.fetches.Load() > 0 && k.answeredFetches.Load() == 0 {
 		return errMayBeOutdated
 	}
 	return nil

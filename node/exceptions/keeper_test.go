@@ -286,33 +286,3 @@ func TestUnchangedExceptionsAreCopiedOnce(t *testing.T) {
 		t.Errorf("got %d tokens for a new copy, want 1", tokens)
 	}
 }
-
-// A node that starts before the institution's other nodes may have outdated exceptions. It raises
-// an alarm until another node responds.
-func TestAlarmIsRaisedUntilPeerResponds(t *testing.T) {
-	type round struct{ contacted, answered int }
-	for name, c := range map[string]struct {
-		rounds              []round // a second apart
-		awaitsFirstResponse bool    // at the end
-		wantAlarms          int
-	}{
-		"all other nodes are down":                 {[]round{{2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}}, true, 1},
-		"another node answers later":               {[]round{{2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 1}, {2, 0}}, false, 1},
-		"all nodes start together":                 {[]round{{2, 0}, {2, 1}, {2, 2}, {2, 0}, {2, 0}, {2, 0}, {2, 0}, {2, 0}}, false, 0},
-		"there is no other node":                   {[]round{{0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}}, false, 0},
-		"another node is added later":              {[]round{{0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {1, 1}}, false, 0},
-		"another node is added, and answers later": {[]round{{0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {0, 0}, {1, 0}, {1, 0}, {1, 1}}, false, 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			node := newTestNode(t)
-			for _, r := range c.rounds {
-				node.peerResponses.update(node.env, r.contacted, r.answered)
-				node.now = node.now.Add(time.Second)
-			}
-			// The alarm says that this node's exceptions may be out of date.
-			if gotAlarms := strings.Count(node.log.String(), "the own exceptions may be old"); gotAlarms != c.wantAlarms || node.peerResponses.awaitsFirstResponse.Load() != c.awaitsFirstResponse {
-				t.Errorf("got %d alarms and awaitsFirstResponse = %t", gotAlarms, node.peerResponses.awaitsFirstResponse.Load())
-			}
-		})
-	}
-}

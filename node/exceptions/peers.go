@@ -3,10 +3,7 @@ package exceptions
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"slices"
-	"sync/atomic"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -15,7 +12,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/loop"
-	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -138,48 +134,9 @@ func (k *Keeper) Run(ctx context.Context) error {
 	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
 	schedule := loop.Schedule{Pause: siblings.Interval, WaitFirst: true}
 	for range schedule.Rounds(ctx) {
-		k.peerResponses.update(k.Env, int(k.fetches.Load()), int(k.answeredFetches.Load()))
 		k.orphans.refresh(k) // finds exceptions whose hash key was retired
 	}
 	return nil
-}
-
-// peerContact tracks whether any other node of the institution has responded since startup. Until
-// then, this node may be missing changes made while it was down.
-type peerContact struct {
-	awaitsFirstResponse atomic.Bool // peers exist, but none has responded yet
-	firstAttemptAt      time.Time
-	hasResponse         bool
-	hasAlarmed          bool
-}
-
-var errMayBeOutdated = errors.New("the own exceptions may be old: none of this institution's other nodes has responded since startup, so this node may be missing their changes; start another node, or compare `risknet override list` with your records")
-
-// noResponseAlarmDelay is how long a node waits for a peer before raising an alarm. It gives nodes that
-// start together time to find each other.
-const noResponseAlarmDelay = 5 * time.Second
-
-// update records how many fetches have ended, and how many of them got an answer.
-func (c *peerContact) update(e *env.Env, contacted, responded int) {
-	now := e.Now()
-	if contacted > 0 && c.firstAttemptAt.IsZero() {
-		c.firstAttemptAt = now
-	}
-	switch {
-	case c.hasResponse:
-	case responded > 0:
-		c.hasResponse = true
-		c.awaitsFirstResponse.Store(false)
-		if c.hasAlarmed {
-			e.Log.Info("another node of this institution has answered; this node's exceptions are up to date")
-		}
-	case contacted > 0:
-		c.awaitsFirstResponse.Store(true)
-		if !c.hasAlarmed && now.Sub(c.firstAttemptAt) >= noResponseAlarmDelay {
-			c.hasAlarmed = true
-			e.Log.Error("alarm", "error", errMayBeOutdated)
-		}
-	}
 }
 
 // fetch pulls missing exceptions from another node.

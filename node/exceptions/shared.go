@@ -32,6 +32,8 @@ type replicatedSet struct {
 	set  *check.Exceptions // the set that was last published
 	file exceptionsFile
 	sums checksumCache
+	// version is the time of the newest change in the file; see [owndata.Registry.SetVersion].
+	version uint64
 }
 
 // newReplicatedSet returns an empty set. loadFile fills it.
@@ -53,6 +55,7 @@ func (s *replicatedSet) loadFile(deletionTime int64) (scopes scopeSet, droppedBy
 	droppedBytes, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
 		changes, partScopes, err := decodePart(part)
 		s.set, _ = s.set.With(deletionTime, changes)
+		s.raiseVersion(changes)
 		scopes = scopes.union(partScopes)
 		return err
 	})
@@ -86,14 +89,39 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	s.addScopes(scopes)
 	s.set = newSet
 	s.publish(newSet)
+	s.raiseVersion(applied)
+	s.reportVersion()
 	if s.file.size > s.file.rewriteThreshold {
-		if err := s.file.rewrite(s.snapshotParts(newSet, deletionTime)); err != nil {
-			s.file.rewriteThreshold = 2 * s.file.size // the old file is intact; retry later
-			s.Log.Warn("failed to compact the exceptions file; continuing with the old file", "error", err)
-		}
+		s.compact(deletionTime)
 	}
 	return applied, nil
 }
+
+// compact rewrites the file without the changes whose retention has ended. It requires s.mu.
+func (s *replicatedSet) compact(deletionTime int64) {
+	s.version = 0 // the newest change may be among those
+	for _, e := range s.set.All() {
+		if e.Keep > deletionTime {
+			s.version = max(s.version, versionOf(e))
+		}
+	}
+	s.reportVersion()
+	if err := s.file.rewrite(s.snapshotParts(s.set, deletionTime)); err != nil {
+		s.file.rewriteThreshold = 2 * s.file.size // the old file is intact; retry later
+		s.Log.Warn("failed to compact the exceptions file; continuing with the old file", "error", err)
+	}
+}
+
+// versionOf is above zero also for an exception of the first release, which has no time.
+func versionOf(e *check.Exception) uint64 { return uint64(max(1, e.Changed)) }
+
+func (s *replicatedSet) raiseVersion(changes []check.ExceptionChange) {
+	for i := range changes {
+		s.version = max(s.version, versionOf(&changes[i].Exception))
+	}
+}
+
+func (s *replicatedSet) reportVersion() { s.OwnData.SetVersion(s.copyStep.Name, s.version) }
 
 // nodeTiebreaker returns this node's tiebreaker for changes with the same timestamp.
 func (s *replicatedSet) nodeTiebreaker() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }

@@ -91,7 +91,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	s.countPayment(scratch)
 	response.fill(final, scratch.query.Foreign != nil)
-	response.message.Unenforced = scratch.usage.IsAdvisoryOnly() // for example, the institution is not live yet
+	response.message.Unenforced = scratch.isAdvisoryOnly && !final.IsOwnAlone
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
@@ -120,6 +120,8 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution, q.IsPast = scratch.caller.Institution, decoded.isPast
 	q.OwnFacts = decoded.facts.list
+	scratch.isAdvisoryOnly = scratch.usage.IsAdvisoryOnly()
+	q.IsSuspended = scratch.isAdvisoryOnly && scratch.usage.keepsOwnControls.Load()
 	if q.Foreign = nil; !scratch.isServedCaller {
 		q.Foreign = &scratch.foreign // the caller is a client of another institution
 	}

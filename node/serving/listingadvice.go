@@ -82,7 +82,7 @@ func (s *Service) review(
 		}
 	}
 	if v := &scratch.verdict; v.Stale {
-		return rpcerror.Errorf(problem.NotNow, "this node has lost contact with the network, so its data may be stale; retry or use another node")
+		return rpcerror.Errorf(problem.NotNow, "this node has lost contact with the network, or lacks its own data; retry or use another node")
 	}
 	return nil
 }

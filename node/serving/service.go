@@ -74,6 +74,7 @@ type checkScratch struct {
 	// stream is nil for a unary call. Before a check blocks, it must flush the stream's responses.
 	stream *streamHandler
 
+	isAdvisoryOnly  bool // of usage, read once for each check
 	decoded         decodedRequest
 	query           check.Query
 	verdict         risk.Verdict

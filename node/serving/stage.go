@@ -14,13 +14,15 @@ import (
 type AnswerUsage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all
+	// keepsOwnControls is true while an institution that was live is suspended.
+	keepsOwnControls atomic.Bool
 }
 
 // Set updates s from the institution's ledger record, which is nil if there is none. A quarantined
 // institution still enforces answers, because quarantine only stops it from adding to the
 // blacklist.
 func (s *AnswerUsage) Set(institution *risk.Institution) {
-	isLive := institution != nil && (institution.Stage == risk.StageLive || institution.Stage == risk.StageQuarantined)
+	isLive := institution != nil && enforcesAnswers(institution.Stage)
 	s.unenforced.Store(!isLive)
 	hasLeft := institution != nil && (institution.Stage == risk.StageSuspended || institution.Stage == risk.StageExited)
 	var purposes risk.Purpose
@@ -28,6 +30,16 @@ func (s *AnswerUsage) Set(institution *risk.Institution) {
 		purposes = institution.Purposes
 	}
 	s.purposes.Store(uint32(purposes))
+}
+
+// SetSuspension lets the own controls of a suspended institution bind, if its answers did so before.
+// suspension is nil if it is not suspended.
+func (s *AnswerUsage) SetSuspension(suspension *risk.Suspension) {
+	s.keepsOwnControls.Store(suspension != nil && enforcesAnswers(suspension.From))
+}
+
+func enforcesAnswers(stage risk.Stage) bool {
+	return stage == risk.StageLive || stage == risk.StageQuarantined
 }
 
 // IsAdvisoryOnly reports whether answers must not be enforced.

@@ -99,6 +99,8 @@ func (k *Keeper) MeetSibling(ctx context.Context, req *apiv1.MeetSiblingRequest)
 		k.recordContact(k.Caller(ctx).Name, req.Generation, req.PausesEscrows)
 		answer.Generation, answer.Contacts = s.Generation, s.contactMessages()
 		answer.PausesEscrows = s.Incident.pausesEscrows()
+		answer.LacksControls = s.Controls.areLacking()
+		answer.IsNew = s.Controls == controlsAwaited && !s.IsUndecided
 	})
 	if err := k.save(); err != nil {
 		return nil, env.InternalError(err)
@@ -114,12 +116,10 @@ func (k *Keeper) MeetSiblings(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	req := &apiv1.MeetSiblingRequest{}
-	k.update(func(s *state) { req.Generation, req.PausesEscrows = s.Generation, s.Incident.pausesEscrows() })
 	var calls sync.WaitGroup
 	for _, node := range siblings {
 		calls.Go(func() {
-			if err := k.meet(ctx, node, req); err != nil {
+			if _, err := k.meet(ctx, node); err != nil {
 				k.Log.Debug("cannot reach another node of this institution", "node", node.Name, "error", err)
 			}
 		})
@@ -127,14 +127,17 @@ func (k *Keeper) MeetSiblings(ctx context.Context) {
 	calls.Wait()
 }
 
-func (k *Keeper) meet(ctx context.Context, node *risk.NodeRecord, req *apiv1.MeetSiblingRequest) error {
+// meet returns the sibling's answer, which is nil if it runs v0.3.0 or before.
+func (k *Keeper) meet(ctx context.Context, node *risk.NodeRecord) (*apiv1.MeetSiblingResponse, error) {
 	conn, err := k.Dial(node)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	req := &apiv1.MeetSiblingRequest{}
+	k.update(func(s *state) { req.Generation, req.PausesEscrows = s.Generation, s.Incident.pausesEscrows() })
 	answer, err := apiv1.NewOwnDataNodesClient(conn).MeetSibling(ctx, req)
 	if ignoreOlderRelease(err) != nil {
-		return err
+		return nil, err
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -145,7 +148,7 @@ func (k *Keeper) meet(ctx context.Context, node *risk.NodeRecord, req *apiv1.Mee
 	if answer != nil {
 		k.recordContact(node.Name, answer.Generation, answer.PausesEscrows)
 	}
-	return nil
+	return answer, nil
 }
 
 func ignoreOlderRelease(err error) error {

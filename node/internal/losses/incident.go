@@ -43,7 +43,7 @@ func (k *Keeper) describeLoss() {
 	i, isNew := k.state.Incident, k.loss == nil
 	k.loss = nil
 	if i != nil {
-		k.loss = &apiv1.DataLoss{Node: k.Config.Name, PausesEscrows: i.pausesEscrows()}
+		k.loss = &apiv1.DataLoss{Node: k.Config.Name, PausesEscrows: i.pausesEscrows(), LacksControls: k.state.Controls.areLacking()}
 		if !i.IsGivenBack && i.CopiedUntilMs > i.BackupAtMs {
 			k.loss.CopiedUntilMs = i.CopiedUntilMs
 		}
@@ -76,12 +76,7 @@ func (k *Keeper) updateEntry() error {
 	}
 	var errs []error
 	for _, id := range i.Replaces {
-		if old := k.deps.Inbox.Get(id); old != nil && old.State != entryDone {
-			errs = append(errs, k.deps.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
-				e.State = entryDone
-				return false
-			}))
-		}
+		errs = append(errs, k.closeEntry(id))
 	}
 	id := i.entryID(k.Config.Name)
 	if old := k.deps.Inbox.Get(id); old != nil && (old.State == entryDone || proto.Equal(old.Loss, loss)) {
@@ -97,6 +92,16 @@ func (k *Keeper) updateEntry() error {
 	}))...)
 }
 
+func (k *Keeper) closeEntry(id string) error {
+	if old := k.deps.Inbox.Get(id); old == nil || old.State == entryDone {
+		return nil
+	}
+	return k.deps.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+		e.State = entryDone
+		return false
+	})
+}
+
 // acceptAcknowledgement ends the incident if its entry is done.
 func (k *Keeper) acceptAcknowledgement() {
 	k.mu.Lock()
@@ -109,6 +114,7 @@ func (k *Keeper) acceptAcknowledgement() {
 	if entry.GetState() != entryDone {
 		return
 	}
+	k.endLack(controlsIntact)
 	k.update(func(s *state) { s.Incident, k.loss = nil, nil })
 	k.lastMeet = time.Time{} // tell the siblings that the pause has ended
 	k.Log.Info("an operator has acknowledged the loss of own data", "entry", entry.Id, "by", entry.By)

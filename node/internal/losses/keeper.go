@@ -39,6 +39,10 @@ type Dependencies struct {
 	Servers func() map[risk.ID]string
 	// OwnServer is the Raft server of this node.
 	OwnServer string
+	// HasControls reports whether any own rule, list or exception is in force.
+	HasControls func() bool
+	// OnControls is called with the state of the own controls, at the start and after each round.
+	OnControls func(Controls)
 }
 
 // Keeper watches over a node's own data, and serves the API OwnDataNodes.
@@ -50,10 +54,15 @@ type Keeper struct {
 	wasSeenBefore atomic.Bool // see RecordEarlierServer
 
 	// Only Open, Start and Run use the following fields.
-	staged   []*staged
-	openedAt time.Time
-	lastMeet time.Time
-	lastAsk  time.Time
+	staged       []*staged
+	openedAt     time.Time
+	lastMeet     time.Time
+	lastAsk      time.Time
+	awaitedSince time.Time // when a new node first got no copy of the controls
+	lastAnchored time.Time
+
+	anchorLock sync.Mutex // held while the anchor is written; taken before mu
+	anchored   []byte
 
 	writeLock sync.Mutex // held while the state is written
 	written   []byte
@@ -98,9 +107,14 @@ func (k *Keeper) findMissingFiles() {
 			delete(s.Files, kind)
 		}
 	}
-	if len(missing) == 0 {
-		return
+	if len(missing) > 0 {
+		k.beginLoss(missing)
 	}
+}
+
+// beginLoss begins an incident about some kinds, and those of the open incident.
+func (k *Keeper) beginLoss(missing []string) {
+	s := k.state
 	if old := s.Incident; old != nil && len(old.Kinds) == 0 {
 		missing = nil
 	} else if old != nil {
@@ -119,6 +133,7 @@ func (k *Keeper) Start(deps Dependencies) error {
 	if err != nil {
 		return err
 	}
+	k.findLostControls()
 	k.update(func(s *state) {
 		if s.IsUndecided && !slices.Contains(s.OwnServers, deps.OwnServer) {
 			s.OwnServers = append(s.OwnServers, deps.OwnServer)
@@ -131,8 +146,14 @@ func (k *Keeper) Start(deps Dependencies) error {
 	if err != nil {
 		return err
 	}
+	if err := k.save(); err != nil { // a merge raises the versions, and would hide the loss from the next start
+		return err
+	}
 	k.restoreCopiedKinds(knowledge{isAnnounced: len(nodes) > 0 && len(siblings) == 0})
+	k.OwnData.OnControlSaved = k.updateAnchor
+	k.updateAnchor()
 	k.describeLoss()
+	k.reportControls()
 	return k.save()
 }
 
@@ -187,7 +208,9 @@ const (
 	roundInterval = time.Second
 	// startInterval applies until the node has caught up, so that a restore is complete soon after.
 	startInterval = 50 * time.Millisecond
-	callTimeout   = 2 * time.Second
+	// lackInterval applies while the node lacks its controls, until it has told a person.
+	lackInterval = 200 * time.Millisecond
+	callTimeout  = 2 * time.Second
 )
 
 // Run keeps the state, the incident and a restore up to date until ctx is done.
@@ -202,10 +225,15 @@ func (k *Keeper) Run(ctx context.Context) error {
 		}
 		k.mu.Lock()
 		isAssessed, hasIncident := k.isAssessed, k.state.Incident != nil
+		isLacking := k.state.Controls.areLacking()
 		k.mu.Unlock()
-		schedule.Pause = roundInterval
-		if !isAssessed {
+		switch {
+		case !isAssessed:
 			schedule.Pause = startInterval
+		case isLacking && !hasIncident:
+			schedule.Pause = lackInterval
+		default:
+			schedule.Pause = roundInterval
 		}
 		schedule.Changed = nil
 		if hasIncident && err == nil {
@@ -225,7 +253,12 @@ func (k *Keeper) Run(ctx context.Context) error {
 }
 
 func (k *Keeper) round(ctx context.Context) error {
+	defer k.reportControls()
 	k.recordFiles()
+	if time.Since(k.lastAnchored) >= meetInterval { // controls also end by time
+		k.updateAnchor()
+		k.lastAnchored = time.Now()
+	}
 	nodes, err := k.OtherNodes()
 	if err != nil {
 		return err
@@ -245,8 +278,9 @@ func (k *Keeper) round(ctx context.Context) error {
 	} else if k.wasSeenBefore.Load() {
 		k.decide(ctx, nil)
 	}
+	err = k.endFirstStart()
 	k.describeLoss()
-	return errors.Join(k.save(), k.updateEntry())
+	return errors.Join(err, k.save(), k.updateEntry())
 }
 
 // recordFiles notes the kinds that have written their first file.
@@ -331,5 +365,9 @@ func (k *Keeper) IsUndecided() bool {
 
 // concerns reports whether a person is told about a kind in this incident.
 func (i *incident) concerns(kind *owndata.Kind) bool {
-	return !kind.IsAuxiliary && (len(i.Kinds) == 0 || slices.Contains(i.Kinds, kind.Name))
+	return !kind.IsAuxiliary && i.names(kind.Name)
+}
+
+func (i *incident) names(kind string) bool {
+	return len(i.Kinds) == 0 || slices.Contains(i.Kinds, kind)
 }

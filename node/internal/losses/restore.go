@@ -90,6 +90,7 @@ func (k *Keeper) restoreCopiedKinds(known knowledge) {
 		return isComplete && k.finish(b) == nil
 	})
 	k.update(func(*state) { k.waiting = waiting })
+	k.refillFromBackup()
 }
 
 // finish removes a merged backup. That includes the kinds that this node's settings turn off.
@@ -164,6 +165,11 @@ func (k *Keeper) assess(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	k.refillFromSiblings(ctx, siblings)
+	if err := k.save(); err != nil {
+		return err
+	}
+	k.reportControls() // the other kinds can take long
 	wait := meetInterval
 	if k.PausesEscrows() || !k.hasMet(siblings) {
 		wait = roundInterval
@@ -203,7 +209,7 @@ const copyTimeout = time.Minute
 func (k *Keeper) fetchFrom(ctx context.Context, node *risk.NodeRecord) {
 	k.mu.Lock()
 	from := k.siblings[node.Node]
-	isDue := k.state.Incident != nil && from != nil && !from.hasCopied
+	isDue := k.state.Incident != nil && !k.state.Incident.IsFirstStart && from != nil && !from.hasCopied
 	k.mu.Unlock()
 	if !isDue {
 		return

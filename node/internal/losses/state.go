@@ -10,6 +10,8 @@
 //   - contacts.go: exchanges contacts with the institution's other nodes
 //   - restore.go: merges an unpacked backup
 //   - incident.go: the alarm and the inbox entry
+//   - controls.go: whether the node has its own rules, lists and exceptions
+//   - anchor.go: what it remembers of them outside its data directory
 package losses
 
 import (
@@ -40,6 +42,8 @@ type state struct {
 	// WasRecovered is true from a recovery of the network until the next start.
 	WasRecovered bool `json:"recovered,omitempty"`
 
+	Controls controlsState `json:"controls,omitempty"`
+
 	// Files has the first file of each kind that has written it, by kind.
 	Files map[string]string `json:"files,omitempty"`
 	// FirstServers has the first Raft server of each other node, by institution and name.
@@ -59,6 +63,8 @@ type incident struct {
 	CopiedUntilMs int64 `json:"copied_until_ms,omitempty"`
 	// IsGivenBack is true if a sibling has given them back to the end.
 	IsGivenBack bool `json:"given_back,omitempty"`
+	// IsFirstStart is true if nothing was lost, but a new node has waited long for its first copy.
+	IsFirstStart bool `json:"first_start,omitempty"`
 	// Replaces lists the inbox entries of earlier incidents, which this one closes.
 	Replaces []string `json:"replaces,omitempty"`
 }
@@ -144,4 +150,7 @@ func (s *state) beginIncident(next *incident, node string) {
 		next.Replaces = append(old.Replaces, old.entryID(node))
 	}
 	s.Incident, s.IsUndecided, s.OwnServers = next, false, nil
+	if s.Controls == controlsAwaited {
+		s.Controls = controlsLost
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/risknet/risknet/risk"
 )
@@ -55,9 +56,14 @@ type CopyStep struct {
 type Registry struct {
 	// OnRegister, if not nil, is called with each new kind. Set it before the first call of Register.
 	OnRegister func(*Kind)
+	// OnControlSaved and OnCopied, if not nil, are called by SetVersion and RecordCopy. Set them before
+	// the node runs.
+	OnControlSaved func()
+	OnCopied       func(step *CopyStep, sibling risk.ID, at time.Time)
 
-	mu    sync.Mutex
-	kinds []*Kind
+	mu       sync.Mutex
+	kinds    []*Kind
+	versions map[string]uint64
 }
 
 // Register adds a kind. It panics if the kind is incomplete, or if its name is taken.
@@ -94,8 +100,10 @@ func (r *Registry) Kinds() []*Kind {
 }
 
 // CopySteps returns the copy steps of all kinds, each step once.
-func (r *Registry) CopySteps() (steps []*CopyStep) {
-	for _, kind := range r.Kinds() {
+func (r *Registry) CopySteps() []*CopyStep { return stepsOf(r.Kinds()) }
+
+func stepsOf(kinds []*Kind) (steps []*CopyStep) {
+	for _, kind := range kinds {
 		if kind.IsCopied() && kind.Copy.Run != nil && !slices.Contains(steps, kind.Copy) {
 			steps = append(steps, kind.Copy)
 		}

@@ -94,9 +94,19 @@ func Refresh(ctx context.Context, e *env.Env, timeout time.Duration, step *ownda
 func runStep(ctx context.Context, e *env.Env, limit time.Duration, step *owndata.CopyStep, from *risk.NodeRecord) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := step.Run(ctx, from)
+	err := Copy(ctx, e, step, from)
 	if status.Code(err) != codes.Canceled { // a caller that has left says nothing about the sibling
 		e.DownSiblings.Set(from, IsNoAnswer(err))
+	}
+	return err
+}
+
+// Copy runs a step once, and records it if the node now has all that the sibling had.
+func Copy(ctx context.Context, e *env.Env, step *owndata.CopyStep, from *risk.NodeRecord) error {
+	startedAt := e.Now()
+	err := step.Run(ctx, from)
+	if err == nil || status.Code(err) == codes.Unimplemented { // an older release has nothing of this kind
+		e.OwnData.RecordCopy(step, from.Node, startedAt)
 	}
 	return err
 }

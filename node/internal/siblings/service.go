@@ -87,7 +87,7 @@ func (s Service) CopyNow(ctx context.Context, req *apiv1.CopyNowRequest) (*apiv1
 func (s Service) runAllSteps(ctx context.Context, sibling *risk.NodeRecord) error {
 	var copies errgroup.Group
 	for _, step := range s.Env.OwnData.CopySteps() {
-		copies.Go(func() error { return step.Run(ctx, sibling) })
+		copies.Go(func() error { return Copy(ctx, s.Env, step, sibling) })
 	}
 	return copies.Wait()
 }

@@ -3,6 +3,7 @@ package decision
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,8 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
 	if answer.Enforced != nil { // the field is either absent or false
 		fmt.Fprintln(w, cli.Tr("for information only: your institution is not live"))
 	}
-	if answer.Stale {
+	isOld := func(r apiv1.AnswerReason) bool { return r.Rule == risk.ReasonStale && !r.IsOwn }
+	if slices.ContainsFunc(answer.Reasons, isOld) { // a node that lacks its own controls says so in the reason
 		fmt.Fprintln(w, cli.Tr("this node has lost contact with the other nodes; its data may be out of date"))
 	}
 	if answer.OtherInstitution != "" {

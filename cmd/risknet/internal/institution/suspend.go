@@ -39,9 +39,10 @@ func newInstitutionSuspendCommand() *cobra.Command {
 		Use:   "suspend --reporter NAME",
 		Short: "Suspend an institution",
 		Long: `Suspends an institution. The network then refuses all its reports and other commands, and its nodes
-mark their answers as "unenforced", which tells its systems not to act on them. Only the hub can
-suspend an institution, and the required number of its keys (usually two) must sign. In a terminal,
-the command shows the institution and asks for confirmation.
+mark their answers as "unenforced", which tells its systems not to act on them. Its own rules, lists
+and exceptions still bind. Only the hub can suspend an institution, and the required number of its
+keys (usually two) must sign. In a terminal, the command shows the institution and asks for
+confirmation.
 
 Other institutions' nodes cannot know that it is suspended, so it can still check and export listings
 there. Only revoking its certificates and removing its nodes closes everything. The command prints the

@@ -132,8 +132,8 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	}
 	shared.PrintAlarms(cmd, rows)
 	for _, r := range rows {
-		if r.ExceptionsAlone { // the node has not synced exceptions with its institution's other nodes
-			cli.Note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution",
+		if r.ExceptionsAlone {
+			cli.Note(cmd, "warning: %s has no recent copy from another node of %s, so its own data may be old; start that node, or check the connection to it",
 				r.Name, r.Institution)
 		}
 	}

@@ -8,6 +8,7 @@ type LossJSON struct {
 	Kinds         []string `json:"kinds"`
 	CopiedUntil   string   `json:"copied_until,omitempty"`
 	PausesEscrows bool     `json:"pauses_escrows"`
+	LacksControls bool     `json:"lacks_controls,omitempty"`
 }
 
 func NewLossJSON(loss *apiv1.DataLoss) *LossJSON {
@@ -16,6 +17,6 @@ func NewLossJSON(loss *apiv1.DataLoss) *LossJSON {
 	}
 	return &LossJSON{
 		Node: loss.Node, Kinds: append([]string{}, loss.Kinds...),
-		CopiedUntil: apiv1.FormatMillis(loss.CopiedUntilMs), PausesEscrows: loss.PausesEscrows,
+		CopiedUntil: apiv1.FormatMillis(loss.CopiedUntilMs), PausesEscrows: loss.PausesEscrows, LacksControls: loss.LacksControls,
 	}
 }

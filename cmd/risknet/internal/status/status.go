@@ -41,13 +41,14 @@ type statusJSON struct {
 }
 
 type nodeJSON struct {
-	Name         string         `json:"name"`
-	Role         string         `json:"role"`
-	Lag          uint64         `json:"lag"`
-	AgeMillis    int64          `json:"age_ms"`
-	RulesVersion uint32         `json:"rules_version"`
-	Alarms       []string       `json:"alarms"`
-	Recording    *recordingJSON `json:"recording,omitempty"`
+	Name         string           `json:"name"`
+	Role         string           `json:"role"`
+	Lag          uint64           `json:"lag"`
+	AgeMillis    int64            `json:"age_ms"`
+	RulesVersion uint32           `json:"rules_version"`
+	Alarms       []string         `json:"alarms"`
+	Recording    *recordingJSON   `json:"recording,omitempty"`
+	OwnControls  *ownControlsJSON `json:"own_controls,omitempty"`
 }
 
 // waitingJSON counts the open inbox entries of one event type.
@@ -111,6 +112,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 		cli.Note(cmd, "%s", warning)
 	}
 	shared.PrintAlarms(cmd, ownRows)
+	out.warnOfOwnControls(cmd)
 	return readErr
 }
 
@@ -135,6 +137,7 @@ func (s *statusJSON) addNodes(rows []*apiv1.StatusRow) (ownRows []*apiv1.StatusR
 			RulesVersion: row.RulesVersion,
 			Alarms:       append([]string{}, row.Alarms...),
 			Recording:    newRecordingJSON(row.Recording),
+			OwnControls:  newOwnControlsJSON(row.OwnControls),
 		})
 	}
 	return ownRows
@@ -231,6 +234,7 @@ func (s *statusJSON) printNodes(w io.Writer) {
 	for _, n := range s.OwnNodes {
 		n.Recording.print(w, cli.OneLine(n.Name))
 	}
+	s.printMissingSettings(w)
 	cli.Printf(w, "nodes that are up in the whole network: %d of %d\n", s.NodesUp, s.NodeCount)
 	switch {
 	case len(s.Leaders) == 0:

@@ -1,0 +1,75 @@
+package status
+
+import (
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/risk"
+)
+
+// ownControlsJSON is an apiv1.OwnControls.
+type ownControlsJSON struct {
+	Missing     bool     `json:"missing"`
+	Old         bool     `json:"old"`
+	SilentNodes []string `json:"silent_nodes"`
+	NoBackups   bool     `json:"no_backups"`
+	NoEditors   bool     `json:"no_editors"`
+}
+
+func newOwnControlsJSON(c *apiv1.OwnControls) *ownControlsJSON {
+	if c == nil {
+		return nil
+	}
+	return &ownControlsJSON{
+		Missing:     c.Missing,
+		Old:         c.Old,
+		SilentNodes: append([]string{}, c.SilentNodes...),
+		NoBackups:   c.NoBackups,
+		NoEditors:   c.NoEditors,
+	}
+}
+
+// warnOfOwnControls names the nodes at which own rules, lists or exceptions may not act.
+func (s *statusJSON) warnOfOwnControls(cmd *cobra.Command) {
+	for _, n := range s.OwnNodes {
+		switch c := n.OwnControls; {
+		case c == nil:
+		case c.Missing:
+			cli.Note(cmd, "warning: %s lacks your own rules, lists or exceptions, so it is not ready and its answers are stale; "+
+				"start another of your nodes, restore a backup, or close its inbox entry", n.Name)
+		case len(c.SilentNodes) > 0:
+			cli.Note(cmd, "warning: %s has no recent copy from %s, so it may lack own rules, lists, exceptions and payments, "+
+				"and its answers say so; start that node, or check the connection to it", n.Name, strings.Join(c.SilentNodes, ", "))
+		case c.Old:
+			cli.Note(cmd, "warning: %s may lack the last changes to your own rules, lists and exceptions, and its answers say so; "+
+				"repeat these changes, then close its inbox entry", n.Name)
+		}
+	}
+}
+
+// printMissingSettings names the nodes of a live institution that lack a setting of the checklist for going live.
+func (s *statusJSON) printMissingSettings(w io.Writer) {
+	if s.Stage != risk.StageLive.String() && s.Stage != risk.StageQuarantined.String() {
+		return
+	}
+	if names := s.namesOf(func(c *ownControlsJSON) bool { return c.NoBackups }); names != "" {
+		cli.Printf(w, "%s: backup.dir is not set, so a lost disk can take your own data with it\n", names)
+	}
+	if names := s.namesOf(func(c *ownControlsJSON) bool { return c.NoEditors }); names != "" {
+		cli.Printf(w, "%s: editors is not set, so any certificate of yours can change exceptions and own lists\n", names)
+	}
+}
+
+func (s *statusJSON) namesOf(isWanted func(*ownControlsJSON) bool) string {
+	var names []string
+	for _, n := range s.OwnNodes {
+		if n.OwnControls != nil && isWanted(n.OwnControls) {
+			names = append(names, n.Name)
+		}
+	}
+	return cli.OneLine(strings.Join(names, ", "))
+}
