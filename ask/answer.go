@@ -3,6 +3,7 @@ package ask
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // Advice is the node's recommendation for a payment. Treat an unknown value from a newer node as
@@ -58,6 +59,20 @@ type Answer struct {
 	// are empty if there is no such set.
 	OwnRules      string `json:"ownRules,omitempty"`
 	NetworkAdvice Advice `json:"networkAdvice,omitempty"`
+	// BrakedRules lists the rules that the node has reverted, because they stopped too many payments.
+	// They did not act on this payment as published. The ids of your own rules begin with "own/".
+	BrakedRules []string `json:"brakedRules,omitempty"`
+	// Shadow lists the rules in shadow mode that matched. They do not change the advice.
+	Shadow []string `json:"shadow,omitempty"`
+}
+
+// ownControlsOld is the rule of the reason that marks an answer. Its advice is Allow.
+const ownControlsOld = "own_controls_old"
+
+// OwnControlsOld reports whether the node may lack recent changes to your own rules, lists, exceptions
+// and counters, because it cannot reach another node of your institution. Follow the advice anyway.
+func (a Answer) OwnControlsOld() bool {
+	return slices.ContainsFunc(a.Reasons, func(r Reason) bool { return r.Rule == ownControlsOld })
 }
 
 // Reason is a rule or listing that contributed to the advice.

@@ -37,6 +37,9 @@ type Config struct {
 	Mode Mode
 	// Deadline is how long a check of Decide may take, at most two seconds. Zero means 500 ms.
 	Deadline time.Duration
+	// OnNoAnswer is the action in Enforce if the status is NoAnswer: StepUp or OwnSystemDecides. Empty
+	// means StepUp.
+	OnNoAnswer Advice
 	// OnResult, if set, gets each check that Decide has sent. In shadow, this is where the advice
 	// arrives. Several goroutines call it.
 	OnResult func(Payment, Result)
@@ -76,6 +79,7 @@ type Client struct {
 	loaded atomic.Pointer[credentials]
 	hedges hedgeBudget
 	shadow shadowQueue
+	warned warnings
 	nodes  atomic.Pointer[[]*node]
 
 	ctx      context.Context
@@ -105,6 +109,9 @@ func New(config Config) (*Client, error) {
 	}
 	if config.Deadline != 0 && (config.Deadline < 10*time.Millisecond || config.Deadline > requestTimeout) {
 		return nil, problem.Errorf("deadline: must be from 10 ms to 2 s")
+	}
+	if config.OnNoAnswer != "" && config.OnNoAnswer != StepUp && config.OnNoAnswer != OwnSystemDecides {
+		return nil, problem.Errorf("on_no_answer: choose ask.StepUp or ask.OwnSystemDecides in the Config")
 	}
 	if config.dial == nil {
 		// Keep-alive probes detect a dead connection before a request uses it.
@@ -263,6 +270,7 @@ func (c *Client) Check(ctx context.Context, p Payment) (Answer, error) {
 	if err := c.send(ctx, r.round); err != nil {
 		return Answer{}, err
 	}
+	c.warned.log(&r.best.Answer)
 	return r.best.Answer, nil
 }
 

@@ -38,7 +38,8 @@ const (
 
 // Result is how a check has ended. Act on Action and Settlement.
 type Result struct {
-	// Action is Advice, or OwnSystemDecides in shadow and while your institution is not live.
+	// Action is Advice, or OwnSystemDecides in shadow and while your institution is not live. With
+	// the status NoAnswer, it is Config.OnNoAnswer.
 	Action Advice
 	// Advice is set even in shadow. It is StepUp if the node's is missing or unknown.
 	Advice Advice
@@ -74,6 +75,9 @@ func (c *Client) decide(ctx context.Context, p Payment) Result {
 		if answer.Settlement != "" {
 			r.Settlement = knownOr(answer.Settlement, DelaySettlement)
 		}
+	}
+	if r.Status == NoAnswer && c.config.OnNoAnswer == OwnSystemDecides {
+		r.Action = OwnSystemDecides
 	}
 	if r.Status == Refused {
 		r.Err = p.withoutIdentifiers(err)

@@ -3,8 +3,10 @@ package ask
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -52,6 +54,30 @@ func TestDecideNeedsAModeAndPrintsNoIdentifier(t *testing.T) {
 		r := network.newClient(network.newConfig()).Decide(t.Context(), p)
 		if text := fmt.Sprintf("%v %+[1]v %#[1]v", p); r.Action != StepUp || r.Status != Refused || strings.Contains(text, "138") {
 			t.Errorf("got %+v for %s", r, text)
+		}
+	})
+}
+
+func TestOnNoAnswerCannotAllow(t *testing.T) {
+	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
+		config := network.newConfig()
+		config.OnNoAnswer = Allow
+		if _, err := New(config); err == nil || !strings.HasPrefix(err.Error(), "on_no_answer: ") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestAWarningReturnsOnlyAfterItsConditionHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var w warnings
+		var got []bool
+		for _, pause := range []time.Duration{0, warningGap, warningGap, 2 * warningGap} {
+			time.Sleep(pause)
+			got = append(got, w.record("own/score"))
+		}
+		if want := []bool{true, false, false, true}; !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
 		}
 	})
 }

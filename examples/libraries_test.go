@@ -170,6 +170,28 @@ func TestLibrariesDistrustServers(t *testing.T) {
 	})
 }
 
+func TestLibrariesShowMarksAndLeaveOnlyAnOutageToTheOwnSystem(t *testing.T) {
+	n := startSuite(t, "30s")
+	mock := []string{n.startMock("nodes/n2", markedAnswers)}
+	all := n.startDrivers("enforce", mock, "RISKNET_ON_NO_ANSWER=own_system_decides")
+	all.forEach(t, "marks", func(t *testing.T, d *driver) {
+		for range 3 {
+			d.want(t, "marks", goodMerchant, "observe [own/score] ab12 allow [own/new] true")
+		}
+		for _, warning := range []string{"rule own/score is braked", "marked own_controls_old"} {
+			if count := strings.Count(d.printed(), warning); count != 1 {
+				t.Errorf("%q was logged %d times", warning, count)
+			}
+		}
+	})
+	all.forEach(t, "on_no_answer", func(t *testing.T, d *driver) {
+		t.Parallel() // each waits for its deadline
+		d.want(t, "check", "0102/refused", "step_up step_up refused")
+		d.want(t, "check", "0102/stale", "step_up step_up answered true")
+		d.want(t, "check", "0102/unavailable", "own_system_decides step_up no_answer")
+	})
+}
+
 func TestLibrariesTraceIdentifyAndReport(t *testing.T) {
 	n := startSuite(t, "30s")
 	n.report("ip", "203.0.113.7")

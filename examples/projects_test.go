@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/fstest"
 
@@ -56,11 +57,12 @@ func (n *network) buildSpringProject(version string) (jar string) {
 // springApp is the address of a running application.
 type springApp string
 
-func (n *network) startSpring(jar string, properties ...string) springApp {
+func (n *network) startSpring(jar string, nodes []string, properties ...string) springApp {
 	address := freeAddress(n.t)
 	host, port, _ := strings.Cut(address, ":")
 	args := []string{*javaProgram, "-XX:TieredStopAtLevel=1", "-jar", jar, "--server.address=" + host, "--server.port=" + port,
-		"--management.endpoints.web.exposure.include=health,metrics", "--risknet.nodes=" + strings.Join(n.ownNodes(), ",")}
+		"--management.endpoints.web.exposure.include=health,metrics", "--management.endpoint.health.show-details=always",
+		"--risknet.nodes=" + strings.Join(nodes, ",")}
 	n.serve(n.t, address, append(args, properties...)...)
 	return springApp(address)
 }
@@ -101,7 +103,15 @@ func testSpringProject(t *testing.T, version string) {
 	n := startNetworkStaleAfter(t, "30s")
 	n.issueCertificate("java")
 	jar := n.buildSpringProject(version)
-	app := n.startSpring(jar, "--risknet.mode=enforce", "--risknet.tls=java", "--risknet.deadline=2s", "--risknet.desk="+n.startDesk())
+	var isMockUp atomic.Bool
+	mock := n.startMock("nodes/n2", func(w http.ResponseWriter, r *http.Request) {
+		if !isMockUp.Load() {
+			panic(http.ErrAbortHandler)
+		}
+		markedAnswers(w, r)
+	})
+	app := n.startSpring(jar, append(n.ownNodes(), mock), "--risknet.mode=enforce", "--risknet.tls=java", "--risknet.deadline=2s",
+		"--risknet.desk="+n.startDesk(), "--risknet.on-no-answer=own_system_decides")
 	app.want(t, pay+"first", "ALLOW")
 	var payers sync.WaitGroup
 	for payer := range 4 {
@@ -118,9 +128,16 @@ func testSpringProject(t *testing.T, version string) {
 	app.want(t, "POST /fraud?id=case-1&merchant="+goodMerchant, "active")
 	app.await(t, pay+"listed", "STEP_UP")
 	n.testnet("kill", "n3")
-	app.await(t, health, `"DOWN"`)
+	app.await(t, health, `"`+n.nodes[2].HTTP+`":"DOWN"`)
+	app.want(t, "GET /actuator/health/risknet", `"status":"UP"`)
+	app.want(t, pay+"outage", "OWN_SYSTEM_DECIDES")
+	isMockUp.Store(true)
+	app.await(t, health, `"`+mock+`":"READY"`)
+	app.want(t, pay+"marked", "OBSERVE")
+	app.want(t, "GET /actuator/metrics/risknet.braked?tag=rule:own/score", "1.0")
+	app.want(t, "GET /actuator/metrics/risknet.own.controls.old", "1.0")
 
-	app = n.startSpring(jar) // in shadow, with no node and no certificate
+	app = n.startSpring(jar, n.ownNodes()) // in shadow, with no node and no certificate
 	app.want(t, pay+"shadow", "OWN_SYSTEM_DECIDES")
 	app.await(t, "GET /actuator/metrics/risknet.shadow.lost", "1.0")
 	app.await(t, health, `"UP"`)

@@ -48,6 +48,24 @@ func unknownAdvice() http.HandlerFunc {
 	}
 }
 
+// markedAnswers answers like a node with a braked rule, which cannot reach its sibling. The merchant
+// of a check can choose another response.
+func markedAnswers(w http.ResponseWriter, r *http.Request) {
+	request, _ := io.ReadAll(r.Body)
+	status, response := http.StatusOK, `{"advice": "observe", "networkAdvice": "allow", "ownRules": "ab12",
+		"brakedRules": ["own/score"], "shadow": ["own/new"], "reasons": [{"rule": "own_controls_old", "advice": "allow", "own": true}]}`
+	switch {
+	case bytes.Contains(request, []byte("0102/stale")):
+		response = `{"advice": "step_up", "stale": true}`
+	case bytes.Contains(request, []byte("0102/refused")):
+		status, response = http.StatusBadRequest, `{"code": "invalid_argument", "message": "wrong"}`
+	case bytes.Contains(request, []byte("0102/unavailable")):
+		status, response = http.StatusServiceUnavailable, `{"code": "unavailable", "message": "starting"}`
+	}
+	w.WriteHeader(status)
+	_, _ = io.WriteString(w, response)
+}
+
 // issueServerCertificate writes a certificate of member-1 that is no node's into net/server.
 func (n *network) issueServerCertificate() {
 	n.run("ca", "issue", "--ca", "net/ca.pem", "--ca-key", "net/ca.key", "--role", "member", "--institution", "member-1",

@@ -1,3 +1,4 @@
+import io.github.risknet.Action;
 import io.github.risknet.Alert;
 import io.github.risknet.AlertPage;
 import io.github.risknet.Mode;
@@ -20,10 +21,12 @@ class Driver {
   static Risknet risknet;
 
   public static void main(String[] args) {
+    String onNoAnswer = System.getenv().getOrDefault("RISKNET_ON_NO_ANSWER", "step_up");
     risknet = Risknet.settings(Mode.valueOf(args[0].toUpperCase(Locale.ROOT)))
         .tls(Paths.get(args[1]))
         .nodes(Arrays.copyOfRange(args, 2, args.length))
         .deadline(Duration.ofSeconds(2))
+        .onNoAnswer(Action.valueOf(onNoAnswer.toUpperCase(Locale.ROOT)))
         .host(System.getenv("RISKNET_HOST"))
         .desk(System.getenv("RISKNET_DESK"), null)
         .open();
@@ -71,6 +74,10 @@ class Driver {
         Result asked = risknet.checkAsync(payment).join();
         risknet.recordIdentityCheck(payment, asked, true);
         return (asked.action() + " " + risknet.check(payment).action()).toLowerCase(Locale.ROOT);
+      case "marks":
+        Result r = risknet.check(payment.payee("merchant", argument));
+        return String.format("%s %s %s %s %s %s", r.action(), r.brakedRules(), r.ownRules(),
+            r.networkAdvice().orElse(null), r.shadow(), r.isOwnControlsOld()).toLowerCase(Locale.ROOT);
       default:
         payment = payment.payee("merchant", argument);
         return describe(payment, risknet.check(payment));

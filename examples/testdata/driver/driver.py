@@ -38,6 +38,11 @@ def run(key, verb, argument):
         client.record_identity_check(payment, asked, passed=True)
         return f"{asked.action} {client.check(payment).action}"
     payment = Payment(key, 9900, "CNY", [payee("merchant", argument)], traceparent=os.getenv("TRACEPARENT"))
+    if verb == "marks":
+        r = client.check(payment)
+        braked, shadow = " ".join(r.braked_rules), " ".join(r.shadow)
+        is_old = str(r.own_controls_old).lower()
+        return f"{r.action} [{braked}] {r.own_rules} {r.network_advice} [{shadow}] {is_old}"
     return describe(payment, client.check(payment))
 
 
@@ -50,6 +55,7 @@ def answer(key, verb, argument):
 
 mode, tls, *nodes = sys.argv[1:]
 options = {"desk": os.getenv("RISKNET_DESK"), "host": os.getenv("RISKNET_HOST"), "deadline": 2}
+options["on_no_answer"] = os.getenv("RISKNET_ON_NO_ANSWER", "step_up")
 client = Client(mode=mode, tls=tls, nodes=nodes, on_result=tell if mode == "shadow" else None, **options)
 with client, ThreadPoolExecutor(50) as callers:
     say("open")

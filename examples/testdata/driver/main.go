@@ -18,6 +18,7 @@ func main() {
 	mode, tls := ask.Mode(os.Args[1]), os.Args[2]
 	config := ask.Config{Mode: mode, Nodes: os.Args[3:], Deadline: 2 * time.Second, Host: os.Getenv("RISKNET_HOST"),
 		CA: tls + "/ca.pem", Certificate: tls + "/tls.pem", Key: tls + "/tls.key"}
+	config.OnNoAnswer = ask.Advice(os.Getenv("RISKNET_ON_NO_ANSWER"))
 	if mode == ask.Shadow {
 		config.OnResult = func(p ask.Payment, r ask.Result) { fmt.Println(p.TransactionID+"/told", describe(p, r)) }
 	}
@@ -40,6 +41,11 @@ func run(client *ask.Client, id, verb, argument string) any {
 	}
 	p := ask.Payment{TransactionID: id, Amount: 9900, Currency: "CNY", Traceparent: os.Getenv("TRACEPARENT"),
 		Subjects: []ask.Subject{ask.Payee("merchant", argument)}}
+	if verb == "marks" {
+		r := client.Decide(context.Background(), p)
+		a := r.Answer
+		return fmt.Sprintf("%s %s %s %s %s %t", r.Action, a.BrakedRules, a.OwnRules, a.NetworkAdvice, a.Shadow, a.OwnControlsOld())
+	}
 	return describe(p, client.Decide(context.Background(), p))
 }
 

@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
@@ -17,14 +18,15 @@ from ._pool import Pool
 from ._race import Race
 from ._report import Report, ReportStatus, report_request
 from ._request import Json, Request, RisknetError, log
-from ._result import Mode, Result, Status, without_answer
+from ._result import Action, Mode, Result, Status, without_answer
 from ._shadow import ShadowQueue
 from ._tls import Tls
+from ._warnings import Warnings
 
 _DESK_SECONDS = 25
 
 
-def _validate(mode: Mode, nodes: Sequence[str], desk: str | None, deadline: float) -> None:
+def _validate(mode: Mode, nodes: Sequence[str], desk: str | None, deadline: float, on_no_answer: str) -> None:
     if mode not in ("shadow", "enforce"):
         raise ValueError('mode: choose "shadow" or "enforce"')
     if not nodes or isinstance(nodes, str):
@@ -36,6 +38,8 @@ def _validate(mode: Mode, nodes: Sequence[str], desk: str | None, deadline: floa
                 raise ValueError(f"{name}: {address} is not host:port")
     if not 0.01 <= deadline <= 60:
         raise ValueError("deadline: must be from 0.01 to 60 seconds")
+    if on_no_answer not in ("step_up", "own_system_decides"):
+        raise ValueError('on_no_answer: choose "step_up" or "own_system_decides"')
 
 
 class _Running:
@@ -46,6 +50,7 @@ class _Running:
         self.desk = desk
         self.alerts = AlertReader(nodes, tls)
         self.shadow = ShadowQueue(mode == "shadow")
+        self.warnings = Warnings()
         self.futures = ThreadPoolExecutor(64, "risknet-future")
 
     def close(self) -> None:
@@ -62,7 +67,7 @@ class Client:
 
     The settings are in docs/integrate/libraries.md. The names of files are relative to the folder tls, and
     the deadline is in seconds. on_result gets each check that was sent; in shadow, the advice arrives there.
-    In enforce, unusable PEM files raise RisknetError.
+    In enforce, on_no_answer is the action if no node answers, and unusable PEM files raise RisknetError.
     """
 
     def __init__(
@@ -72,6 +77,7 @@ class Client:
         nodes: Sequence[str],
         tls: str | Path,
         deadline: float = 0.5,
+        on_no_answer: Literal["step_up", "own_system_decides"] = "step_up",
         on_result: Callable[[Payment, Result], object] | None = None,
         ca: str | Path = "ca.pem",
         certificate: str | Path = "tls.pem",
@@ -81,7 +87,7 @@ class Client:
         desk: str | None = None,
         desk_ca: str | Path | None = None,
     ) -> None:
-        _validate(mode, nodes, desk, deadline)
+        _validate(mode, nodes, desk, deadline, on_no_answer)
         folder = Path(tls).absolute()
         for_nodes = Tls(folder / ca, folder / certificate, folder / key, institution, host)
         for_desk = Tls(
@@ -89,6 +95,7 @@ class Client:
         )
         self._mode = mode
         self._is_guest = bool(host)
+        self._on_no_answer = Action(on_no_answer)
         self._on_result = on_result
         self._start: Callable[[], _Running] = lambda: _Running(
             mode, Nodes(nodes, for_nodes, deadline), for_nodes, Pool(desk, for_desk) if desk else None
@@ -129,9 +136,14 @@ class Client:
             return lambda: self._tell(payment, without_answer(self._mode, Status.REFUSED, problem))
         if self._mode == "enforce":
             race = Race(self._running.nodes, self._mode, request)
-            return lambda: self._tell(payment, race.run())
+            return lambda: self._tell(payment, self._enforce(race.run()))
         is_queued = self._running.shadow.offer(payment, lambda: self._check_in_shadow(payment, request))
         return lambda: without_answer(self._mode, Status.QUEUED if is_queued else Status.DROPPED)
+
+    def _enforce(self, result: Result) -> Result:
+        if result.status == Status.NO_ANSWER:
+            return replace(result, action=self._on_no_answer)
+        return result
 
     def _check_in_shadow(self, payment: Payment, request: Request) -> None:
         self._running.nodes.contacted.wait()
@@ -140,6 +152,7 @@ class Client:
     def _tell(self, payment: Payment, result: Result) -> Result:
         if self._mode == "shadow" and result.status != Status.ANSWERED:
             self._running.shadow.count_loss(result.problem)
+        self._running.warnings.log(result)
         try:
             if self._on_result:
                 self._on_result(payment, result)
@@ -199,7 +212,7 @@ class Client:
         return {node.pool.address: node.state for node in self._running.nodes.all}
 
     def is_healthy(self) -> bool:
-        """Payments can go on: always in shadow, and else while a node is fresh."""
+        """Is true in shadow, and else while a node is fresh. Use it for alerts, not for a load balancer."""
         return self._mode == "shadow" or self._running.nodes.best_state() < NodeState.STALE
 
     def lost_in_shadow(self) -> int:

@@ -11,6 +11,8 @@ from ._request import Json
 
 Mode = Literal["shadow", "enforce"]
 
+OWN_CONTROLS_OLD = "own_controls_old"  # the rule of the reason that marks an answer; its advice is allow
+
 
 class _Word(str, Enum):
     def __str__(self) -> str:
@@ -57,7 +59,7 @@ class Reason:
 class Result:
     """Act on action and settlement."""
 
-    action: Action  # OWN_SYSTEM_DECIDES in shadow and while your institution is not live
+    action: Action  # OWN_SYSTEM_DECIDES in shadow, while your institution is not live, or by on_no_answer
     status: Status
     advice: Action = Action.STEP_UP  # even in shadow; STEP_UP if it is missing or unknown
     problem: str = ""  # why there is no answer
@@ -71,6 +73,11 @@ class Result:
     payer_warning_zh: str = ""
     reasons: tuple[Reason, ...] = ()
     ledger_size: int = 0
+    braked_rules: tuple[str, ...] = ()  # reverted by the node, so they did not act as published
+    own_rules: str = ""  # the id of your own rule set, if it has run
+    network_advice: Action | None = None  # the advice without that set
+    shadow: tuple[str, ...] = ()  # the rules in shadow mode that matched
+    own_controls_old: bool = False  # the node may lack changes made at your other nodes
 
 
 _ADVICE = {action.value: action for action in Action if action is not Action.OWN_SYSTEM_DECIDES}
@@ -107,6 +114,7 @@ def result_of(mode: Mode, answer: Json) -> Result:
         raise ValueError("a stale answer never allows")
     is_enforced = mode == "enforce" and answer.get("unenforced") is not True
     has_settlement = is_enforced and answer.get("settlement")
+    reasons = tuple(map(_reason_of, answer.get("reasons", ())))
     return Result(
         action=advice if is_enforced else Action.OWN_SYSTEM_DECIDES,
         status=Status.ANSWERED,
@@ -119,6 +127,11 @@ def result_of(mode: Mode, answer: Json) -> Result:
         response_code=answer.get("responseCode", ""),
         payer_warning=answer.get("payerWarning", ""),
         payer_warning_zh=answer.get("payerWarningZh", ""),
-        reasons=tuple(map(_reason_of, answer.get("reasons", ()))),
+        reasons=reasons,
         ledger_size=int(answer.get("size", 0)),
+        braked_rules=tuple(map(str, answer.get("brakedRules", ()))),
+        own_rules=answer.get("ownRules", ""),
+        network_advice=advice_of(answer["networkAdvice"]) if answer.get("networkAdvice") else None,
+        shadow=tuple(map(str, answer.get("shadow", ()))),
+        own_controls_old=any(reason.rule == OWN_CONTROLS_OLD for reason in reasons),
     )

@@ -37,6 +37,18 @@ final class Json {
     return list;
   }
 
+  static List<String> texts(JsonObject object, String field) {
+    List<String> list = new ArrayList<>();
+    if (object.has(field) && object.get(field).isJsonArray()) {
+      for (JsonElement element : object.getAsJsonArray(field)) {
+        if (element.isJsonPrimitive()) {
+          list.add(element.getAsString());
+        }
+      }
+    }
+    return list;
+  }
+
   /** Makes an object from names and values in turn. */
   static JsonObject of(String... pairs) {
     JsonObject object = new JsonObject();

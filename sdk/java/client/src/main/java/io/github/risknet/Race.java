@@ -16,6 +16,7 @@ final class Race {
 
   private final Nodes nodes;
   private final Mode mode;
+  private final Action onNoAnswer;
   private final Request request;
   private final long began = System.nanoTime();
   private final CompletableFuture<Result> result = new CompletableFuture<>();
@@ -27,9 +28,10 @@ final class Race {
   private JsonObject stale;
   private Future<?> alarm;
 
-  Race(Nodes nodes, Mode mode, Request request) {
+  Race(Nodes nodes, Mode mode, Action onNoAnswer, Request request) {
     this.nodes = nodes;
     this.mode = mode;
+    this.onNoAnswer = onNoAnswer;
     this.request = request;
   }
 
@@ -108,6 +110,11 @@ final class Race {
   }
 
   private static boolean isAnswer(JsonObject answer) {
+    try {
+      Json.objects(answer, "reasons"); // each check reads them, and must not throw
+    } catch (ClassCastException | IllegalStateException e) {
+      return false;
+    }
     String advice = Json.text(answer, "advice");
     return !advice.isEmpty() && !(advice.equals("allow") && Json.flag(answer, "stale"));
   }
@@ -155,7 +162,7 @@ final class Race {
 
   private void finish(Result.Status status, JsonObject answer, String problem) {
     Duration elapsed = Duration.ofNanos(System.nanoTime() - began);
-    result.complete(new Result(mode, status, answer, problem, elapsed));
+    result.complete(new Result(mode, onNoAnswer, status, answer, problem, elapsed));
     alarm.cancel(false);
     asked.values().forEach(call -> call.cancel(false));
   }

@@ -24,23 +24,35 @@ public final class Result {
     DROPPED
   }
 
+  /** The rule of the reason that marks an answer. Its advice is ALLOW. */
+  static final String OWN_CONTROLS_OLD = "own_controls_old";
+
   private final Mode mode;
+  private final Action onNoAnswer;
   private final Status status;
   private final JsonObject answer;
   private final String problem;
   private final Duration elapsed;
 
-  Result(Mode mode, Status status, JsonObject answer, String problem, Duration elapsed) {
+  Result(Mode mode, Action onNoAnswer, Status status, JsonObject answer, String problem,
+      Duration elapsed) {
     this.mode = mode;
+    this.onNoAnswer = onNoAnswer;
     this.status = status;
     this.answer = answer == null ? new JsonObject() : answer;
     this.problem = problem;
     this.elapsed = elapsed;
   }
 
-  /** Returns the advice, or OWN_SYSTEM_DECIDES in shadow and while your institution is not live. */
+  /**
+   * Returns the advice, or OWN_SYSTEM_DECIDES in shadow and while your institution is not live.
+   * With NO_ANSWER in enforce, it returns {@link Settings#onNoAnswer}.
+   */
   public Action action() {
-    return isEnforced() ? advice() : Action.OWN_SYSTEM_DECIDES;
+    if (!isEnforced()) {
+      return Action.OWN_SYSTEM_DECIDES;
+    }
+    return status == Status.NO_ANSWER ? onNoAnswer : advice();
   }
 
   /** Returns the advice even in shadow. It is STEP_UP if it is missing or unknown. */
@@ -81,6 +93,35 @@ public final class Result {
   /** Reports whether the node has lost contact with the network, and may lack a report. */
   public boolean isStale() {
     return Json.flag(answer, "stale");
+  }
+
+  /** Reports whether the node may lack changes made at your other nodes. Follow the advice. */
+  public boolean isOwnControlsOld() {
+    return reasons().stream().anyMatch(reason -> reason.rule().equals(OWN_CONTROLS_OLD));
+  }
+
+  /** Returns the rules that the node has reverted, so that they did not act as published. */
+  public List<String> brakedRules() {
+    return Json.texts(answer, "brakedRules");
+  }
+
+  /** Returns the id of your own rule set if it has run, or "". */
+  public String ownRules() {
+    return Json.text(answer, "ownRules");
+  }
+
+  /** Returns the advice without your own rule set, if that has run. */
+  public Optional<Action> networkAdvice() {
+    String advice = Json.text(answer, "networkAdvice");
+    if (advice.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(Action.ofAdvice(advice, Action.STEP_UP));
+  }
+
+  /** Returns the rules in shadow mode that matched. They do not change the advice. */
+  public List<String> shadow() {
+    return Json.texts(answer, "shadow");
   }
 
   /** Returns the id for "risknet decision show", or "". */

@@ -24,17 +24,20 @@ public final class Risknet implements AutoCloseable {
   private static final Duration DESK_TIMEOUT = Duration.ofSeconds(25);
 
   private final Mode mode;
+  private final Action onNoAnswer;
   private final boolean isGuest;
   private final Nodes nodes;
   private final AlertReader alerts;
   private final Pool desk;
   private final ShadowQueue shadow = new ShadowQueue();
+  private final Warnings warnings = new Warnings();
   private final List<CheckListener> listeners = new CopyOnWriteArrayList<>();
   /** The program's code must not run on the threads that keep deadlines. */
   private final ExecutorService futures = Threads.pool("future", 16, Integer.MAX_VALUE);
 
   Risknet(Settings settings) {
     mode = settings.mode;
+    onNoAnswer = settings.onNoAnswer;
     isGuest = settings.host != null;
     Tls tls = new Tls(settings, false);
     if (mode == Mode.ENFORCE) {
@@ -60,7 +63,7 @@ public final class Risknet implements AutoCloseable {
     }
     boolean isQueued = shadow.offer(payment, () -> checkInShadow(payment));
     Result.Status status = isQueued ? Result.Status.QUEUED : Result.Status.DROPPED;
-    return new Result(mode, status, null, "", Duration.ZERO);
+    return new Result(mode, onNoAnswer, status, null, "", Duration.ZERO);
   }
 
   /** Is like {@link #check}. The future never fails; give slow stages an executor of your own. */
@@ -72,7 +75,7 @@ public final class Risknet implements AutoCloseable {
   }
 
   private CompletableFuture<Result> race(Payment payment) {
-    return new Race(nodes, mode, payment.toCheck(isGuest)).start();
+    return new Race(nodes, mode, onNoAnswer, payment.toCheck(isGuest)).start();
   }
 
   private void checkInShadow(Payment payment) {
@@ -89,6 +92,7 @@ public final class Risknet implements AutoCloseable {
   }
 
   private Result tellListeners(Payment payment, Result result) {
+    warnings.log(result);
     for (CheckListener listener : listeners) {
       try {
         listener.onResult(payment, result);
@@ -178,7 +182,10 @@ public final class Risknet implements AutoCloseable {
     return states;
   }
 
-  /** Reports whether payments can go on: always in shadow, and else while a node is fresh. */
+  /**
+   * Returns true in shadow, and else while a node is fresh. Use it for alerts, not for a load
+   * balancer: in an outage of the network, it is false at all your servers at once.
+   */
   public boolean isHealthy() {
     return mode == Mode.SHADOW || nodes.inOrder().peek().state().compareTo(NodeState.STALE) < 0;
   }

@@ -18,6 +18,7 @@ public final class Settings {
   Path certificate;
   Path key;
   Duration deadline = Duration.ofMillis(500);
+  Action onNoAnswer = Action.STEP_UP;
   String institution;
   String host;
   String desk;
@@ -49,6 +50,12 @@ public final class Settings {
   /** Sets how long a check may take, at all nodes together. The default is 500 ms. */
   public Settings deadline(Duration deadline) {
     this.deadline = deadline;
+    return this;
+  }
+
+  /** Sets the action in enforce if no node answers: STEP_UP (default) or OWN_SYSTEM_DECIDES. */
+  public Settings onNoAnswer(Action action) {
+    onNoAnswer = action;
     return this;
   }
 
@@ -88,6 +95,8 @@ public final class Settings {
         "tls: is missing; name the folder with ca.pem, tls.pem and tls.key");
     require(deadline != null && deadline.toMillis() >= 10 && deadline.toMillis() <= 60_000,
         "deadline: must be from 10 ms to 60 s");
+    require(onNoAnswer == Action.STEP_UP || onNoAnswer == Action.OWN_SYSTEM_DECIDES,
+        "onNoAnswer: choose STEP_UP or OWN_SYSTEM_DECIDES");
     return new Risknet(this);
   }
 

@@ -13,9 +13,10 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnClass(HealthIndicator.class)
 @ConditionalOnProperty(name = "management.health.risknet.enabled", matchIfMissing = true)
 public class Boot4Health {
+  /** Is always UP, or an outage of the network would remove all servers from their balancer. */
   @Bean
   HealthIndicator risknetHealthIndicator(Risknet risknet) {
-    return () -> (risknet.isHealthy() ? Health.up() : Health.down())
+    return () -> Health.up()
         .withDetail("mode", risknet.mode())
         .withDetail("nodes", risknet.nodeStates())
         .build();

@@ -1,9 +1,11 @@
 package io.github.risknet.spring;
 
+import io.github.risknet.Action;
 import io.github.risknet.CheckListener;
 import io.github.risknet.Risknet;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.util.Locale;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -26,6 +28,7 @@ public class RisknetAutoConfiguration {
           .tls(folder.resolve(properties.getCa()), folder.resolve(properties.getCertificate()),
               folder.resolve(properties.getKey()))
           .deadline(properties.getDeadline())
+          .onNoAnswer(parseOnNoAnswer(properties.getOnNoAnswer()))
           .institution(orNull(properties.getInstitution()))
           .host(orNull(properties.getHost()))
           .desk(orNull(properties.getDesk()), deskCa == null ? null : folder.resolve(deskCa))
@@ -40,6 +43,18 @@ public class RisknetAutoConfiguration {
   SmartInitializingSingleton risknetListeners(
       Risknet risknet, ObjectProvider<CheckListener> listeners) {
     return () -> listeners.orderedStream().forEach(risknet::addListener);
+  }
+
+  /** The property is no Action, because Spring's own error would offer all actions. */
+  private static Action parseOnNoAnswer(String property) {
+    switch (String.valueOf(property).trim().toLowerCase(Locale.ROOT).replace('-', '_')) {
+      case "step_up":
+        return Action.STEP_UP;
+      case "own_system_decides":
+        return Action.OWN_SYSTEM_DECIDES;
+      default:
+        throw new IllegalArgumentException("on-no-answer: choose step_up or own_system_decides");
+    }
   }
 
   private static String orNull(String property) {

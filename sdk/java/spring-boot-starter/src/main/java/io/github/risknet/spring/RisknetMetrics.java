@@ -2,6 +2,7 @@ package io.github.risknet.spring;
 
 import io.github.risknet.NodeState;
 import io.github.risknet.Risknet;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -24,6 +25,7 @@ public class RisknetMetrics {
     risknet.addListener((payment, result) -> registry
         .timer("risknet.checks", "status", tag(result.status()), "advice", tag(result.advice()))
         .record(result.elapsed()));
+    countMarks(risknet, registry);
     FunctionCounter.builder("risknet.shadow.lost", risknet, Risknet::lostInShadow)
         .description("Calls of shadow that were dropped, refused or not answered")
         .register(registry);
@@ -32,6 +34,20 @@ public class RisknetMetrics {
           .tag("node", node)
           .register(registry);
     }
+  }
+
+  private static void countMarks(Risknet risknet, MeterRegistry registry) {
+    Counter old = Counter.builder("risknet.own.controls.old")
+        .description("Answers of a node that may lack changes made at your other nodes")
+        .register(registry);
+    risknet.addListener((payment, result) -> {
+      for (String rule : result.brakedRules()) {
+        registry.counter("risknet.braked", "rule", rule).increment();
+      }
+      if (result.isOwnControlsOld()) {
+        old.increment();
+      }
+    });
   }
 
   private static boolean isReady(Risknet risknet, String node) {

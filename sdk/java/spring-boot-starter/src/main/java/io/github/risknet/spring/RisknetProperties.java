@@ -28,6 +28,9 @@ public class RisknetProperties {
   /** How long a check may take. */
   private Duration deadline = Duration.ofMillis(500);
 
+  /** Action in enforce if no node answers: step_up or own_system_decides. */
+  private String onNoAnswer = "step_up";
+
   /** Your institution, if the certificate is from your own CA. */
   private String institution;
 
@@ -94,6 +97,14 @@ public class RisknetProperties {
 
   public void setDeadline(Duration deadline) {
     this.deadline = deadline;
+  }
+
+  public String getOnNoAnswer() {
+    return onNoAnswer;
+  }
+
+  public void setOnNoAnswer(String onNoAnswer) {
+    this.onNoAnswer = onNoAnswer;
   }
 
   public String getInstitution() {
