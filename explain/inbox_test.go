@@ -54,6 +54,8 @@ func TestEntryExplainsWhatToDo(t *testing.T) {
 		"the hub is warned about suspect listings": {&apiv1.InboxEntry{What: "listings_doubted", Count: 3000, UndoFrom: 51, UndoTo: 57, Reporter: "0a"}, "from this reporter may be stopping unusually many payments; this is not verified", "尚未核实", "risknet list undo 51-57 --reporter 0a"},
 		"exceptions remain after their listings were undone": {&apiv1.InboxEntry{What: "exceptions_unneeded", State: "new", Count: 2}, "you no longer need 2 exceptions, because the overridden listings were undone",
 			"贵机构有 2 条例外放行的主体，其名单记录已被撤回", ""},
+		"a braked rule may have been right": {&apiv1.InboxEntry{What: "payments_can_go_on", State: "new", Reason: "rule_braked", Payments: 3}, "if they are fraud, keep them stopped",
+			"如属欺诈，请继续拦截", ""},
 		"payments may proceed after a rule was turned off": {&apiv1.InboxEntry{What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}, "the hub has turned a rule off, and nothing else stops these payments; check each payment again",
 			"清算机构已停用规则，且这些交易已不受其他拦截", ""},
 		"rules are reverted at the institution": {&apiv1.InboxEntry{What: "rules_braked", Rules: []string{"night-large", "new-device"}, RulesVersion: 8},

@@ -21,11 +21,12 @@ func explainOwnRules(e *apiv1.InboxEntry) []Text {
 		}
 	}
 	if len(e.Rules) == 0 {
-		return []Text{i18n.Textf("own rule set %s was replaced, or its brake was turned off", e.OwnRules)}
+		return []Text{i18n.Textf("own rule set %s was replaced, or its brake was changed", e.OwnRules)}
 	}
 	return []Text{
 		i18n.Textf("your nodes reverted these rules of own rule set %s: %s", e.OwnRules, ruleIDsAsCommaList(e.Rules)),
-		i18n.Textf("for the counts, run risknet rules brake --here"),
+		i18n.Textf("payments that they would stop now pass, but in a wave of fraud the rules may be right; examine the stopped payments"),
+		i18n.Textf("if the rules are wrong, correct them; if they are right, run risknet rules brake off --here, or publish the set again with brake: off in these rules or with a higher --may-stop"),
 	}
 }
 

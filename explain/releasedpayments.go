@@ -27,6 +27,9 @@ func ReleasedPayment(a *apiv1.Alert) Text {
 
 // ReleasedPayments explains which rule change released a group of payments, and what to do next.
 func ReleasedPayments(cause string) Text {
+	if cause == "rule_braked" {
+		return i18n.Textf("%[1]s, but in a wave of fraud it may have been right; examine these payments first; if they are fraud, keep them stopped and turn the brake off; if they are good, check each again, then release it or let the payer retry", causeText(cause))
+	}
 	return i18n.Textf("%[1]s, and nothing else stops these payments; check each payment again, then release it if it was held, or let the payer retry if it was refused", causeText(cause))
 }
 

@@ -71,7 +71,15 @@ func ruleFields(r *rules.Rule) []ruleField {
 	return []ruleField{{"when", r.When}, {"advice", r.Advice.String()}, {"mode", r.Mode.String()},
 		{"phases", fmt.Sprintf("%03b", r.Phases>>1)}, {"code", fmt.Sprint(r.Code)},
 		{"reason", r.ReasonEN}, {"reason_zh", r.ReasonZH},
-		{"limit", r.Limit}, {"public_reason", r.PublicReasonEN}, {"public_reason_zh", r.PublicReasonZH}}
+		{"limit", r.Limit}, {"public_reason", r.PublicReasonEN}, {"public_reason_zh", r.PublicReasonZH},
+		{"brake", brakeValue(r)}}
+}
+
+func brakeValue(r *rules.Rule) string {
+	if r.IsBrakeOff {
+		return "off"
+	}
+	return "on"
 }
 
 // Summary explains the changes when one rule set replaces another.
@@ -132,6 +140,8 @@ func ruleChanges(before, after *rules.Rule) (changes i18n.List) {
 	addChange(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives a different reason")
 	addChange(before.Limit != after.Limit, "has a different limit")
 	addChange(before.PublicReasonEN != after.PublicReasonEN || before.PublicReasonZH != after.PublicReasonZH, "gives a different public reason")
+	addChange(!before.IsBrakeOff && after.IsBrakeOff, "is now exempt from the brake")
+	addChange(before.IsBrakeOff && !after.IsBrakeOff, "is no longer exempt from the brake")
 	return changes
 }
 

@@ -31,6 +31,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 		return nil, problem.Errorf("the existing rule set does not compile: %v", err)
 	}
 	addedSet, nodes := readAddition(addition, target.set)
+	addedSet.reader.refuseBrakeKeys()
 	if _, err := compileSet(addedSet, addition); err != nil {
 		return nil, err
 	}

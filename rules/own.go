@@ -46,7 +46,25 @@ func parseForHub(source []byte) *Set {
 	if reader := set.reader; set.facts != nil {
 		reader.errorAt(set.facts, "facts: only an institution's own rule set can declare facts; add --here, or remove them")
 	}
+	set.reader.refuseBrakeKeys()
 	return set
+}
+
+// isBrakeOff reads the value of a rule's key "brake".
+func (reader *yamlReader) isBrakeOff(n *yaml.Node) bool {
+	reader.brakeValues = append(reader.brakeValues, n)
+	if n.Kind != yaml.ScalarNode || n.Value != "on" && n.Value != "off" {
+		reader.errorAt(n, "brake: must be on or off")
+	}
+	return n.Value == "off"
+}
+
+// refuseBrakeKeys is for the hub's rules. The brake protects members from them, so the hub must not
+// be able to turn it off.
+func (reader *yamlReader) refuseBrakeKeys() {
+	for _, n := range reader.brakeValues {
+		reader.errorAt(n, "brake: only an institution's own rule can be exempt from the brake; add --here, or remove this key")
+	}
 }
 
 // OwnSetID returns the name of the own set with this hash.

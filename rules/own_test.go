@@ -175,3 +175,27 @@ func FuzzOwnSet(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyAnOwnRuleCanBeExemptFromTheBrake(t *testing.T) {
+	const head = "name: n\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n"
+	rule := func(more string) string {
+		return "  - {id: r, phase: in, when: payment.amount > 5, advice: deny, reason: {en: r, zh: r}" + more + "}\n"
+	}
+	for key, want := range map[string]bool{"": false, ", brake: on": false, ", brake: off": true} {
+		if got := mustCompileOwn(t, head+rule(key)).Rules()[0].IsBrakeOff; got != want {
+			t.Errorf("%q: exempt is %t", key, got)
+		}
+	}
+	if _, err := CompileOwn([]byte(head + rule(", brake: no"))); err == nil {
+		t.Error("a wrong value was accepted")
+	}
+	exempt := rule(", brake: off")
+	_, stored := Compile([]byte(head + exempt))
+	_, published := CompileNew([]byte(head + exempt))
+	_, added := Merge([]byte(head+rule("")), []byte(exempt))
+	for _, err := range []error{stored, published, added} {
+		if err == nil || !strings.Contains(err.Error(), "only an institution's own rule") {
+			t.Errorf("for the hub: got %v", err)
+		}
+	}
+}

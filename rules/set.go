@@ -42,6 +42,8 @@ type Rule struct {
 	Limit string // with the advice limit: an expression for the amount; may be empty
 	// The public reason is what a customer may be told. It may be empty.
 	PublicReasonEN, PublicReasonZH string
+	// IsBrakeOff exempts the rule from the brake. Only an own set can have such a rule.
+	IsBrakeOff bool
 
 	when, limit *yaml.Node
 }
@@ -189,7 +191,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 		reader.errorAt(n, "a rule must be a mapping with the keys id, phase, when, advice and reason")
 		return r
 	}
-	fields := reader.fields(n, i18n.Textf("{yaml}the rule"), "id", "phase", "when", "advice", "limit", "code", "reason", "public_reason", "mode")
+	fields := reader.fields(n, i18n.Textf("{yaml}the rule"), "id", "phase", "when", "advice", "limit", "code", "reason", "public_reason", "mode", "brake")
 	if v := reader.requiredField(fields, n, "id", "add a unique id for the rule"); v != nil {
 		r.ID = v.Value
 		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleIDPattern.MatchString(r.ID) {
@@ -222,6 +224,9 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 	}
 	if v := fields["mode"]; v != nil {
 		r.Mode = reader.mode(v)
+	}
+	if v := fields["brake"]; v != nil {
+		r.IsBrakeOff = reader.isBrakeOff(v)
 	}
 	return r
 }

@@ -27,6 +27,8 @@ type yamlReader struct {
 	isOwn       bool    // the document is an institution's own rule set
 	isNewSource bool    // apply the stricter validation of [CompileNew]
 	knownRules  []*Rule // existing rules, exempt from the stricter validation
+
+	brakeValues []*yaml.Node // values of the key "brake", which only an own set may have
 }
 
 // newYAMLReader parses the source, and returns a reader and the document's root node. If parsing

@@ -76,9 +76,11 @@ type OwnRulesStatus struct {
 	// Of the set in force. It has no versions and no other nodes.
 	Brake *BrakeStatus `protobuf:"bytes,3,opt,name=brake,proto3" json:"brake,omitempty"`
 	// After a change: the names of the institution's nodes that have not confirmed it.
-	LaggingNodes  []string `protobuf:"bytes,4,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LaggingNodes []string `protobuf:"bytes,4,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
+	// For the institution's other nodes: this node obeys may_stop, and compiles a rule with the key "brake".
+	SupportsBrakeSettings bool `protobuf:"varint,5,opt,name=supports_brake_settings,json=supportsBrakeSettings,proto3" json:"supports_brake_settings,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *OwnRulesStatus) Reset() {
@@ -137,6 +139,13 @@ func (x *OwnRulesStatus) GetLaggingNodes() []string {
 		return x.LaggingNodes
 	}
 	return nil
+}
+
+func (x *OwnRulesStatus) GetSupportsBrakeSettings() bool {
+	if x != nil {
+		return x.SupportsBrakeSettings
+	}
+	return false
 }
 
 // ChangeOwnRulesRequest is signed with a key of the institution, because a payment system has the same
@@ -216,7 +225,10 @@ type OwnRulesCall struct {
 	//	*OwnRulesCall_Source
 	//	*OwnRulesCall_RollBackTo
 	//	*OwnRulesCall_BrakeOff
-	Change        isOwnRulesCall_Change `protobuf_oneof:"change"`
+	Change isOwnRulesCall_Change `protobuf_oneof:"change"`
+	// Only with source: how many more payments the set may stop than its baseline, in millionths of all payments. Zero
+	// means 1%, or the present limit if the baseline stays. The set in force can be published again with another limit.
+	MayStop       uint32 `protobuf:"varint,7,opt,name=may_stop,json=mayStop,proto3" json:"may_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +318,13 @@ func (x *OwnRulesCall) GetBrakeOff() bool {
 	return false
 }
 
+func (x *OwnRulesCall) GetMayStop() uint32 {
+	if x != nil {
+		return x.MayStop
+	}
+	return 0
+}
+
 type isOwnRulesCall_Change interface {
 	isOwnRulesCall_Change()
 }
@@ -351,7 +370,9 @@ type OwnPublication struct {
 	Before   string `protobuf:"bytes,10,opt,name=before,proto3" json:"before,omitempty"`
 	Baseline string `protobuf:"bytes,11,opt,name=baseline,proto3" json:"baseline,omitempty"`
 	// The brake does not watch a rollback.
-	Rollback      bool `protobuf:"varint,12,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	Rollback bool `protobuf:"varint,12,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// As in OwnRulesCall. Zero means 1%.
+	MayStop       uint32 `protobuf:"varint,13,opt,name=may_stop,json=mayStop,proto3" json:"may_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +491,13 @@ func (x *OwnPublication) GetRollback() bool {
 	return false
 }
 
+func (x *OwnPublication) GetMayStop() uint32 {
+	if x != nil {
+		return x.MayStop
+	}
+	return 0
+}
+
 var File_risknet_v1_ownrules_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_ownrules_proto_rawDesc = "" +
@@ -477,16 +505,17 @@ const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"\x19risknet/v1/ownrules.proto\x12\n" +
 	"risknet.v1\x1a\x16risknet/v1/brake.proto\"&\n" +
 	"\x12GetOwnRulesRequest\x12\x10\n" +
-	"\x03set\x18\x01 \x01(\tR\x03set\"\xb2\x01\n" +
+	"\x03set\x18\x01 \x01(\tR\x03set\"\xea\x01\n" +
 	"\x0eOwnRulesStatus\x124\n" +
 	"\ahistory\x18\x01 \x03(\v2\x1a.risknet.v1.OwnPublicationR\ahistory\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x12-\n" +
 	"\x05brake\x18\x03 \x01(\v2\x17.risknet.v1.BrakeStatusR\x05brake\x12#\n" +
-	"\rlagging_nodes\x18\x04 \x03(\tR\flaggingNodes\"[\n" +
+	"\rlagging_nodes\x18\x04 \x03(\tR\flaggingNodes\x126\n" +
+	"\x17supports_brake_settings\x18\x05 \x01(\bR\x15supportsBrakeSettings\"[\n" +
 	"\x15ChangeOwnRulesRequest\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1c\n" +
-	"\tsignature\x18\x03 \x01(\fR\tsignature\"\xc3\x01\n" +
+	"\tsignature\x18\x03 \x01(\fR\tsignature\"\xde\x01\n" +
 	"\fOwnRulesCall\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\fR\tnetworkId\x12\x17\n" +
@@ -495,8 +524,9 @@ const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"\x06source\x18\x04 \x01(\fH\x00R\x06source\x12\"\n" +
 	"\froll_back_to\x18\x05 \x01(\tH\x00R\n" +
 	"rollBackTo\x12\x1d\n" +
-	"\tbrake_off\x18\x06 \x01(\bH\x00R\bbrakeOffB\b\n" +
-	"\x06change\"\x93\x02\n" +
+	"\tbrake_off\x18\x06 \x01(\bH\x00R\bbrakeOff\x12\x19\n" +
+	"\bmay_stop\x18\a \x01(\rR\amayStopB\b\n" +
+	"\x06change\"\xae\x02\n" +
 	"\x0eOwnPublication\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03set\x18\x02 \x01(\tR\x03set\x12\x16\n" +
@@ -510,7 +540,8 @@ const file_risknet_v1_ownrules_proto_rawDesc = "" +
 	"\x06before\x18\n" +
 	" \x01(\tR\x06before\x12\x1a\n" +
 	"\bbaseline\x18\v \x01(\tR\bbaseline\x12\x1a\n" +
-	"\brollback\x18\f \x01(\bR\brollback2\xa6\x01\n" +
+	"\brollback\x18\f \x01(\bR\brollback\x12\x19\n" +
+	"\bmay_stop\x18\r \x01(\rR\amayStop2\xa6\x01\n" +
 	"\bOwnRules\x12I\n" +
 	"\vGetOwnRules\x12\x1e.risknet.v1.GetOwnRulesRequest\x1a\x1a.risknet.v1.OwnRulesStatus\x12O\n" +
 	"\x0eChangeOwnRules\x12!.risknet.v1.ChangeOwnRulesRequest\x1a\x1a.risknet.v1.OwnRulesStatusB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"

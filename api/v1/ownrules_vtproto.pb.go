@@ -88,6 +88,16 @@ func (m *OwnRulesStatus) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.SupportsBrakeSettings {
+		i--
+		if m.SupportsBrakeSettings {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if len(m.LaggingNodes) > 0 {
 		for iNdEx := len(m.LaggingNodes) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.LaggingNodes[iNdEx])
@@ -222,6 +232,11 @@ func (m *OwnRulesCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		}
 		i -= size
 	}
+	if m.MayStop != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MayStop))
+		i--
+		dAtA[i] = 0x38
+	}
 	if len(m.After) > 0 {
 		i -= len(m.After)
 		copy(dAtA[i:], m.After)
@@ -318,6 +333,11 @@ func (m *OwnPublication) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.MayStop != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MayStop))
+		i--
+		dAtA[i] = 0x68
 	}
 	if m.Rollback {
 		i--
@@ -445,6 +465,9 @@ func (m *OwnRulesStatus) SizeVT() (n int) {
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.SupportsBrakeSettings {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -490,6 +513,9 @@ func (m *OwnRulesCall) SizeVT() (n int) {
 	}
 	if vtmsg, ok := m.Change.(interface{ SizeVT() int }); ok {
 		n += vtmsg.SizeVT()
+	}
+	if m.MayStop != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.MayStop))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -574,6 +600,9 @@ func (m *OwnPublication) SizeVT() (n int) {
 	}
 	if m.Rollback {
 		n += 2
+	}
+	if m.MayStop != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.MayStop))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -827,6 +856,26 @@ func (m *OwnRulesStatus) UnmarshalVT(dAtA []byte) error {
 			}
 			m.LaggingNodes = append(m.LaggingNodes, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SupportsBrakeSettings", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.SupportsBrakeSettings = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -1200,6 +1249,25 @@ func (m *OwnRulesCall) UnmarshalVT(dAtA []byte) error {
 			}
 			b := bool(v != 0)
 			m.Change = &OwnRulesCall_BrakeOff{BrakeOff: b}
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MayStop", wireType)
+			}
+			m.MayStop = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MayStop |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -1599,6 +1667,25 @@ func (m *OwnPublication) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Rollback = bool(v != 0)
+		case 13:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MayStop", wireType)
+			}
+			m.MayStop = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.MayStop |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

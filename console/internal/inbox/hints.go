@@ -19,6 +19,8 @@ func entryHints(e *apiv1.InboxEntry) []i18n.Text {
 	switch {
 	case e.What == "members_braked":
 		lastHint = i18n.Textf("bring the earlier rule set back on the Rules page; if the new set is meant to stop that many payments, raise its limit with risknet rules activate")
+	case e.What == "own_rules_braked" && len(e.Rules) > 0:
+		lastHint = i18n.Textf("if the rules are wrong, correct them on the page of your own rules; if they are right, turn the brake off there, write brake: off in these rules, or let the set stop more payments")
 	case e.What == "member_takes_back":
 		lastHint = i18n.Textf("%[1]s has taken back %[2]d imports in %[3]d days; ask it why; if it lists subjects to harm them, undo its imports as abuse with risknet list undo",
 			e.Reporter, e.Count, risk.TakenBackImportDays)

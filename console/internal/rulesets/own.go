@@ -3,10 +3,12 @@ package rulesets
 import (
 	"bytes"
 	"cmp"
+	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -16,6 +18,7 @@ type ownView struct {
 	editor
 	Status    *apiv1.OwnRulesStatus
 	After     string // the publication that the person has begun from
+	MayStop   string // as it was typed
 	IsEditing bool
 	Braked    []string
 	Error     *web.ErrorView
@@ -41,6 +44,7 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 	if pc.PostForm.Has("after") {
 		page.After = pc.PostForm.Get("after")
 	}
+	page.MayStop = pc.PostForm.Get("may_stop")
 	page.Source = cmp.Or(string(submittedSource(pc)), string(status.Source))
 	page.Error = pc.ExplainError(page.addProblems(pc, formErr))
 	if program, err := rules.CompileOwn(status.Source); err == nil {
@@ -61,8 +65,8 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 	return pc.Render(web.StatusOf(formErr), "own.html", "Our own rules", "", page)
 }
 
-func submittedOwnChange(pc *web.Page) *apiv1.OwnRulesCall {
-	call := &apiv1.OwnRulesCall{After: pc.PostForm.Get("after")}
+func submittedOwnChange(pc *web.Page) (call *apiv1.OwnRulesCall, err error) {
+	call = &apiv1.OwnRulesCall{After: pc.PostForm.Get("after")}
 	switch set, brake := pc.PostForm.Get("set"), pc.PostForm.Get("brake"); {
 	case set != "":
 		call.Change = &apiv1.OwnRulesCall_RollBackTo{RollBackTo: set}
@@ -70,12 +74,18 @@ func submittedOwnChange(pc *web.Page) *apiv1.OwnRulesCall {
 		call.Change = &apiv1.OwnRulesCall_BrakeOff{BrakeOff: brake == "off"}
 	default:
 		call.Change = &apiv1.OwnRulesCall_Source{Source: submittedSource(pc)}
+		if limit := strings.TrimSpace(pc.PostForm.Get("may_stop")); limit != "" {
+			call.MayStop, err = parseStopLimit(limit)
+		}
 	}
-	return call
+	return call, err
 }
 
 func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
-	call := submittedOwnChange(pc)
+	call, err := submittedOwnChange(pc)
+	if err != nil {
+		return nil, err
+	}
 	status, err := h.ownRules(pc, "")
 	if err != nil {
 		return nil, err
@@ -104,7 +114,11 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 			return nil, err
 		}
 	}
-	if bytes.Equal(source, status.Source) {
+	if call.MayStop != 0 {
+		plan.Add(pc.Translate("Further payments that it may stop, in percent"), explain.FormatMillionths(call.MayStop))
+	}
+	isNewLimit := call.MayStop != 0 && call.MayStop != cmp.Or(status.InForce().MayStop, risk.DefaultStopLimit)
+	if bytes.Equal(source, status.Source) && !isNewLimit {
 		return nil, web.Errorf("rules: this set is in force already; change it first")
 	}
 	plan.Lines = append(pc.FormatAll(explain.OwnSetChanges(status.Source, source)), plan.Lines...)
@@ -157,7 +171,9 @@ func (h *Handlers) previewOwnRules(pc *web.Page) error {
 		if _, err := rules.CompileOwn(source); err != nil {
 			return err
 		}
-		return h.startTrial(pc, &trialInput{Source: string(source), IsOwn: true, After: pc.PostForm.Get("after")})
+		return h.startTrial(pc, &trialInput{
+			Source: string(source), IsOwn: true, After: pc.PostForm.Get("after"), MayStop: pc.PostForm.Get("may_stop"),
+		})
 	}
 	if err := h.switchOwnRule(pc, source); err != nil {
 		return err
@@ -198,7 +214,11 @@ func (h *Handlers) changeOwnRules(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	if _, err := node.ChangeOwnRules(pc.Context(), submittedOwnChange(pc)); err != nil {
+	call, err := submittedOwnChange(pc)
+	if err != nil {
+		return err
+	}
+	if _, err := node.ChangeOwnRules(pc.Context(), call); err != nil {
 		return err
 	}
 	return pc.Redirect("own-rules")

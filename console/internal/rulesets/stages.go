@@ -86,13 +86,22 @@ func addStopLimit(cmd *signing.Command, values url.Values, params *risk.SetRules
 	field.Value = cmp.Or(values.Get(field.Name), strconv.FormatFloat(float64(suggested)/millionthsPerPercent, 'f', -1, 64))
 	cmd.EditableFields = append(cmd.EditableFields, field)
 	cmd.HiddenFields = append(cmd.HiddenFields, field)
-	percent, _ := strconv.ParseFloat(strings.Trim(field.Value, " %"), 64)
-	if isValid := percent*millionthsPerPercent >= 1 && percent <= 100; !isValid {
-		cmd.Params, cmd.Err = nil, web.Errorf("may_stop: must be a number above 0 and up to 100, such as 1.5")
+	limit, err := parseStopLimit(field.Value)
+	if err != nil {
+		cmd.Params, cmd.Err = nil, err
 		return
 	}
-	params.StopLimitPPM = uint32(math.Round(percent * millionthsPerPercent))
+	params.StopLimitPPM = limit
 	cmd.NeedsQuorum = cmd.NeedsQuorum || params.StopLimitPPM > risk.DefaultStopLimit
+}
+
+// parseStopLimit converts a percentage to millionths.
+func parseStopLimit(text string) (uint32, error) {
+	percent, _ := strconv.ParseFloat(strings.Trim(text, " %"), 64)
+	if isValid := percent*millionthsPerPercent >= 1 && percent <= 100; !isValid {
+		return 0, web.Errorf("may_stop: must be a number above 0 and up to 100, such as 1.5")
+	}
+	return uint32(math.Round(percent * millionthsPerPercent)), nil
 }
 
 func (h *Handlers) addInstitutions(pc *web.Page, cmd *signing.Command, values url.Values, params *risk.SetRulesStage) error {

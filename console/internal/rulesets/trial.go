@@ -65,6 +65,7 @@ type trialInput struct {
 	Source  string
 	IsOwn   bool
 	After   string // the set that Source was made from
+	MayStop string // the stop limit of an own set, as it was typed
 	SignURL string // URL of the page for signing the set, or empty
 
 	// These are set by the form for a new rule.

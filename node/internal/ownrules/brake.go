@@ -1,6 +1,7 @@
 package ownrules
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -18,6 +19,7 @@ type watch struct {
 	keeper  *Keeper
 	payers  *brake.Payers
 	counter *brake.DayCounter
+	exempt  []string // ids of the rules that the brake leaves alone
 	blamed  sync.Map // a *apiv1.BrakeRule by id, until it is saved
 }
 
@@ -30,7 +32,11 @@ func (w *watch) count(p *check.FirstDayPayment) {
 	if p.Payer < 0 || !slices.ContainsFunc(subjects[p.Payer].Asked, isKnown) {
 		return
 	}
-	for _, id := range w.counter.Add(keyOf(subjects, p.Payer), keyOf(subjects, p.Payee), p.Stops) {
+	stoppingRules := p.Stops
+	if slices.ContainsFunc(stoppingRules, w.isExempt) {
+		stoppingRules = nil // reverting other rules would not let this payment pass
+	}
+	for _, id := range w.counter.Add(keyOf(subjects, p.Payer), keyOf(subjects, p.Payee), stoppingRules) {
 		rule := &apiv1.BrakeRule{Rule: id, BrakedAtMs: w.keeper.Now().UnixMilli()}
 		for _, stops := range w.counter.Figures().ByRule {
 			if stops.Rule == id {
@@ -41,6 +47,24 @@ func (w *watch) count(p *check.FirstDayPayment) {
 		w.keeper.wakeUp()
 	}
 }
+
+func (w *watch) isExempt(id string) bool { return slices.Contains(w.exempt, id) }
+
+// exemptRules returns the ids of the rules with "brake: off". program may be nil.
+func exemptRules(program *rules.Program) (ids []string) {
+	if program == nil {
+		return nil
+	}
+	for _, rule := range program.Rules() {
+		if rule.IsBrakeOff {
+			ids = append(ids, rule.ID)
+		}
+	}
+	return ids
+}
+
+// stopLimit returns how many more payments per million a set may stop than its baseline.
+func stopLimit(p *apiv1.OwnPublication) uint32 { return cmp.Or(p.MayStop, risk.DefaultStopLimit) }
 
 func keyOf(subjects []check.Subject, index int) uint64 {
 	if index < 0 {
@@ -74,12 +98,17 @@ func (k *Keeper) setBrake(old, next *state) {
 	if next.brakeState(k.DeletionTime()) == "watching" { // a clock that jumps ahead does not end the watch
 		next.watch = old.watch
 		if old.watch == nil || old.running.Id != next.running.Id {
-			next.watch = &watch{keeper: k, payers: k.CopyPayers(), counter: brake.NewDayCounter(risk.DefaultStopLimit)}
+			next.watch = &watch{
+				keeper:  k,
+				payers:  k.CopyPayers(),
+				counter: brake.NewDayCounter(stopLimit(next.running)),
+				exempt:  exemptRules(next.rules.Program),
+			}
 		}
 		next.rules.OnFirstDayPayment = next.watch.count
 	}
 	for _, rule := range next.rules.Program.Rules() {
-		if braked := k.findBraked(next, rule.ID); braked != nil {
+		if braked := k.findBraked(next, rule.ID); braked != nil && !rule.IsBrakeOff {
 			next.braked = append(next.braked, braked)
 			next.rules.Braked = append(next.rules.Braked, rule.ID)
 		}
@@ -129,6 +158,23 @@ func brakedRecord(set string, rule *apiv1.BrakeRule) shared.Record {
 	return shared.Record{ID: recordID(brakedKind, set, rule.Rule), Value: string(value)}
 }
 
+// brakesFor returns the records that say which rules begin braked in a new publication. A higher stop
+// limit gives all rules a new chance, also if the set was braked when it was in force earlier.
+func (k *Keeper) brakesFor(s *state, next *rules.Program, mayStop uint32) (records []shared.Record) {
+	set := rules.OwnSetID(next.Hash())
+	earlier := cmp.Or(s.history.find(set), s.running)
+	if mayStop <= min(stopLimit(s.running), stopLimit(earlier)) {
+		return s.inheritedBrakes(next)
+	}
+	for _, rule := range next.Rules() {
+		id := recordID(brakedKind, set, rule.ID)
+		if _, exists := k.records.Get(id); exists {
+			records = append(records, shared.Record{ID: id, IsRemoved: true})
+		}
+	}
+	return records
+}
+
 // inheritedBrakes returns the records that keep rules braked in a new set. Otherwise a change to
 // another rule would bring them back. A rule that was changed, or reads changed facts, gets a new chance.
 func (s *state) inheritedBrakes(next *rules.Program) (records []shared.Record) {
@@ -158,7 +204,7 @@ func (s *state) brakeStatus(nowMillis int64) *apiv1.BrakeStatus {
 	}
 	figures := s.watch.counter.Figures()
 	status.SinceMs, status.UntilMs = s.running.AtMs, firstDayEnd(s.running)
-	status.MayStop, status.NoPayers = risk.DefaultStopLimit, s.watch.payers.IsEmpty()
+	status.MayStop, status.NoPayers = stopLimit(s.running), s.watch.payers.IsEmpty()
 	status.Payments, status.Stopped = figures.Payments, figures.Stopped
 	for _, stops := range figures.ByRule {
 		if !slices.Contains(s.rules.Braked, stops.Rule) {

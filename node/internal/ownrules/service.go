@@ -21,7 +21,7 @@ func (k *Keeper) GetOwnRules(ctx context.Context, req *apiv1.GetOwnRulesRequest)
 	k.records.Refresh(ctx)
 	if k.Caller(ctx).Role == identity.RoleNode { // a sibling only asks which publication runs here
 		running := &apiv1.OwnPublication{Id: k.current.Load().running.Id}
-		return &apiv1.OwnRulesStatus{History: []*apiv1.OwnPublication{running}}, nil
+		return &apiv1.OwnRulesStatus{History: []*apiv1.OwnPublication{running}, SupportsBrakeSettings: true}, nil
 	}
 	return k.status(req.Set)
 }
@@ -76,8 +76,14 @@ func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRe
 	return response, nil
 }
 
+// allPayments is the highest stop limit, in millionths.
+const allPayments = 1_000_000
+
 // validateNewSet returns the program that a call publishes, or nil for another change.
 func (k *Keeper) validateNewSet(ctx context.Context, call *apiv1.OwnRulesCall) (*rules.Program, error) {
+	if call.MayStop > allPayments || call.MayStop != 0 && call.GetSource() == nil {
+		return nil, rpcerror.Errorf(problem.Invalid, "may_stop: needs a source, and is at most %d millionths", allPayments)
+	}
 	switch call.Change.(type) {
 	case nil:
 		return nil, rpcerror.Errorf(problem.Invalid, "call: has no change; set source, roll_back_to or brake_off")
@@ -86,13 +92,13 @@ func (k *Keeper) validateNewSet(ctx context.Context, call *apiv1.OwnRulesCall) (
 		if err != nil {
 			return nil, rpcerror.Errorf(problem.Invalid, "rules: %w", err)
 		}
-		return program, k.requireCapableSiblings(ctx)
+		return program, k.requireCapableSiblings(ctx, hasBrakeSettings(program, call.MayStop))
 	}
 	return nil, nil
 }
 
 // recordsFor returns the records that carry out a call. It returns none if the set is in force
-// already, so a call can be repeated.
+// already with that stop limit, so a call can be repeated.
 func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by string) ([]shared.Record, error) {
 	s := k.current.Load()
 	newest, set := s.history.newest(), call.GetRollBackTo()
@@ -100,8 +106,9 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 		set = rules.OwnSetID(program.Hash())
 	}
 	_, isAboutBrake := call.Change.(*apiv1.OwnRulesCall_BrakeOff)
+	isNewLimit := call.MayStop != 0 && call.MayStop != stopLimit(newest)
 	switch {
-	case set == newest.Set:
+	case set == newest.Set && !isNewLimit:
 		return nil, nil
 	case call.After != newest.Id:
 		return nil, rpcerror.Errorf(problem.WrongState, "rules: own rule set %s came into force meanwhile, so nothing was changed; see risknet rules history --here, and try again", newest.Set)
@@ -110,7 +117,7 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 	case isAboutBrake:
 		return s.switchBrake(call.GetBrakeOff()), nil
 	case program != nil:
-		return k.appendPublication(s.inheritedBrakes(program), s.newPublication(program, call.GetSource()), by)
+		return k.appendPublication(k.brakesFor(s, program, call.MayStop), s.newPublication(program, call), by)
 	}
 	earlier := proto.CloneOf(s.history.find(set))
 	if earlier == nil {
@@ -123,13 +130,18 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 // ErrNoSet is returned by calls that need an own set in force.
 var ErrNoSet = rpcerror.Errorf(problem.WrongState, "rules: your institution has no own rule set in force; publish one with risknet rules publish --here")
 
-func (s *state) newPublication(program *rules.Program, source []byte) *apiv1.OwnPublication {
+func (s *state) newPublication(program *rules.Program, call *apiv1.OwnRulesCall) *apiv1.OwnPublication {
 	p := &apiv1.OwnPublication{
-		Set: rules.OwnSetID(program.Hash()), Source: source, Name: program.Name(), Rules: uint32(len(program.Rules())),
-		Before: s.history.newest().Set, Baseline: s.running.Set,
+		Set: rules.OwnSetID(program.Hash()), Source: call.GetSource(), Name: program.Name(), Rules: uint32(len(program.Rules())),
+		Before: s.history.newest().Set, Baseline: s.running.Set, MayStop: call.MayStop,
 	}
-	if len(s.braked) > 0 { // a comparison with the faulty set would hide the same fault
+	isSameSet := p.Set == p.Before // only the stop limit changes
+	if isSameSet {
+		p.Before = s.history.newest().Before
+	}
+	if len(s.braked) > 0 || isSameSet && s.watch != nil { // a comparison with the faulty set would hide the same fault
 		p.Baseline = s.running.Baseline
+		p.MayStop = cmp.Or(call.MayStop, s.running.MayStop)
 	}
 	return p
 }

@@ -2,6 +2,7 @@ package ownrules
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -13,6 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
 )
 
 const (
@@ -21,9 +23,21 @@ const (
 	firstProtocolWithOwnRules = 9
 )
 
+// hasBrakeSettings reports whether a publication needs nodes after v0.4.0. That release cannot compile
+// an exempt rule, and so would run an earlier set. It also brakes at 1%, for all siblings.
+func hasBrakeSettings(program *rules.Program, mayStop uint32) bool {
+	return mayStop != 0 || len(exemptRules(program)) > 0
+}
+
+// hasUsedBrakeSettings reports whether the siblings have shown before that they support these settings.
+func (s *state) hasUsedBrakeSettings() bool {
+	hasLimit := func(p *apiv1.OwnPublication) bool { return p.MayStop != 0 }
+	return slices.ContainsFunc(s.history, hasLimit) || len(exemptRules(s.rules.Program)) > 0
+}
+
 // requireCapableSiblings returns an error if another node of the institution may answer without the
 // own set. A node that is down does not block a change, unless nothing shows that it was upgraded.
-func (k *Keeper) requireCapableSiblings(ctx context.Context) error {
+func (k *Keeper) requireCapableSiblings(ctx context.Context, needsBrakeSettings bool) error {
 	siblings, err := k.Siblings()
 	if err != nil {
 		return err
@@ -32,21 +46,41 @@ func (k *Keeper) requireCapableSiblings(ctx context.Context) error {
 	if err != nil {
 		return env.InternalError(err)
 	}
-	if network.Protocol >= firstProtocolWithOwnRules {
+	if network.Protocol >= firstProtocolWithOwnRules && !needsBrakeSettings {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, siblingTimeout)
 	defer cancel()
-	_, errs := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
+	answers, errs := env.CallEach(k.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.OwnRulesStatus, error) {
 		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{})
 	})
+	s := k.current.Load()
 	for i, err := range errs {
+		name := siblings[i].Name
+		if needsBrakeSettings {
+			if err := s.requireBrakeSettings(name, answers[i], err); err != nil {
+				return err
+			}
+			continue
+		}
 		switch {
 		case status.Code(err) == codes.Unimplemented:
-			return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs an earlier version, and would answer without own rules; upgrade it first", siblings[i].Name)
-		case err != nil && len(k.current.Load().history) == 0:
-			return rpcerror.Errorf(problem.WrongState, "rules: your node %s does not answer, and may run a version without own rules; start it, and try again", siblings[i].Name)
+			return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs an earlier version, and would answer without own rules; upgrade it first", name)
+		case err != nil && len(s.history) == 0:
+			return rpcerror.Errorf(problem.WrongState, "rules: your node %s does not answer, and may run a version without own rules; start it, and try again", name)
 		}
+	}
+	return nil
+}
+
+// requireBrakeSettings judges what a sibling has answered to GetOwnRules.
+func (s *state) requireBrakeSettings(name string, answer *apiv1.OwnRulesStatus, err error) error {
+	isSilent := err != nil && status.Code(err) != codes.Unimplemented
+	switch {
+	case isSilent && !s.hasUsedBrakeSettings():
+		return rpcerror.Errorf(problem.WrongState, "rules: your node %s does not answer, and may run a version without exempt rules and stop limits; start it, or turn the brake off for the whole set", name)
+	case !isSilent && !answer.GetSupportsBrakeSettings():
+		return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs a version without exempt rules and stop limits; upgrade it first, or turn the brake off for the whole set", name)
 	}
 	return nil
 }

@@ -3,7 +3,10 @@ package rules
 import (
 	"cmp"
 	"io"
+	"slices"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
@@ -58,6 +61,25 @@ func publicationOf(source []byte) *apiv1.OwnRulesCall {
 	return &apiv1.OwnRulesCall{Change: &apiv1.OwnRulesCall_Source{Source: source}}
 }
 
+func addOwnStopLimitFlag(cmd *cobra.Command) {
+	limit := cli.Percentage(risk.DefaultStopLimit)
+	cmd.Flags().Var(&limit, "may-stop", "with --here: share of all payments that the set may stop in addition to those that the previous set stops; to change it, publish the same file again")
+}
+
+// stopLimit returns the value of --may-stop in millionths, or zero if the flag is not given.
+func (o *ownCommand) stopLimit() uint32 {
+	flag := o.cmd.Flags().Lookup("may-stop")
+	if limit, ok := flag.Value.(*cli.Percentage); ok && flag.Changed {
+		return uint32(*limit)
+	}
+	return 0
+}
+
+// canBeBraked reports whether a rule can stop payments, and is not exempt from the brake.
+func canBeBraked(r *rules.Rule) bool {
+	return r.Mode == rules.On && r.Advice > risk.Observe && !r.IsBrakeOff
+}
+
 func (o *ownCommand) publish() error {
 	program, source, err := compileOwnFile(o.cmd, o.arg)
 	if err != nil {
@@ -66,12 +88,15 @@ func (o *ownCommand) publish() error {
 	noteWarnings(o.cmd, o.arg, warningsOf(program))
 	noteMissingPublicReasons(o.cmd, o.arg, program)
 	trial := runTrialOnLastDay(o.cmd, program.Hash(), &apiv1.TryRulesRequest{Source: source, Own: true})
-	if limit := cli.Percentage(risk.DefaultStopLimit); trial.Stopped != nil && *trial.Stopped > uint32(limit) {
-		cli.Note(o.cmd, "warning: in the trial, the set stopped an extra %s of all payments, and the brake reverts rules above %s. If you intend that, run risknet rules brake off --here next",
+	call := publicationOf(source)
+	call.MayStop = o.stopLimit()
+	limit := cli.Percentage(cmp.Or(call.MayStop, risk.DefaultStopLimit))
+	if trial.Stopped != nil && *trial.Stopped > uint32(limit) && slices.ContainsFunc(program.Rules(), canBeBraked) {
+		cli.Note(o.cmd, "warning: in the trial, the set stopped an extra %s of all payments, and the brake reverts rules above %s. If you intend that, raise the limit with --may-stop, or write brake: off in those rules",
 			formatRoundedPercent(*trial.Stopped), &limit)
 	}
 	set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(len(program.Rules()), "rule"))
-	return o.putInForce(source, publicationOf(source), cli.Tr("Put %s in force on all your institution's nodes?", set))
+	return o.putInForce(source, call, cli.Tr("Put %s in force on all your institution's nodes?", set))
 }
 
 // switchRule publishes the set again, with one rule in shadow or out of it.

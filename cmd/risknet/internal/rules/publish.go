@@ -48,7 +48,11 @@ once. It can only add to the network's answer, and nothing of it reaches the led
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
 	addTrialFlag(cmd)
+	addOwnStopLimitFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if cmd.Flags().Changed("may-stop") {
+			return cli.Usagef("may-stop: needs --here; for the hub's set, pass it to risknet rules activate")
+		}
 		if err := validateDraftFlag(cmd, *activate); err != nil {
 			return err
 		}

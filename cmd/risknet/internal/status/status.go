@@ -38,6 +38,8 @@ type statusJSON struct {
 	// Inbox and Drafts are null if the role has none, or if they could not be read.
 	Inbox  []waitingJSON `json:"inbox"`
 	Drafts *int          `json:"drafts"`
+
+	BrakedOwnRules []string `json:"braked_own_rules,omitempty"`
 }
 
 type nodeJSON struct {
@@ -105,6 +107,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	ownRows := out.addNodes(nodes.Rows)
 	// If a part cannot be read, the state of the nodes may explain why, so it is still printed.
 	readErr := cmp.Or(out.readStage(ctx, c), out.readAdmissions(cmd, c, nodes.Rows), out.readInbox(ctx, c), out.readDrafts(ctx, c))
+	out.readBrakedOwnRules(cmd, c)
 	if err := cli.Emit(cmd, out, out.print); err != nil {
 		return err
 	}
@@ -212,6 +215,7 @@ func (s *statusJSON) print(w io.Writer) {
 	}
 	fmt.Fprintln(w)
 	s.printNodes(w)
+	s.printBrakedOwnRules(w)
 	s.printWaiting(w)
 }
 

@@ -1,0 +1,37 @@
+package status
+
+import (
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/node"
+)
+
+// readBrakedOwnRules asks for the own rule set, which a node shows only to its own institution. The
+// inbox is not enough, because a person can close its entry while the rules stay braked.
+func (s *statusJSON) readBrakedOwnRules(cmd *cobra.Command, c *client.Client) {
+	if len(s.OwnNodes) == 0 || s.Role == node.RoleAuditor {
+		return
+	}
+	own, err := c.OwnRules(cmd.Context(), "")
+	if err != nil { // only a warning, because an older node has no own rules
+		cli.Note(cmd, "warning: cannot tell whether own rules are braked: %s", err)
+		return
+	}
+	for _, rule := range own.GetBrake().GetRules() {
+		if rule.BrakedAtMs != 0 {
+			s.BrakedOwnRules = append(s.BrakedOwnRules, rule.Rule)
+		}
+	}
+}
+
+func (s *statusJSON) printBrakedOwnRules(w io.Writer) {
+	if len(s.BrakedOwnRules) > 0 {
+		cli.Printf(w, "the brake has reverted these own rules, so they do not act as published: %s; see risknet rules brake --here\n",
+			cli.OneLine(strings.Join(s.BrakedOwnRules, ", ")))
+	}
+}
