@@ -77,8 +77,8 @@ of its inbox, with the earliest deadline first. The hub also sees the number of 
 For details, run "risknet cluster status" or "risknet inbox tail".
 
 JSON: {"institution","role","stage","network","endpoint","nodes","network_nodes",
-"network_nodes_up","leaders","admissions","inbox","drafts"}. "inbox" and "drafts" are null if your role has
-none, or if they could not be read.`,
+"network_nodes_up","leaders","admissions","inbox","drafts","braked_own_rules"}. "inbox" and "drafts"
+are null if your role has none, or if they could not be read.`,
 		Example: "  risknet status\n  risknet status -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
