@@ -327,6 +327,9 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 	changed, err := run.Own.To(run.ctx, list) // stores them on our node
 	run.mu.Lock()
 	run.result.Own += changed
+	for _, override := range list {
+		run.result.OwnEndsAt = min(override.ExpiresAtMs, cmp.Or(run.result.OwnEndsAt, override.ExpiresAtMs))
+	}
 	run.mu.Unlock()
 	if err == nil && len(plainList) > 0 {
 		_, err = run.Own.To(run.ctx, plainList) // not counted, because they are for the same subjects

@@ -652,6 +652,8 @@ type ImportResult struct {
 	// Own counts the records for which the import created an exception. An exception that was set separately is
 	// left unchanged and is not counted.
 	Own int
+	// OwnEndsAt is when the first of these exceptions ends, in Unix milliseconds. It is zero if there is none.
+	OwnEndsAt int64
 	// Masked counts the records in which a personal number was masked in a free-text field.
 	Masked int
 	// Undated counts inspection results without a date. They are treated as current, so importing an old file may

@@ -40,6 +40,8 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		return explainEscrow(e)
 	case e.Loss != nil:
 		return explainDataLoss(e)
+	case e.Ending != nil:
+		return explainEnding(e)
 	case e.OwnRules != "":
 		return explainOwnRules(e)
 	case e.What == "steps_conflict":

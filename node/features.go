@@ -24,6 +24,7 @@ import (
 	"github.com/risknet/risknet/node/internal/backups"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
+	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/owndata"
@@ -63,6 +64,7 @@ type features struct {
 	registry        *registry.Service
 	exceptions      *exceptions.Keeper
 	ownLists        *ownlists.Keeper
+	endings         *endings.Keeper
 	identityChecks  *exceptions.IdentityChecks
 	partners        *partners.Service
 	escrows         *escrows.Service
@@ -132,6 +134,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.ownLists, err = ownlists.Open(f.env, f.shared, n.checker, f.exceptions.UseScopes); err != nil {
 		return err
 	}
+	f.endings = endings.New(f.env, f.inbox.Box, n.checker, f.ownLists, endings.ListingsOf(n.store))
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
 		return err
 	}
@@ -237,6 +240,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.answers.Run(ctx) })
 	group.Go(func() error { return f.trials.Run(ctx) })
 	group.Go(func() error { return f.exceptions.Run(ctx) })
+	group.Go(func() error { return f.endings.Run(ctx) })
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })

@@ -168,6 +168,8 @@ type InboxEntry struct {
 	// rules_braked: rules of a new set run as before, because they stopped too many good payments at nodes of the
 	// institution. members_braked: at the hub, other institutions say the same.
 	// own_rules_braked: the same for the own rule set. own_rules_lost: two nodes have published while they were cut off.
+	// own_control_ending: count identifiers of an own list or of strict exceptions end within a week, the first at due_ms.
+	// own_control_ended: count of them have ended, the last at due_ms.
 	// rule_refuses_good_customers: at the hub, most payments that a rule refuses are of good customers.
 	// purposes_changed: the hub has changed the purposes for which the institution may use the shared data.
 	// auditor_key_new: an auditor has a new sealing key, for which complaints and closed days are encrypted.
@@ -282,6 +284,8 @@ type InboxEntry struct {
 	IsLink bool `protobuf:"varint,81,opt,name=is_link,json=isLink,proto3" json:"is_link,omitempty"`
 	// Of steps_conflict: both steps, the earlier one first.
 	Steps []*ConflictingStep `protobuf:"bytes,90,rep,name=steps,proto3" json:"steps,omitempty"`
+	// Of own_control_ending and own_control_ended.
+	Ending *OwnEnding `protobuf:"bytes,93,opt,name=ending,proto3" json:"ending,omitempty"`
 	// Of data_lost and data_restored.
 	Loss *DataLoss `protobuf:"bytes,95,opt,name=loss,proto3" json:"loss,omitempty"`
 	// Of own_rules_braked: the id of the set. Of own_rules_lost: the one that lost; steps has it and the winner.
@@ -712,6 +716,13 @@ func (x *InboxEntry) GetSteps() []*ConflictingStep {
 	return nil
 }
 
+func (x *InboxEntry) GetEnding() *OwnEnding {
+	if x != nil {
+		return x.Ending
+	}
+	return nil
+}
+
 func (x *InboxEntry) GetLoss() *DataLoss {
 	if x != nil {
 		return x.Loss
@@ -809,6 +820,105 @@ func (x *DataLoss) GetLacksControls() bool {
 	return false
 }
 
+// OwnEnding describes an own control that ends by time.
+type OwnEnding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// own_list: one import with --only-here. here: the imports of one day with --here. exceptions: the strict exceptions
+	// that were made on one day.
+	Control string `protobuf:"bytes,1,opt,name=control,proto3" json:"control,omitempty"`
+	// The last end that the entry is about.
+	LastEndMs int64 `protobuf:"varint,2,opt,name=last_end_ms,json=lastEndMs,proto3" json:"last_end_ms,omitempty"`
+	// Of an identifier that ends then: the source of its own list or the comment of its exception, when that was made, and
+	// its kind and token.
+	Name         string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	MadeAtMs     int64  `protobuf:"varint,4,opt,name=made_at_ms,json=madeAtMs,proto3" json:"made_at_ms,omitempty"`
+	ExampleKind  string `protobuf:"bytes,5,opt,name=example_kind,json=exampleKind,proto3" json:"example_kind,omitempty"`
+	ExampleToken []byte `protobuf:"bytes,6,opt,name=example_token,json=exampleToken,proto3" json:"example_token,omitempty"`
+	// A node has closed the entry, because the control was renewed or removed, or because own_control_ended follows.
+	IsObsolete    bool `protobuf:"varint,7,opt,name=is_obsolete,json=isObsolete,proto3" json:"is_obsolete,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnEnding) Reset() {
+	*x = OwnEnding{}
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnEnding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnEnding) ProtoMessage() {}
+
+func (x *OwnEnding) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnEnding.ProtoReflect.Descriptor instead.
+func (*OwnEnding) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *OwnEnding) GetControl() string {
+	if x != nil {
+		return x.Control
+	}
+	return ""
+}
+
+func (x *OwnEnding) GetLastEndMs() int64 {
+	if x != nil {
+		return x.LastEndMs
+	}
+	return 0
+}
+
+func (x *OwnEnding) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *OwnEnding) GetMadeAtMs() int64 {
+	if x != nil {
+		return x.MadeAtMs
+	}
+	return 0
+}
+
+func (x *OwnEnding) GetExampleKind() string {
+	if x != nil {
+		return x.ExampleKind
+	}
+	return ""
+}
+
+func (x *OwnEnding) GetExampleToken() []byte {
+	if x != nil {
+		return x.ExampleToken
+	}
+	return nil
+}
+
+func (x *OwnEnding) GetIsObsolete() bool {
+	if x != nil {
+		return x.IsObsolete
+	}
+	return false
+}
+
 // ConflictingStep was acknowledged by a node that did not know another node's step about the same matter.
 type ConflictingStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -824,7 +934,7 @@ type ConflictingStep struct {
 
 func (x *ConflictingStep) Reset() {
 	*x = ConflictingStep{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +946,7 @@ func (x *ConflictingStep) String() string {
 func (*ConflictingStep) ProtoMessage() {}
 
 func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +959,7 @@ func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConflictingStep.ProtoReflect.Descriptor instead.
 func (*ConflictingStep) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ConflictingStep) GetWhat() string {
@@ -898,7 +1008,7 @@ type HandleEntryRequest struct {
 
 func (x *HandleEntryRequest) Reset() {
 	*x = HandleEntryRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1020,7 @@ func (x *HandleEntryRequest) String() string {
 func (*HandleEntryRequest) ProtoMessage() {}
 
 func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1033,7 @@ func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandleEntryRequest.ProtoReflect.Descriptor instead.
 func (*HandleEntryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *HandleEntryRequest) GetId() string {
@@ -983,7 +1093,7 @@ type WatchSubjectsRequest struct {
 
 func (x *WatchSubjectsRequest) Reset() {
 	*x = WatchSubjectsRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1105,7 @@ func (x *WatchSubjectsRequest) String() string {
 func (*WatchSubjectsRequest) ProtoMessage() {}
 
 func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1118,7 @@ func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsRequest.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchSubjectsRequest) GetAnew() bool {
@@ -1049,7 +1159,7 @@ type WatchSubjectsResponse struct {
 
 func (x *WatchSubjectsResponse) Reset() {
 	*x = WatchSubjectsResponse{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1171,7 @@ func (x *WatchSubjectsResponse) String() string {
 func (*WatchSubjectsResponse) ProtoMessage() {}
 
 func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1184,7 @@ func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsResponse.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WatchSubjectsResponse) GetWatched() uint64 {
@@ -1101,7 +1211,7 @@ type InboxRecord struct {
 
 func (x *InboxRecord) Reset() {
 	*x = InboxRecord{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1113,7 +1223,7 @@ func (x *InboxRecord) String() string {
 func (*InboxRecord) ProtoMessage() {}
 
 func (x *InboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,7 +1236,7 @@ func (x *InboxRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxRecord.ProtoReflect.Descriptor instead.
 func (*InboxRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *InboxRecord) GetEntry() *InboxEntry {
@@ -1176,7 +1286,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xff\f\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xae\r\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1240,7 +1350,8 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"group_size\x18G \x01(\rR\tgroupSize\x12=\n" +
 	"\rmerchant_link\x18P \x01(\v2\x18.risknet.v1.MerchantLinkR\fmerchantLink\x12\x17\n" +
 	"\ais_link\x18Q \x01(\bR\x06isLink\x121\n" +
-	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\x12(\n" +
+	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\x12-\n" +
+	"\x06ending\x18] \x01(\v2\x15.risknet.v1.OwnEndingR\x06ending\x12(\n" +
 	"\x04loss\x18_ \x01(\v2\x14.risknet.v1.DataLossR\x04loss\x12\x1b\n" +
 	"\town_rules\x18` \x01(\tR\bownRules\"\xaa\x01\n" +
 	"\bDataLoss\x12\x12\n" +
@@ -1248,7 +1359,17 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x05kinds\x18\x02 \x03(\tR\x05kinds\x12&\n" +
 	"\x0fcopied_until_ms\x18\x03 \x01(\x03R\rcopiedUntilMs\x12%\n" +
 	"\x0epauses_escrows\x18\x04 \x01(\bR\rpausesEscrows\x12%\n" +
-	"\x0elacks_controls\x18\x05 \x01(\bR\rlacksControls\"^\n" +
+	"\x0elacks_controls\x18\x05 \x01(\bR\rlacksControls\"\xe0\x01\n" +
+	"\tOwnEnding\x12\x18\n" +
+	"\acontrol\x18\x01 \x01(\tR\acontrol\x12\x1e\n" +
+	"\vlast_end_ms\x18\x02 \x01(\x03R\tlastEndMs\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
+	"\n" +
+	"made_at_ms\x18\x04 \x01(\x03R\bmadeAtMs\x12!\n" +
+	"\fexample_kind\x18\x05 \x01(\tR\vexampleKind\x12#\n" +
+	"\rexample_token\x18\x06 \x01(\fR\fexampleToken\x12\x1f\n" +
+	"\vis_obsolete\x18\a \x01(\bR\n" +
+	"isObsolete\"^\n" +
 	"\x0fConflictingStep\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
@@ -1293,43 +1414,45 @@ func file_risknet_v1_inbox_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_inbox_proto_rawDescData
 }
 
-var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*ListInboxRequest)(nil),      // 0: risknet.v1.ListInboxRequest
 	(*ListInboxResponse)(nil),     // 1: risknet.v1.ListInboxResponse
 	(*InboxEntry)(nil),            // 2: risknet.v1.InboxEntry
 	(*DataLoss)(nil),              // 3: risknet.v1.DataLoss
-	(*ConflictingStep)(nil),       // 4: risknet.v1.ConflictingStep
-	(*HandleEntryRequest)(nil),    // 5: risknet.v1.HandleEntryRequest
-	(*WatchSubjectsRequest)(nil),  // 6: risknet.v1.WatchSubjectsRequest
-	(*WatchSubjectsResponse)(nil), // 7: risknet.v1.WatchSubjectsResponse
-	(*InboxRecord)(nil),           // 8: risknet.v1.InboxRecord
-	(*AskedToken)(nil),            // 9: risknet.v1.AskedToken
-	(*Refusals)(nil),              // 10: risknet.v1.Refusals
-	(*MerchantLink)(nil),          // 11: risknet.v1.MerchantLink
+	(*OwnEnding)(nil),             // 4: risknet.v1.OwnEnding
+	(*ConflictingStep)(nil),       // 5: risknet.v1.ConflictingStep
+	(*HandleEntryRequest)(nil),    // 6: risknet.v1.HandleEntryRequest
+	(*WatchSubjectsRequest)(nil),  // 7: risknet.v1.WatchSubjectsRequest
+	(*WatchSubjectsResponse)(nil), // 8: risknet.v1.WatchSubjectsResponse
+	(*InboxRecord)(nil),           // 9: risknet.v1.InboxRecord
+	(*AskedToken)(nil),            // 10: risknet.v1.AskedToken
+	(*Refusals)(nil),              // 11: risknet.v1.Refusals
+	(*MerchantLink)(nil),          // 12: risknet.v1.MerchantLink
 }
 var file_risknet_v1_inbox_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
-	9,  // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
-	10, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
-	11, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
-	4,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
-	3,  // 5: risknet.v1.InboxEntry.loss:type_name -> risknet.v1.DataLoss
-	9,  // 6: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
-	2,  // 7: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
-	0,  // 8: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
-	0,  // 9: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
-	5,  // 10: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
-	6,  // 11: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
-	1,  // 12: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
-	2,  // 13: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
-	2,  // 14: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
-	7,  // 15: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	10, // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
+	11, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
+	12, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
+	5,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
+	4,  // 5: risknet.v1.InboxEntry.ending:type_name -> risknet.v1.OwnEnding
+	3,  // 6: risknet.v1.InboxEntry.loss:type_name -> risknet.v1.DataLoss
+	10, // 7: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
+	2,  // 8: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
+	0,  // 9: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
+	0,  // 10: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
+	6,  // 11: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
+	7,  // 12: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
+	1,  // 13: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
+	2,  // 14: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
+	2,  // 15: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
+	8,  // 16: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
+	13, // [13:17] is the sub-list for method output_type
+	9,  // [9:13] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_inbox_proto_init() }
@@ -1346,7 +1469,7 @@ func file_risknet_v1_inbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_inbox_proto_rawDesc), len(file_risknet_v1_inbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

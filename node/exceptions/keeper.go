@@ -27,6 +27,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -71,7 +72,7 @@ type legacyOverride struct {
 func (k *Keeper) overridesFile() string { return filepath.Join(k.Config.Data, "overrides.json") }
 
 func (k *Keeper) load() error {
-	deletionTime := k.DeletionTime()
+	deletionTime := k.DeletionTime() - endings.Linger.Milliseconds()
 	scopes, droppedBytes, err := k.loadFile(deletionTime)
 	if err != nil {
 		return fmt.Errorf("exceptions: %w", err)

@@ -416,6 +416,18 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
+		name: "own_control_ending", topic: otherTopic,
+		singular: web.Phrase("An own list or a strict exception ends soon"),
+		plural:   web.Phrase("%d own lists or strict exceptions end soon"),
+		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
+	},
+	{
+		name: "own_control_ended", topic: otherTopic,
+		singular: web.Phrase("An own list or a strict exception has ended"),
+		plural:   web.Phrase("%d own lists or strict exceptions have ended"),
+		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
 		name: "exceptions_unneeded", topic: customerTopic,
 		singular: web.Phrase("Some of your exceptions are no longer needed"),
 		plural:   web.Phrase("Some of your exceptions are no longer needed"),

@@ -168,6 +168,8 @@ var inboxWordsInChinese = map[string]string{
 	"payments_stopped":            "被拦截的交易异常增多",
 	"listings_doubted":            "一批新增名单记录可能有误",
 	"import_hits_payees":          "本机构导入的名单中有大量近期收款方",
+	"own_control_ending":          "自有名单或例外即将到期",
+	"own_control_ended":           "自有名单或例外已到期",
 	"exceptions_unneeded":         "本机构的部分例外已无必要",
 	"rules_changed":               "规则已变更",
 	"rules_braked":                "新规则已退回上一版",

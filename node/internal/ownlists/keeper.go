@@ -38,11 +38,12 @@ type Keeper struct {
 
 	applying sync.Mutex
 	applied  atomic.Pointer[[]*apiv1.OwnList]
+	ends     *endCache // guarded by applying
 }
 
 // Open puts the stored imports in force. useScopes must make checks look up these prefixes and domains.
 func Open(e *env.Env, store *shared.Store, checker *check.Checker, useScopes func([]risk.Scope)) (k *Keeper, err error) {
-	k = &Keeper{Env: e, checker: checker, useScopes: useScopes}
+	k = &Keeper{Env: e, checker: checker, useScopes: useScopes, ends: newEndCache(nil)}
 	k.applied.Store(new([]*apiv1.OwnList))
 	k.records, err = store.Open(shared.Kind{
 		Name: "own-lists", MaxRecords: 100_000, MaxBytes: maxBytes, TombstoneRetention: 180 * 24 * time.Hour,
@@ -121,6 +122,7 @@ func (k *Keeper) apply() {
 	k.useScopes(scopes)
 	k.checker.SetOwnLists(entries)
 	k.applied.Store(&lists)
+	k.ends = newEndCache(s.parts)
 }
 
 func decodePart(list *apiv1.OwnList, value []byte) (entries []check.ExceptionChange, err error) {

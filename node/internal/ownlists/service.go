@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -76,7 +77,11 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 	list.Id, list.AtMs = fmt.Sprintf("%s%08x", apiv1.OwnListPrefix, rand.Uint32()), now
 	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
 	k.records.Refresh(ctx)
-	err := k.records.Change(func() ([]shared.Record, error) { return k.read().recordsFor(u) })
+	err := k.records.Change(func() ([]shared.Record, error) {
+		s := k.read()
+		records, err := s.recordsFor(u)
+		return append(records, s.removalsOfEnded(k.DeletionTime())...), err
+	})
 	if status.Code(err) == codes.ResourceExhausted && k.read().bytes()+u.bytes > maxBytes {
 		return errFull
 	}
@@ -98,7 +103,7 @@ func (s stored) bytes() (total int) {
 
 // recordsFor keeps the imports that a sync replaces, for an undo. It removes those that these had replaced.
 func (s stored) recordsFor(u *upload) (records []shared.Record, err error) {
-	list, endsAt := u.list, u.list.ExpiresAtMs
+	list, endsAt := u.list, u.list.ExpiresAtMs+endings.Linger.Milliseconds()
 	for _, old := range s.lists {
 		switch {
 		case !list.Sync || old.Source != list.Source:
@@ -114,6 +119,20 @@ func (s stored) recordsFor(u *upload) (records []shared.Record, err error) {
 	}
 	head, err := list.MarshalVT()
 	return append(records, shared.Record{ID: list.Id, Value: string(head), EndsAt: endsAt}), err
+}
+
+// removalsOfEnded frees the space of the imports that have ended. One stays while an import that it has
+// replaced would return.
+func (s stored) removalsOfEnded(now int64) (records []shared.Record) {
+	for _, list := range s.lists {
+		needsIt := func(l *apiv1.OwnList) bool {
+			return l.ExpiresAtMs > now && (l == list || slices.Contains(list.Replaces, l.Id))
+		}
+		if !slices.ContainsFunc(s.lists, needsIt) {
+			records = append(records, removalsOf(list)...)
+		}
+	}
+	return records
 }
 
 func removalsOf(list *apiv1.OwnList) []shared.Record {

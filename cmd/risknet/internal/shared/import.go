@@ -237,7 +237,8 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 		cli.Printf(w, "%s had ended at the source; %s lifted\n", cli.FormatCount(r.Ended), lifted)
 	}
 	if r.Own > 0 {
-		cli.Printf(w, "your nodes keep %s for as long as the listings are in force\n", i18n.Count(r.Own, "exception"))
+		cli.Printf(w, "your nodes keep %s for as long as the listings are in force; the first one ends at %s\n",
+			i18n.Count(r.Own, "exception"), cli.LocalTime(r.OwnEndsAt))
 	}
 	if r.Masked > 0 {
 		cli.Printf(w, "personal numbers masked in the notes of %s, because every member can read the notes\n",

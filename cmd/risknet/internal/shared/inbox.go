@@ -22,6 +22,9 @@ var inboxHeadings = map[string]string{
 	"rules_braked":      "rules reverted",
 	"own_rules_braked":  "own rules reverted",
 	"members_braked":    "members reverted rules",
+
+	"own_control_ending": "own list or exception ends",
+	"own_control_ended":  "own list or exception ended",
 }
 
 // InboxHeading returns the heading of an inbox entry with the given event type.
@@ -89,6 +92,8 @@ var glossedEvents = cli.GlossedNames{
 	"payments_stopped":            "被拦截的交易异常增多",
 	"import_hits_payees":          "本机构导入的名单中有大量近期收款方",
 	"listings_doubted":            "一批新增名单记录可能有误",
+	"own_control_ending":          "自有名单或例外即将到期",
+	"own_control_ended":           "自有名单或例外已到期",
 	"exceptions_unneeded":         "本机构的部分例外已无必要",
 	"rules_changed":               "规则已变更",
 	"rules_braked":                "新规则已退回上一版",

@@ -1,0 +1,39 @@
+package explain
+
+import (
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+)
+
+// explainEnding says which own control ends by time, when, and how to renew it.
+func explainEnding(e *apiv1.InboxEntry) []Text {
+	control, renewal := describeControl(e)
+	first, last := formatUTC(e.DueMs), formatUTC(e.Ending.LastEndMs)
+	switch {
+	case e.Ending.IsObsolete:
+		return []Text{i18n.Textf("%[1]s: this entry is settled, because of a renewal, a removal or a newer entry", control)}
+	case e.What == "own_control_ended":
+		return []Text{i18n.Textf("%[1]s ended by %[2]s, so such payments are no longer stopped", control, last), renewal}
+	case first == last:
+		return []Text{i18n.Textf("%[1]s will stop no payment after %[2]s", control, last), renewal}
+	default:
+		return []Text{i18n.Textf("%[1]s will end between %[2]s and %[3]s, and then stop no payment", control, first, last), renewal}
+	}
+}
+
+func describeControl(e *apiv1.InboxEntry) (control, renewal Text) {
+	count, day := int(e.Count), time.UnixMilli(e.Ending.MadeAtMs).UTC().Format(time.DateOnly)
+	switch e.Ending.Control {
+	case "own_list":
+		return i18n.Textf("%[1]s of your own list %[2]q", i18n.Count(count, "identifier"), e.Ending.Name),
+			i18n.Textf("to renew, import the file again with risknet list import --only-here ADVICE --sync")
+	case "here":
+		return i18n.Textf("%[1]s that you imported with --here on %[2]s", i18n.Count(count, "identifier"), day),
+			i18n.Textf("to renew, import the file again with risknet list import --here ADVICE")
+	default:
+		return i18n.Textf("%[1]s that you made on %[2]s (%[3]q)", i18n.Count(count, "strict exception"), day, e.Ending.Name),
+			i18n.Textf("to renew, use risknet override put, or the console's page Exceptions")
+	}
+}

@@ -1,0 +1,122 @@
+package ownlists
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/internal/endings"
+	"github.com/risknet/risknet/risk"
+)
+
+// endCache has what is known about the ends of the applied imports. It is computed without the lock, so that
+// no import waits for it.
+type endCache struct {
+	values map[string][]string // the stored parts, by import
+
+	// The following fields are owned by the caller of Parts and IsImportedAgain.
+	parts      []endings.Part
+	hasParts   bool
+	importedAt map[check.Key]int64 // when each identifier that was asked for was last imported
+}
+
+// Parts returns the entries that no other import outlasts with at least the same advice. So a later import of
+// the same identifiers is a renewal, whatever its name.
+func (k *Keeper) Parts() []endings.Part {
+	lists, cache := k.appliedEnds()
+	if !cache.hasParts {
+		cache.parts, cache.hasParts = lastingParts(lists, cache.values), true
+	}
+	return cache.parts
+}
+
+// IsImportedAgain reports whether an import after a time has synced this source, or has this identifier.
+func (k *Keeper) IsImportedAgain(after int64, source string, example check.Key) bool {
+	lists, cache := k.appliedEnds()
+	if slices.ContainsFunc(lists, func(l *apiv1.OwnList) bool { return l.AtMs > after && l.Sync && l.Source == source }) {
+		return true
+	}
+	importedAt, isKnown := cache.importedAt[example]
+	if !isKnown {
+		importedAt = lastImportOf(example, lists, cache.values)
+		cache.importedAt[example] = importedAt
+	}
+	return importedAt > after
+}
+
+func (k *Keeper) appliedEnds() ([]*apiv1.OwnList, *endCache) {
+	k.applying.Lock()
+	defer k.applying.Unlock()
+	return *k.applied.Load(), k.ends
+}
+
+func newEndCache(values map[string][]string) *endCache {
+	return &endCache{values: values, importedAt: map[check.Key]int64{}}
+}
+
+// groupsOf skips unreadable parts, which apply has logged.
+func groupsOf(list *apiv1.OwnList, values map[string][]string) (groups []check.ExceptionChange) {
+	for _, value := range values[list.Id] {
+		more, _ := decodePart(list, []byte(value))
+		groups = append(groups, more...)
+	}
+	return groups
+}
+
+func lastImportOf(key check.Key, lists []*apiv1.OwnList, values map[string][]string) (madeAt int64) {
+	for _, list := range slices.Backward(lists) {
+		for _, group := range groupsOf(list, values) {
+			if group.Kind == key.Kind && slices.Contains(group.Tokens, key.Token) {
+				return list.AtMs
+			}
+		}
+	}
+	return 0
+}
+
+// entry is a token of an own list, and the index of its part.
+type entry struct {
+	token  risk.Token
+	part   uint32
+	advice risk.Advice
+}
+
+func lastingParts(lists []*apiv1.OwnList, values map[string][]string) []endings.Part {
+	parts, entries := readEntries(lists, values)
+	// The entries of a token follow each other, the one that ends last first. Tokens differ between kinds.
+	slices.SortFunc(entries, func(a, b entry) int {
+		if order := bytes.Compare(a.token[:], b.token[:]); order != 0 {
+			return order
+		}
+		return cmp.Or(cmp.Compare(parts[b.part].EndsAt, parts[a.part].EndsAt), cmp.Compare(b.advice, a.advice),
+			cmp.Compare(parts[b.part].ControlID, parts[a.part].ControlID))
+	})
+	var strictest entry
+	for i, e := range entries {
+		if i > 0 && e.token == strictest.token && e.advice <= strictest.advice {
+			continue
+		}
+		strictest = e
+		parts[e.part].Count++
+		parts[e.part].Example.Token = e.token
+	}
+	return slices.DeleteFunc(parts, func(p endings.Part) bool { return p.Count == 0 })
+}
+
+// readEntries returns a part for each group of each import, without counts.
+func readEntries(lists []*apiv1.OwnList, values map[string][]string) (parts []endings.Part, entries []entry) {
+	for _, list := range lists {
+		for _, group := range groupsOf(list, values) {
+			for _, token := range group.Tokens {
+				entries = append(entries, entry{token, uint32(len(parts)), group.Advice})
+			}
+			parts = append(parts, endings.Part{
+				ControlID: list.Id, Control: endings.OwnList, Name: list.Source,
+				MadeAt: list.AtMs, EndsAt: group.Expires, Example: check.Key{Kind: group.Kind},
+			})
+		}
+	}
+	return parts, entries
+}
