@@ -329,6 +329,13 @@ groups:
           summary: "{{ $labels.instance }} accepts no new commands, because a disk is nearly full."
           log: "the disk of this node is nearly full; the disk of this node's anchor is full"
           runbook: docs/operate/faults.md#full-disk
+      - alert: RisknetRecordsCapped
+        expr: risknet_alarm{alarm="records_capped"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} replaces its oldest recorded checks, because its disk has too little space."
+          log: "the recorded checks have no more space"
+          runbook: docs/operate/faults.md#full-disk
       - alert: RisknetDescriptors
         expr: risknet_alarm{alarm="descriptors"} == 1
         labels: {severity: critical}

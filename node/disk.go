@@ -21,6 +21,8 @@ type disk struct {
 	free         func(dir string) (uint64, error)
 	lowFreeBytes atomic.Uint64 // bytes free, if that is below the reserve; else 0
 	freeBytes    atomic.Uint64 // bytes free at the last measurement
+	hasRecords   bool          // the node records checks
+	capsRecords  atomic.Bool   // see recordspace.go
 
 	anchor          anchorDisk
 	descriptors     descriptorReserve
@@ -32,7 +34,7 @@ type disk struct {
 const startReserveDivisor = 8
 
 func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
-	d := &disk{dir: cfg.Data, reserve: uint64(cfg.Disk.Reserve), free: free}
+	d := &disk{dir: cfg.Data, reserve: uint64(cfg.Disk.Reserve), free: free, hasRecords: recordsChecks(cfg)}
 	d.anchor = anchorDisk{dir: cfg.Anchor, minFree: min(d.reserve, minAnchorBytes)}
 	if err := d.anchor.measure(free); err != nil {
 		return nil, fmt.Errorf("anchor: %w", err)
@@ -53,6 +55,7 @@ func (d *disk) measure() (uint64, error) {
 		return 0, err
 	}
 	d.freeBytes.Store(freeBytes)
+	d.updateRecordSpace(freeBytes)
 	if freeBytes < d.reserve {
 		d.lowFreeBytes.Store(max(1, freeBytes))
 	} else {
@@ -112,6 +115,7 @@ func (d *disk) measureAll(missingErr error) error {
 // watchDisk checks the disk once a second, and logs any change in its status.
 func (n *Node) watchDisk(ctx context.Context) error {
 	lastReason, secondsMissing := "", 0
+	areRecordsCapped := false
 	for {
 		if err := n.disk.measureAll(n.data.missingError()); err != nil && ctx.Err() == nil {
 			n.log.Error("alarm", "error", err)
@@ -124,6 +128,7 @@ func (n *Node) watchDisk(ctx context.Context) error {
 				n.log.Info("this node stores new data again")
 			}
 		}
+		areRecordsCapped = n.disk.logRecordSpace(n.log, areRecordsCapped)
 		secondsMissing++
 		if n.disk.missingDirError.Load() == nil || !n.replication.isOtherNodeLeader() {
 			secondsMissing = 0

@@ -74,3 +74,15 @@ func TestBackupIsUnpackedOnlyIfThereIsSpace(t *testing.T) {
 	_, err = Restore(t.Context(), cfg, huge)
 	expectRefusal("data: ", err)
 }
+
+func TestAlarmAboutRecordsOutlastsTheRemovalOfASegment(t *testing.T) {
+	d := &disk{reserve: 1000}
+	for _, step := range []struct {
+		freeBytes uint64
+		want      bool
+	}{{2000, false}, {1999, true}, {2060, true}, {2125, false}} {
+		if d.updateRecordSpace(step.freeBytes); d.capsRecords.Load() != step.want {
+			t.Errorf("with %d free bytes: the alarm is %t", step.freeBytes, !step.want)
+		}
+	}
+}

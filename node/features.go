@@ -135,6 +135,7 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	f.endings = endings.New(f.env, f.inbox.Box, n.checker, f.ownLists, endings.ListingsOf(n.store))
+	f.env.FreeBytes = func() int64 { return int64(n.disk.freeBytes.Load()) }
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (f *features) recordingFor(ctx context.Context, d *disk) *apiv1.Recording {
 	if callerOf(ctx).Institution != f.env.Institution() {
 		return nil
 	}
-	freeBytes := int64(d.freeBytes.Load()) - int64(d.reserve)
+	freeBytes := int64(d.freeBytes.Load()) - 2*int64(d.reserve)
 	return f.answers.Recorder.Recording(f.env.Now(), freeBytes)
 }
 
@@ -63,6 +63,7 @@ func isVoter(stats *consensus.Stats) bool {
 func (n *Node) alarms() (messages []string) {
 	for _, problem := range []error{
 		n.disk.readOnlyReason(),
+		n.disk.recordSpaceAlarm(),
 		renewal.ExpiryWarning(n.creds, n.now()),
 		loadError(&n.creds.ReloadError),
 		loadError(&n.creds.RefusalError),

@@ -35,6 +35,7 @@ var Kinds = []string{
 	"{alarm}the memory for payments is full",
 	"{alarm}the disk of this node is nearly full",
 	"{alarm}the disk of this node's anchor is full",
+	"{alarm}the recorded checks have no more space",
 	"{alarm}this node has too few file descriptors",
 	"{alarm}the data directory of this node is gone",
 	"{alarm}this node's clock is",

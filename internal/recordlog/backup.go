@@ -110,6 +110,7 @@ func syncFiles(dir string) error {
 func appendMissing(toDir, fromDir string, o Options) (err error) {
 	// Nothing may be dropped here. The limits apply again when the log is opened for use.
 	o.CheckDiskSpace, o.ExtraBytes = nil, func() int64 { return math.MaxInt64 / 2 }
+	o.FreeBytes = nil
 	from, err := Open(fromDir, o)
 	if err != nil {
 		return err

@@ -1,7 +1,7 @@
 // Package recordlog is an append-only log of records on disk. It accepts many thousands of records
 // a second without delaying its callers, and finds records by key and by time. It removes the
-// oldest records when they are too old or need too much disk space. A record can contain arbitrary
-// bytes.
+// oldest records when they are too old, need too much disk space, or make way for new ones on a full
+// disk. A record can contain arbitrary bytes.
 //
 // The log does not sync its files. If the process is killed, the last few milliseconds of records are
 // lost. If the machine crashes, the last few seconds are lost. Reads verify checksums and skip a

@@ -32,6 +32,13 @@ type Options struct {
 	// the result drops, the oldest segments are removed. If it is negative, the log keeps a quarter of
 	// MaxBytes at least.
 	ExtraBytes func() int64
+	// FreeBytes, if not nil, returns the free space on the disk. While it is below twice Reserve, new records
+	// replace the oldest.
+	FreeBytes func() int64
+	Reserve   int64
+	// Donor, if not nil, returns a log on the same disk, or nil. While that log is the larger one, its records
+	// are replaced instead. It must have no donor itself.
+	Donor func() *Log
 	// QueueBytes is the size of the write buffer. Zero means 16 MiB.
 	QueueBytes int
 	// CheckDiskSpace, if not nil, returns an error while disk space is low. During that time, records
@@ -77,6 +84,7 @@ type Log struct {
 	file          *os.File  // the open segment; nil if it could not be created
 	needsTruncate bool      // the file may be longer than size
 	firstRecordAt time.Time // when the open segment got its first record
+	debt          int64     // see space.go; negative after a removal in advance
 	reportedLost  uint64    // lost records already reported in alarms
 	lastAlarmAt   time.Time
 	alarmInterval time.Duration // time until the same alarm is raised again
@@ -105,6 +113,7 @@ type Stats struct {
 	Lost       uint64 // records dropped since Open
 	Written    int64  // bytes written since Open, indexes included
 	HasRemoved bool   // some records have expired or were removed
+	IsCapped   bool   // the disk has no space for another segment
 }
 
 // Open opens or creates the log in a directory. It scans the newest segment file and any segment that
@@ -129,6 +138,7 @@ func Open(dir string, o Options) (*Log, error) {
 	if err := l.load(); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
+	l.debt = l.size
 	l.maintain()
 	return l, nil
 }
@@ -190,9 +200,9 @@ func (l *Log) Stats() Stats { return l.StatsSince(l.retentionCutoff()) }
 // StatsSince is like [Log.Stats], but takes the records before cutoff as expired.
 func (l *Log) StatsSince(cutoff int64) Stats {
 	uncounted := l.uncounted.Load()
-	s := Stats{Lost: l.queue.lostRecords() - uncounted}
+	s := Stats{Lost: l.queue.lostRecords() - uncounted, IsCapped: l.spareBytes() < maxSegmentBytes}
 	if limit := l.maxBytes(); limit > 0 {
-		s.FullBytes = limit - l.segmentSizeLimit() // each removal frees a whole segment
+		s.FullBytes = limit - l.largestSegmentBytes() // each removal frees a whole segment
 	}
 	add := func(x summary, bytes int64) {
 		s.HasRemoved = s.HasRemoved || x.records > 0 && x.oldest < cutoff

@@ -64,7 +64,10 @@ func (l *Log) write(frames []byte) error {
 }
 
 // segmentSizeLimit returns the maximum size of a segment and its index.
-func (l *Log) segmentSizeLimit() int64 {
+func (l *Log) segmentSizeLimit() int64 { return min(l.largestSegmentBytes(), l.segmentBytesForDisk()) }
+
+// largestSegmentBytes is like segmentSizeLimit, but ignores the free space.
+func (l *Log) largestSegmentBytes() int64 {
 	if l.opts.MaxBytes == 0 {
 		return maxSegmentBytes
 	}
@@ -112,6 +115,9 @@ func (l *Log) writeRecords(frames []byte) error {
 		setChecksums(frames[n:n+frameLength], newPosition(l.number, l.size+int64(n)))
 	}
 	if err := l.removeSegmentsToFit(int64(len(frames)) + indexFileBytes(len(l.keys), 1+len(frames)/blockBytes)); err != nil {
+		return err
+	}
+	if err := l.replaceOldest(int64(len(frames) + len(l.keys)*entryBytes)); err != nil {
 		return err
 	}
 	if l.index.records == 0 {
@@ -213,7 +219,7 @@ func (l *Log) maintain() {
 	cutoff := l.removalCutoff()
 	for _, s := range l.sealed {
 		if s.newest < cutoff && l.canRemove(s) {
-			if err := l.remove(s); err != nil {
+			if err := l.removeUnwanted(s); err != nil {
 				l.saveError(err)
 				break
 			}
@@ -267,7 +273,7 @@ func (l *Log) removeSegmentsToFit(n int64) error {
 		return nil
 	}
 	for l.Stats().Bytes+n > limit && len(l.sealed) > 0 && l.canRemove(l.sealed[0]) {
-		if err := l.remove(l.sealed[0]); err != nil {
+		if err := l.removeUnwanted(l.sealed[0]); err != nil {
 			return err
 		}
 	}

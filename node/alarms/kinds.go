@@ -63,6 +63,7 @@ var kinds = []kind{
 	{"payments_forgotten", []string{"the memory for payments is full"}, condition},
 	// The anchor is a directory in which the node records its last log position.
 	{"disk_full", []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},
+	{"records_capped", []string{"the recorded checks have no more space"}, condition},
 	{"descriptors", []string{"this node has too few file descriptors"}, condition},
 	{"data_gone", []string{"the data directory of this node is gone"}, condition},
 	{"clock", []string{"this node's clock is"}, condition},

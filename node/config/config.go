@@ -177,7 +177,8 @@ type Backup struct {
 // Disk: the disk that holds the `data` directory.
 type Disk struct {
 	// Bytes that must stay free. With less free space, the node accepts no new commands, but still
-	// answers checks. A full disk would end the process in the middle of a write.
+	// answers checks. A full disk would end the process in the middle of a write. With less than twice
+	// as much, newly recorded checks replace the oldest.
 	Reserve int64 `yaml:"reserve"`
 	// How often the node reads its whole state, to find a damaged listing before a check needs it.
 	VerifyEvery time.Duration `yaml:"verify_every"`

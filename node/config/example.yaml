@@ -105,7 +105,8 @@ stale:
 # The disk that holds the data directory.
 disk:
   # Bytes that must stay free. With less free space, the node accepts no new commands, but
-  # still answers checks. A full disk would end the process in the middle of a write.
+  # still answers checks. A full disk would end the process in the middle of a write. With
+  # less than twice as much, newly recorded checks replace the oldest.
   #reserve: 1073741824
   # How often the node reads its whole state, to find a damaged listing before a check
   # needs it.

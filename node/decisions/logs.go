@@ -25,6 +25,10 @@ type Options struct {
 	Bytes       int64 // disk space for all logs
 	Now         func() time.Time
 	Hold        func() error // checks the disk space; writing pauses while it returns an error
+	// FreeBytes, if not nil, returns the free space on the disk. While it is below twice Reserve, new answers
+	// and outcomes replace the oldest.
+	FreeBytes func() int64
+	Reserve   int64
 	// TrustedTime, if not nil, delays the removal of old records while Now may be ahead.
 	TrustedTime *trustedtime.Clock
 	// Journal, if not nil, wants the institution's checks too. If Keep is zero then, only the journal reads
@@ -49,6 +53,9 @@ func Open(dir string, o Options) (*Logs, error) {
 	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal}
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
+		if name != "allowed" {
+			options.Donor = func() *recordlog.Log { return l.Allowed }
+		}
 		if err == nil {
 			log, err = recordlog.Open(filepath.Join(dir, name), options)
 		}

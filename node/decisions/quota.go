@@ -21,6 +21,7 @@ const minQuestionsBytes = 32 << 20
 func (o *Options) LogOptions(name string) recordlog.Options {
 	options := recordlog.Options{
 		Logger: o.Logger, Retention: o.Keep, Now: o.Now, TrustedTime: o.TrustedTime, CheckDiskSpace: o.Hold,
+		FreeBytes: o.FreeBytes, Reserve: o.Reserve,
 	}
 	journal := cmp.Or(o.Journal, &checklog.Log{})
 	var journalEighths int64
@@ -30,6 +31,7 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 		return options
 	case "questions":
 		options.MaxBytes = max(o.Bytes/64, minQuestionsBytes)
+		options.FreeBytes = nil // see minQuestionsBytes
 		return options
 	case "advised":
 		options.MaxBytes = o.Bytes * 3 / 8

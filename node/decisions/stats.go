@@ -53,6 +53,10 @@ func storedAge(stats *recordlog.Stats, maxAge time.Duration, now time.Time) Stor
 		return age
 	}
 	age.Current = max(0, now.Sub(time.UnixMilli(stats.Oldest)))
+	if stats.IsCapped && stats.HasRemoved {
+		age.Expected = min(maxAge, age.Current)
+		return age
+	}
 	if expectedSeconds := age.Current.Seconds() * float64(stats.FullBytes) / float64(stats.Bytes); age.Current >= minTimeForEstimate || stats.Bytes >= stats.FullBytes {
 		age.Expected = min(maxAge, time.Duration(min(expectedSeconds, maxAge.Seconds())*float64(time.Second)))
 	}

@@ -41,6 +41,8 @@ type Env struct {
 	OwnData *owndata.Registry
 	// DownSiblings has the institution's nodes from which the last copy got no answer. It may be nil.
 	DownSiblings *owndata.NodeSet
+	// FreeBytes returns the free space on the disk of the data directory, as of the last second. It may be nil.
+	FreeBytes func() int64
 	// Nodes returns the records of all nodes in the network, including this one.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.

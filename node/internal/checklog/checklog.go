@@ -158,7 +158,7 @@ func (l *Log) Stats(from int64) (total Stats) {
 		if s.Oldest != 0 {
 			total.Oldest = min(s.Oldest, cmp.Or(total.Oldest, math.MaxInt64))
 		}
-		if s.HasRemoved && s.Bytes >= s.FullBytes {
+		if s.HasRemoved && (s.Bytes >= s.FullBytes || s.IsCapped) {
 			removedUntil = max(removedUntil, s.Oldest)
 		}
 	}
