@@ -46,6 +46,9 @@ func (w *workspace) setVelocity(q *Query) {
 	}
 	d := w.checker.config.Dynamics
 	w.addCounterNotes(d)
+	if changes := d.keyChanges.Load(); changes != nil {
+		w.addKeyChangeNote(changes, wants)
+	}
 	w.filledFacts.Moves = true
 	w.warmCounters(d.store)
 	hasPayer := slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return q.Subjects[s.subject].IsPayer() })

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -42,6 +43,40 @@ func TestCountersSurviveKeyRotation(t *testing.T) {
 					now = now.Add(time.Second)
 					checkPayment([]risk.TokenLookup{{Kind: risk.KindPhone, Epoch: 1, Token: risk.Token{100 + otherSubject}}})
 				}
+			}
+		})
+	}
+}
+
+func TestCountsThatANewKeyHasCutShortSaySo(t *testing.T) {
+	const never, hour = 0, int64(time.Hour / time.Millisecond)
+	noon := startTime - startTime%(24*hour) + 36*hour
+	for _, c := range []struct {
+		name, fact               string
+		oldestSince, newestSince int64
+		wantNote                 bool
+	}{
+		{"the first key", "count_24h", never, never, false},
+		{"counts while both keys are in use", "count_24h", never, noon - hour, false},
+		{"counterparties while both keys are in use", "parties_24h", never, noon - hour, true},
+		{"counterparties since the change", "parties_1h", never, noon - 2*hour, false},
+		{"a window that began under the closed key", "count_24h", noon - 2*hour, noon - 2*hour, true},
+		{"a window that began later", "count_1h", noon - 2*hour, noon - 2*hour, false},
+		{"a daily limit on the day of the change", "paid_amount_today", noon - hour, noon - hour, true},
+		{"a daily limit on the next day", "paid_amount_today", noon - 13*hour, noon - 13*hour, false},
+		{"usual amounts after a week", "excess", noon - 7*24*hour, noon - 7*24*hour, true},
+		{"a third key soon after the second", "count_24h", noon - 2*hour, noon - hour, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			now, d := noon, NewVelocityCounters(16)
+			source := "name: one\nutc_offset: '+00:00'\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" +
+				"  - {id: one, phase: in, when: payer." + c.fact + " > 500, advice: deny, reason: {en: One., zh: 一。}}\n"
+			checker := newCountingChecker(t, d, source, &now)
+			d.SetKeyChanges(c.oldestSince, c.newestSince)
+			v := mustCheck(t, checker, newPayment(1, numberedSubject(risk.KindPhone, risk.RolePayer, 1)))
+			hasNote := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == risk.ReasonInput })
+			if hasNote != c.wantNote || v.Advice != risk.Allow {
+				t.Errorf("got %v with the reasons %+v; want allow, and a note: %v", v.Advice, v.Reasons, c.wantNote)
 			}
 		})
 	}

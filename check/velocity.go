@@ -20,9 +20,10 @@ type VelocityCounters struct {
 	subjects  int   // habits that are kept in addition to those of SetMaxHabits
 	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
 
-	isRestoring     atomic.Bool          // saved data is being loaded; see Restore
-	isIncomplete    atomic.Bool          // see SetIncomplete
-	shortageWarning atomic.Pointer[Note] // added to answers; nil if there is enough memory; see FindMemoryShortage
+	isRestoring     atomic.Bool                // saved data is being loaded; see Restore
+	isIncomplete    atomic.Bool                // see SetIncomplete
+	shortageWarning atomic.Pointer[Note]       // added to answers; nil if there is enough memory; see FindMemoryShortage
+	keyChanges      atomic.Pointer[keyChanges] // nil while the first token key is the only one
 }
 
 const (

@@ -33,7 +33,8 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 }
 
 // Decisions calls visit for each page of matching decisions, newest first. It stops at the filter's
-// limit, if any. A page may be empty, because a node scans a bounded number of records per page.
+// limit, if any. A page may be empty, because a node scans a bounded number of records per page. A page's
+// SearchedFromMs covers the pages before it too.
 //
 // next is the cursor after the last page that visit accepted, and can be used to resume even after
 // an error. It is "" if there are no more decisions.
@@ -47,7 +48,10 @@ func (c *Client) Decisions(
 			return apiv1.NewDecisionsClient(conn).ListDecisions(ctx, request)
 		})
 	}
+	var searchedFrom int64
 	next, err = loop.Pages(filter.After, fetch, func(page *apiv1.ListDecisionsResponse) (bool, error) {
+		searchedFrom = max(searchedFrom, page.SearchedFromMs)
+		page.SearchedFromMs = searchedFrom
 		if err := visit(page); err != nil {
 			return false, err
 		}
@@ -60,8 +64,19 @@ func (c *Client) Decisions(
 }
 
 // DecisionSubject builds a subject for a decision filter. field is KIND or ROLE.KIND, such as
-// payee.account. Only keyed hashes of value are sent.
+// payee.account. The subject has only keyed hashes of value. If a token key has been closed, value is sent to
+// the node that supplies the keyring, which makes the hashes of that key.
 func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
+	subject, err := c.hashSubject(ctx, field, value)
+	if err != nil {
+		return nil, err
+	}
+	c.addEarlierTokens(ctx, searchedSubject{value, subject})
+	return subject, nil
+}
+
+// hashSubject returns a subject with the tokens of the open epochs.
+func (c *Client) hashSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
 	subjectType, ok := subjectFields[field]
 	if !ok {
 		return nil, problem.Errorf("%s: unknown kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
@@ -124,24 +139,28 @@ func AmountText(minor int64, code string) string {
 const maxOutcomes = 1_000
 
 // ReportOutcomes tells our nodes how payments ended, and returns one result per outcome. It is
-// idempotent. Personal numbers in notes are masked, and identifiers are sent as keyed hashes. On
-// error, the results cover the outcomes sent so far.
+// idempotent. Personal numbers in notes are masked, and identifiers are sent as keyed hashes, like those of
+// [Client.DecisionSubject]. On error, the results cover the outcomes sent so far.
 func (c *Client) ReportOutcomes(
 	ctx context.Context, outcomes []*apiv1.PaymentOutcome,
 ) (results []*apiv1.PaymentOutcomeResult, err error) {
 	for batch := range slices.Chunk(outcomes, maxOutcomes) {
 		request := &apiv1.ReportOutcomesRequest{}
 		dropReasons := make([]string, len(batch))
+		var searched []searchedSubject
 		for i, o := range batch {
 			if masked := mask.Text(o.Note); masked != o.Note || len(o.Subjects) > 0 {
 				o = proto.CloneOf(o)
 				o.Note = masked
-				if dropReasons[i], err = c.replaceIdentifiers(ctx, o); err != nil {
+				var replaced []searchedSubject
+				if replaced, dropReasons[i], err = c.replaceIdentifiers(ctx, o); err != nil {
 					return results, err
 				}
+				searched = append(searched, replaced...)
 			}
 			request.Outcomes = append(request.Outcomes, o)
 		}
+		c.addEarlierTokens(ctx, searched...)
 		response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ReportOutcomesResponse, error) {
 			return apiv1.NewDecisionsClient(conn).ReportOutcomes(ctx, request)
 		})
@@ -191,7 +210,9 @@ func OutcomesForPayment(
 
 // replaceIdentifiers replaces the identifiers of an outcome with their hashes. It drops invalid
 // identifiers, since the transaction number is usually enough. dropReason explains the drop.
-func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome) (dropReason string, err error) {
+func (c *Client) replaceIdentifiers(
+	ctx context.Context, o *apiv1.PaymentOutcome,
+) (replaced []searchedSubject, dropReason string, err error) {
 	var subjects []*apiv1.Subject
 	for _, s := range o.Subjects {
 		if s.Value == "" {
@@ -202,14 +223,15 @@ func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome
 			}
 			continue
 		}
-		hashedSubject, err := c.DecisionSubject(ctx, strings.TrimPrefix(s.Role+"."+s.Kind, "."), s.Value)
+		hashedSubject, err := c.hashSubject(ctx, strings.TrimPrefix(s.Role+"."+s.Kind, "."), s.Value)
 		if err != nil {
-			return "", err
+			return nil, "", err
 		}
 		subjects = append(subjects, hashedSubject)
+		replaced = append(replaced, searchedSubject{s.Value, hashedSubject})
 	}
 	o.Subjects = subjects
-	return dropReason, nil
+	return replaced, dropReason, nil
 }
 
 // OutcomeFields returns the fields that a column can be mapped to. The date, payer and payee

@@ -533,7 +533,7 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 	}
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		// Decisions from before AdvisedFromMs have been deleted.
-		history.isIncomplete = history.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
+		history.isIncomplete = history.isIncomplete || max(page.AdvisedFromMs, page.SearchedFromMs) > from || len(page.Unreachable) > 0
 		for _, d := range page.Decisions {
 			isUnusual, err := b.isUnusual(ctx, d)
 			if err != nil {

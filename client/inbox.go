@@ -99,6 +99,8 @@ var notSharedReasons = func() map[string]i18n.Text {
 		"rules_changed": i18n.Textf("a change of rules is not about a listing"), "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
 		"payments_stopped": i18n.Textf("the entry is about many payments"), "payments_can_go_on": i18n.Textf("the payments were stopped by rules, not by a listing"), "listings_doubted": i18n.Textf("the entry is about a whole import"), "import_hits_payees": ownReason,
 		"rules_braked": i18n.Textf("a change of rules is not about a listing"), "members_braked": i18n.Textf("a change of rules is not about a listing"), "rule_refuses_good_customers": i18n.Textf("the entry is about a rule, not a listing"),
+		"token_key_new":       i18n.Textf("a new token key is not about a listing"),
+		"token_key_closed":    i18n.Textf("a new token key is not about a listing"),
 		"exceptions_unneeded": i18n.Textf("exceptions are private to your institution"),
 		"own_control_ending":  i18n.Textf("exceptions are private to your institution"),
 		"own_control_ended":   i18n.Textf("exceptions are private to your institution"),

@@ -99,16 +99,10 @@ func (c *Client) ownNodesClient() *Client {
 // FreshKeyring fetches the keyring again, after a new scope or token key has come into use.
 func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	var keys *Keyring
-	var err error
-	nodes := []*Client{c.ownNodesClient()}
-	if c.pinned {
-		nodes = c.trustedNodes(nil)
-	}
-	for _, node := range slices.Backward(nodes) { // in reverse, so that a node the caller selected is tried first
-		if keys, err = node.fetchKeyringAndClose(ctx); err == nil {
-			break
-		}
-	}
+	err := c.askNodeOfKeys(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+		keys, err = fetchKeyring(ctx, conn)
+		return err
+	})
 	if err != nil {
 		return nil, explainNoFailover(err)
 	}
@@ -118,14 +112,21 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	return keys, nil
 }
 
-// fetchKeyringAndClose fetches the keyring from the client's node, and then closes the client.
-func (c *Client) fetchKeyringAndClose(ctx context.Context) (keys *Keyring, err error) {
-	defer c.Close()
-	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		keys, err = fetchKeyring(ctx, conn)
-		return err
-	})
-	return keys, err
+// askNodeOfKeys calls a node that is trusted with token keys and identifiers: the profile's node, or another one
+// of our institution.
+func (c *Client) askNodeOfKeys(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (err error) {
+	nodes := []*Client{c.ownNodesClient()}
+	if c.pinned {
+		nodes = c.trustedNodes(nil)
+	}
+	for _, node := range slices.Backward(nodes) { // in reverse, so that a node the caller selected is tried first
+		err = node.Ask(ctx, call)
+		node.Close()
+		if err == nil {
+			break
+		}
+	}
+	return err
 }
 
 func fetchKeyring(ctx context.Context, conn grpc.ClientConnInterface) (*Keyring, error) {

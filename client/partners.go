@@ -202,7 +202,7 @@ func (c *Client) prepareHoldRequest(
 	if err := ValidMerchant(in.Merchant); err != nil {
 		return nil, err
 	}
-	merchant, err := c.DecisionSubject(ctx, risk.KindMerchant.String(), in.Merchant)
+	merchant, err := c.hashSubject(ctx, risk.KindMerchant.String(), in.Merchant)
 	if err != nil {
 		return nil, fmt.Errorf("merchant: %w", err)
 	}

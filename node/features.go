@@ -26,6 +26,7 @@ import (
 	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/newkey"
 	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/internal/ownlists"
@@ -66,6 +67,7 @@ type features struct {
 	ownLists        *ownlists.Keeper
 	endings         *endings.Keeper
 	identityChecks  *exceptions.IdentityChecks
+	newKey          *newkey.Keeper
 	partners        *partners.Service
 	escrows         *escrows.Service
 	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
@@ -137,6 +139,9 @@ func (n *Node) openFeatures() (err error) {
 	f.endings = endings.New(f.env, f.inbox.Box, n.checker, f.ownLists, endings.ListingsOf(n.store))
 	f.env.FreeBytes = func() int64 { return int64(n.disk.freeBytes.Load()) }
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
+		return err
+	}
+	if err = n.followTokenKeys(); err != nil {
 		return err
 	}
 	if err = f.lookback.UseLog(f.answers.Checks); err != nil {
@@ -242,6 +247,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.trials.Run(ctx) })
 	group.Go(func() error { return f.exceptions.Run(ctx) })
 	group.Go(func() error { return f.endings.Run(ctx) })
+	group.Go(func() error { return f.newKey.Run(ctx) })
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/internal/newkey"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
@@ -73,4 +74,14 @@ func (n *Node) tokenKeyCommitments() (epochs []uint32, commitments [][]byte) {
 // the scopes used by the network's listings and by the institution's own exceptions.
 func (n *Node) newKeys(secrets []TokenKey) *serving.Keys {
 	return serving.NewKeys(secrets, func() []risk.Scope { return n.features.exceptions.ScopesInUse() })
+}
+
+// followTokenKeys opens the feature that tells the institution about a new token key.
+func (n *Node) followTokenKeys() error {
+	f := &n.features
+	f.newKey = &newkey.Keeper{
+		Env: f.env, State: n.store, Checker: n.checker, Inbox: f.inbox.Box, Ready: n.ready,
+		OwnLists: f.ownLists.InForce, CountExceptions: f.exceptions.CountWithoutNewestToken,
+	}
+	return f.newKey.Follow()
 }

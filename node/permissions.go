@@ -242,6 +242,7 @@ var permissions = []Permission{
 	// Each institution sees only the answers to its own checks; see package answers.
 	{"/risknet.v1.Decisions/GetDecision", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Decisions/ListDecisions", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Decisions/FindEarlierTokens", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Decisions/ReportOutcomes", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Decisions/FindPayments", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	{"/risknet.v1.Counts/CountPayments", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},

@@ -68,8 +68,7 @@ func (n *Node) alarms() (messages []string) {
 		loadError(&n.creds.ReloadError),
 		loadError(&n.creds.RefusalError),
 		n.features.exceptions.KeyRotationAlarm(), // a new hashing key disabled some local overrides
-		n.features.ownLists.Alarm(n.keys.Current().Epochs()),
-		n.rules.brake.Alarm(), // a new rule stopped too many legitimate payments and was reverted
+		n.rules.brake.Alarm(),                    // a new rule stopped too many legitimate payments and was reverted
 		n.features.backups.Alarm(),
 		loadError(&n.rules.memory.tooSmallAlarm),
 		loadError(&n.replication.clocks.skewAlarm),

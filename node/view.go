@@ -102,6 +102,9 @@ func (n *Node) refreshKeys() {
 	if err := n.keys.Refresh(n.store); err != nil && n.checker.Age() <= n.cfg.Stale.MaxAge {
 		n.stop(err)
 	}
+	if err := n.features.newKey.Follow(); err != nil {
+		n.log.Error("alarm", "error", err)
+	}
 }
 
 // reloadState reads the whole state. It runs at startup and after a snapshot is installed.

@@ -107,6 +107,8 @@ type NeededFacts struct {
 	Products bool
 	// Today is true if a rule reads the payments since midnight.
 	Today bool
+	// Parties is true if a rule reads a number of counterparties.
+	Parties bool
 }
 
 func (w *NeededFacts) add(set subjects, windows uint8) {
@@ -130,6 +132,7 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 	}
 	w.Any, w.Products, w.Habits, w.StolenCardSigns, w.Windows = w.Any || o.Any, w.Products || o.Products, w.Habits || o.Habits, w.StolenCardSigns || o.StolenCardSigns, w.Windows|o.Windows
 	w.Today = w.Today || o.Today
+	w.Parties = w.Parties || o.Parties
 }
 
 // UTCOffset returns the utc_offset of the program's rule set.

@@ -707,7 +707,10 @@ type CheckRequest struct {
 	// At most 64 facts for the institution's own rules, by name: a whole number, a word or a bool. Each may
 	// also be a text. If one is missing, unreadable or not declared, a reason "input" says so. Send them only
 	// to a node of your own institution.
-	Facts         map[string]*structpb.Value `protobuf:"bytes,9,rep,name=facts,proto3" json:"facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Facts map[string]*structpb.Value `protobuf:"bytes,9,rep,name=facts,proto3" json:"facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The check asks what a payment would be answered, and is no payment itself. It counts nothing and raises no
+	// alert, in any phase and for any purpose. Only its decision_id finds its record. Nodes up to v0.4.0 refuse it.
+	LookUp        bool `protobuf:"varint,10,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -803,6 +806,13 @@ func (x *CheckRequest) GetFacts() map[string]*structpb.Value {
 		return x.Facts
 	}
 	return nil
+}
+
+func (x *CheckRequest) GetLookUp() bool {
+	if x != nil {
+		return x.LookUp
+	}
+	return false
 }
 
 // CheckResponse is a verdict.
@@ -2224,7 +2234,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x14\n" +
-	"\x05token\x18\x04 \x01(\fR\x05token\"\xaa\x03\n" +
+	"\x05token\x18\x04 \x01(\fR\x05token\"\xc3\x03\n" +
 	"\fCheckRequest\x12-\n" +
 	"\apayment\x18\x01 \x01(\v2\x13.risknet.v1.PaymentR\apayment\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
@@ -2236,7 +2246,9 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\vno_subjects\x18\a \x01(\bR\n" +
 	"noSubjects\x12\x12\n" +
 	"\x04past\x18\b \x01(\bR\x04past\x129\n" +
-	"\x05facts\x18\t \x03(\v2#.risknet.v1.CheckRequest.FactsEntryR\x05facts\x1aP\n" +
+	"\x05facts\x18\t \x03(\v2#.risknet.v1.CheckRequest.FactsEntryR\x05facts\x12\x17\n" +
+	"\alook_up\x18\n" +
+	" \x01(\bR\x06lookUp\x1aP\n" +
 	"\n" +
 	"FactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +

@@ -52,7 +52,9 @@ type Decision struct {
 	// Each fact that the own rule set declared, by name. The value is empty if it was missing or unreadable.
 	OwnFacts map[string]string `protobuf:"bytes,13,rep,name=own_facts,json=ownFacts,proto3" json:"own_facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// From the header traceparent of a single check: 32 hex digits.
-	TraceId       string `protobuf:"bytes,14,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
+	TraceId string `protobuf:"bytes,14,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
+	// The check was a look-up. Only GetDecision finds it, and it takes no outcome.
+	LookUp        bool `protobuf:"varint,15,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -183,6 +185,13 @@ func (x *Decision) GetTraceId() string {
 		return x.TraceId
 	}
 	return ""
+}
+
+func (x *Decision) GetLookUp() bool {
+	if x != nil {
+		return x.LookUp
+	}
+	return false
 }
 
 // Facts are what rules could read of some subjects, such as payee.listed.
@@ -776,8 +785,11 @@ type ListDecisionsResponse struct {
 	// The same for answers of allow, and for all others. Zero while none was removed.
 	AllowedFromMs int64 `protobuf:"varint,6,opt,name=allowed_from_ms,json=allowedFromMs,proto3" json:"allowed_from_ms,omitempty"`
 	AdvisedFromMs int64 `protobuf:"varint,7,opt,name=advised_from_ms,json=advisedFromMs,proto3" json:"advised_from_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// If it is not zero, a search by subject is complete only from this time on. Earlier answers were recorded
+	// under a token key for which the subject has no token. Take the highest value of all pages.
+	SearchedFromMs int64 `protobuf:"varint,8,opt,name=searched_from_ms,json=searchedFromMs,proto3" json:"searched_from_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListDecisionsResponse) Reset() {
@@ -859,6 +871,105 @@ func (x *ListDecisionsResponse) GetAdvisedFromMs() int64 {
 	return 0
 }
 
+func (x *ListDecisionsResponse) GetSearchedFromMs() int64 {
+	if x != nil {
+		return x.SearchedFromMs
+	}
+	return 0
+}
+
+// FindEarlierTokensRequest has at most 1,000 subjects.
+type FindEarlierTokensRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// With kind and value. The values are neither stored nor logged.
+	Subjects      []*Subject `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindEarlierTokensRequest) Reset() {
+	*x = FindEarlierTokensRequest{}
+	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindEarlierTokensRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindEarlierTokensRequest) ProtoMessage() {}
+
+func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindEarlierTokensRequest.ProtoReflect.Descriptor instead.
+func (*FindEarlierTokensRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *FindEarlierTokensRequest) GetSubjects() []*Subject {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
+// FindEarlierTokensResponse has one subject for each in the request, in order.
+type FindEarlierTokensResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// With the tokens of each closed key that the node has. A value that cannot be read has none.
+	Subjects      []*Subject `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindEarlierTokensResponse) Reset() {
+	*x = FindEarlierTokensResponse{}
+	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindEarlierTokensResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindEarlierTokensResponse) ProtoMessage() {}
+
+func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindEarlierTokensResponse.ProtoReflect.Descriptor instead.
+func (*FindEarlierTokensResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *FindEarlierTokensResponse) GetSubjects() []*Subject {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
 // ReportOutcomesRequest has at most 1,000 outcomes.
 type ReportOutcomesRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -873,7 +984,7 @@ type ReportOutcomesRequest struct {
 
 func (x *ReportOutcomesRequest) Reset() {
 	*x = ReportOutcomesRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +996,7 @@ func (x *ReportOutcomesRequest) String() string {
 func (*ReportOutcomesRequest) ProtoMessage() {}
 
 func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +1009,7 @@ func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReportOutcomesRequest) GetOutcomes() []*PaymentOutcome {
@@ -932,7 +1043,7 @@ type ReportOutcomesResponse struct {
 
 func (x *ReportOutcomesResponse) Reset() {
 	*x = ReportOutcomesResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -944,7 +1055,7 @@ func (x *ReportOutcomesResponse) String() string {
 func (*ReportOutcomesResponse) ProtoMessage() {}
 
 func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -957,7 +1068,7 @@ func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReportOutcomesResponse) GetResults() []*PaymentOutcomeResult {
@@ -980,7 +1091,7 @@ type PaymentOutcomeResult struct {
 
 func (x *PaymentOutcomeResult) Reset() {
 	*x = PaymentOutcomeResult{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1103,7 @@ func (x *PaymentOutcomeResult) String() string {
 func (*PaymentOutcomeResult) ProtoMessage() {}
 
 func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1116,7 @@ func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentOutcomeResult.ProtoReflect.Descriptor instead.
 func (*PaymentOutcomeResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PaymentOutcomeResult) GetDecisions() uint32 {
@@ -1034,7 +1145,7 @@ type FindPaymentsRequest struct {
 
 func (x *FindPaymentsRequest) Reset() {
 	*x = FindPaymentsRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1157,7 @@ func (x *FindPaymentsRequest) String() string {
 func (*FindPaymentsRequest) ProtoMessage() {}
 
 func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1170,7 @@ func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsRequest.ProtoReflect.Descriptor instead.
 func (*FindPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FindPaymentsRequest) GetTransactionIds() []string {
@@ -1086,7 +1197,7 @@ type FindPaymentsResponse struct {
 
 func (x *FindPaymentsResponse) Reset() {
 	*x = FindPaymentsResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1209,7 @@ func (x *FindPaymentsResponse) String() string {
 func (*FindPaymentsResponse) ProtoMessage() {}
 
 func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1222,7 @@ func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsResponse.ProtoReflect.Descriptor instead.
 func (*FindPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
@@ -1133,7 +1244,7 @@ type FoundPayments struct {
 
 func (x *FoundPayments) Reset() {
 	*x = FoundPayments{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1145,7 +1256,7 @@ func (x *FoundPayments) String() string {
 func (*FoundPayments) ProtoMessage() {}
 
 func (x *FoundPayments) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1158,7 +1269,7 @@ func (x *FoundPayments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundPayments.ProtoReflect.Descriptor instead.
 func (*FoundPayments) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FoundPayments) GetAnswers() []*Decision {
@@ -1180,7 +1291,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xd0\x04\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xe9\x04\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1196,7 +1307,8 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\bproducts\x18\v \x01(\tR\bproducts\x12&\n" +
 	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\x12?\n" +
 	"\town_facts\x18\r \x03(\v2\".risknet.v1.Decision.OwnFactsEntryR\bownFacts\x12\x19\n" +
-	"\btrace_id\x18\x0e \x01(\tR\atraceId\x1a;\n" +
+	"\btrace_id\x18\x0e \x01(\tR\atraceId\x12\x17\n" +
+	"\alook_up\x18\x0f \x01(\bR\x06lookUp\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc1\x05\n" +
@@ -1261,7 +1373,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	" \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\v \x01(\rR\x05limit\x12\x1b\n" +
 	"\tthis_node\x18\f \x01(\bR\bthisNode\x12 \n" +
-	"\vinstitution\x18\r \x01(\tR\vinstitution\"\x8e\x02\n" +
+	"\vinstitution\x18\r \x01(\tR\vinstitution\"\xb8\x02\n" +
 	"\x15ListDecisionsResponse\x122\n" +
 	"\tdecisions\x18\x01 \x03(\v2\x14.risknet.v1.DecisionR\tdecisions\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x19\n" +
@@ -1270,7 +1382,12 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\fkept_from_ms\x18\x05 \x01(\x03R\n" +
 	"keptFromMs\x12&\n" +
 	"\x0fallowed_from_ms\x18\x06 \x01(\x03R\rallowedFromMs\x12&\n" +
-	"\x0fadvised_from_ms\x18\a \x01(\x03R\radvisedFromMs\"\x8e\x01\n" +
+	"\x0fadvised_from_ms\x18\a \x01(\x03R\radvisedFromMs\x12(\n" +
+	"\x10searched_from_ms\x18\b \x01(\x03R\x0esearchedFromMs\"K\n" +
+	"\x18FindEarlierTokensRequest\x12/\n" +
+	"\bsubjects\x18\x01 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\"L\n" +
+	"\x19FindEarlierTokensResponse\x12/\n" +
+	"\bsubjects\x18\x01 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\"\x8e\x01\n" +
 	"\x15ReportOutcomesRequest\x126\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x1a.risknet.v1.PaymentOutcomeR\boutcomes\x12\x1b\n" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +
@@ -1287,12 +1404,13 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\x05found\x18\x01 \x03(\v2\x19.risknet.v1.FoundPaymentsR\x05found\"U\n" +
 	"\rFoundPayments\x12.\n" +
 	"\aanswers\x18\x01 \x03(\v2\x14.risknet.v1.DecisionR\aanswers\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error2\xd2\x02\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error2\xb4\x03\n" +
 	"\tDecisions\x12C\n" +
 	"\vGetDecision\x12\x1e.risknet.v1.GetDecisionRequest\x1a\x14.risknet.v1.Decision\x12T\n" +
 	"\rListDecisions\x12 .risknet.v1.ListDecisionsRequest\x1a!.risknet.v1.ListDecisionsResponse\x12W\n" +
 	"\x0eReportOutcomes\x12!.risknet.v1.ReportOutcomesRequest\x1a\".risknet.v1.ReportOutcomesResponse\x12Q\n" +
-	"\fFindPayments\x12\x1f.risknet.v1.FindPaymentsRequest\x1a .risknet.v1.FindPaymentsResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
+	"\fFindPayments\x12\x1f.risknet.v1.FindPaymentsRequest\x1a .risknet.v1.FindPaymentsResponse\x12`\n" +
+	"\x11FindEarlierTokens\x12$.risknet.v1.FindEarlierTokensRequest\x1a%.risknet.v1.FindEarlierTokensResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
 var (
 	file_risknet_v1_decisions_proto_rawDescOnce sync.Once
@@ -1306,52 +1424,58 @@ func file_risknet_v1_decisions_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_decisions_proto_rawDescData
 }
 
-var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_risknet_v1_decisions_proto_goTypes = []any{
-	(*Decision)(nil),               // 0: risknet.v1.Decision
-	(*Facts)(nil),                  // 1: risknet.v1.Facts
-	(*PaymentOutcome)(nil),         // 2: risknet.v1.PaymentOutcome
-	(*GetDecisionRequest)(nil),     // 3: risknet.v1.GetDecisionRequest
-	(*ListDecisionsRequest)(nil),   // 4: risknet.v1.ListDecisionsRequest
-	(*ListDecisionsResponse)(nil),  // 5: risknet.v1.ListDecisionsResponse
-	(*ReportOutcomesRequest)(nil),  // 6: risknet.v1.ReportOutcomesRequest
-	(*ReportOutcomesResponse)(nil), // 7: risknet.v1.ReportOutcomesResponse
-	(*PaymentOutcomeResult)(nil),   // 8: risknet.v1.PaymentOutcomeResult
-	(*FindPaymentsRequest)(nil),    // 9: risknet.v1.FindPaymentsRequest
-	(*FindPaymentsResponse)(nil),   // 10: risknet.v1.FindPaymentsResponse
-	(*FoundPayments)(nil),          // 11: risknet.v1.FoundPayments
-	nil,                            // 12: risknet.v1.Decision.OwnFactsEntry
-	(*Payment)(nil),                // 13: risknet.v1.Payment
-	(*Subject)(nil),                // 14: risknet.v1.Subject
-	(*CheckResponse)(nil),          // 15: risknet.v1.CheckResponse
+	(*Decision)(nil),                  // 0: risknet.v1.Decision
+	(*Facts)(nil),                     // 1: risknet.v1.Facts
+	(*PaymentOutcome)(nil),            // 2: risknet.v1.PaymentOutcome
+	(*GetDecisionRequest)(nil),        // 3: risknet.v1.GetDecisionRequest
+	(*ListDecisionsRequest)(nil),      // 4: risknet.v1.ListDecisionsRequest
+	(*ListDecisionsResponse)(nil),     // 5: risknet.v1.ListDecisionsResponse
+	(*FindEarlierTokensRequest)(nil),  // 6: risknet.v1.FindEarlierTokensRequest
+	(*FindEarlierTokensResponse)(nil), // 7: risknet.v1.FindEarlierTokensResponse
+	(*ReportOutcomesRequest)(nil),     // 8: risknet.v1.ReportOutcomesRequest
+	(*ReportOutcomesResponse)(nil),    // 9: risknet.v1.ReportOutcomesResponse
+	(*PaymentOutcomeResult)(nil),      // 10: risknet.v1.PaymentOutcomeResult
+	(*FindPaymentsRequest)(nil),       // 11: risknet.v1.FindPaymentsRequest
+	(*FindPaymentsResponse)(nil),      // 12: risknet.v1.FindPaymentsResponse
+	(*FoundPayments)(nil),             // 13: risknet.v1.FoundPayments
+	nil,                               // 14: risknet.v1.Decision.OwnFactsEntry
+	(*Payment)(nil),                   // 15: risknet.v1.Payment
+	(*Subject)(nil),                   // 16: risknet.v1.Subject
+	(*CheckResponse)(nil),             // 17: risknet.v1.CheckResponse
 }
 var file_risknet_v1_decisions_proto_depIdxs = []int32{
-	13, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
-	14, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
-	15, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
+	15, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
+	16, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
+	17, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
 	1,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
 	2,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
-	12, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
-	14, // 6: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
-	14, // 7: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
+	14, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
+	16, // 6: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
+	16, // 7: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
 	0,  // 8: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
-	2,  // 9: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
-	8,  // 10: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
-	11, // 11: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
-	0,  // 12: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
-	3,  // 13: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
-	4,  // 14: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
-	6,  // 15: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
-	9,  // 16: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
-	0,  // 17: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
-	5,  // 18: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
-	7,  // 19: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
-	10, // 20: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
-	17, // [17:21] is the sub-list for method output_type
-	13, // [13:17] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	16, // 9: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
+	16, // 10: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
+	2,  // 11: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
+	10, // 12: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
+	13, // 13: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
+	0,  // 14: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
+	3,  // 15: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
+	4,  // 16: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
+	8,  // 17: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
+	11, // 18: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
+	6,  // 19: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
+	0,  // 20: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
+	5,  // 21: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
+	9,  // 22: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
+	12, // 23: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
+	7,  // 24: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
+	20, // [20:25] is the sub-list for method output_type
+	15, // [15:20] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_decisions_proto_init() }
@@ -1366,7 +1490,7 @@ func file_risknet_v1_decisions_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_decisions_proto_rawDesc), len(file_risknet_v1_decisions_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

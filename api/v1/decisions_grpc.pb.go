@@ -21,10 +21,11 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Decisions_GetDecision_FullMethodName    = "/risknet.v1.Decisions/GetDecision"
-	Decisions_ListDecisions_FullMethodName  = "/risknet.v1.Decisions/ListDecisions"
-	Decisions_ReportOutcomes_FullMethodName = "/risknet.v1.Decisions/ReportOutcomes"
-	Decisions_FindPayments_FullMethodName   = "/risknet.v1.Decisions/FindPayments"
+	Decisions_GetDecision_FullMethodName       = "/risknet.v1.Decisions/GetDecision"
+	Decisions_ListDecisions_FullMethodName     = "/risknet.v1.Decisions/ListDecisions"
+	Decisions_ReportOutcomes_FullMethodName    = "/risknet.v1.Decisions/ReportOutcomes"
+	Decisions_FindPayments_FullMethodName      = "/risknet.v1.Decisions/FindPayments"
+	Decisions_FindEarlierTokens_FullMethodName = "/risknet.v1.Decisions/FindEarlierTokens"
 )
 
 // DecisionsClient is the client API for Decisions service.
@@ -44,6 +45,9 @@ type DecisionsClient interface {
 	// FindPayments is how the nodes of an institution ask each other which answers have some
 	// payment numbers: one number may be that of several payments.
 	FindPayments(ctx context.Context, in *FindPaymentsRequest, opts ...grpc.CallOption) (*FindPaymentsResponse, error)
+	// FindEarlierTokens gives the tokens that identifiers had under closed token keys. A caller that makes its
+	// tokens itself needs them to find earlier answers, because Keyring gives no closed key.
+	FindEarlierTokens(ctx context.Context, in *FindEarlierTokensRequest, opts ...grpc.CallOption) (*FindEarlierTokensResponse, error)
 }
 
 type decisionsClient struct {
@@ -94,6 +98,16 @@ func (c *decisionsClient) FindPayments(ctx context.Context, in *FindPaymentsRequ
 	return out, nil
 }
 
+func (c *decisionsClient) FindEarlierTokens(ctx context.Context, in *FindEarlierTokensRequest, opts ...grpc.CallOption) (*FindEarlierTokensResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FindEarlierTokensResponse)
+	err := c.cc.Invoke(ctx, Decisions_FindEarlierTokens_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // DecisionsServer is the server API for Decisions service.
 // All implementations must embed UnimplementedDecisionsServer
 // for forward compatibility.
@@ -111,6 +125,9 @@ type DecisionsServer interface {
 	// FindPayments is how the nodes of an institution ask each other which answers have some
 	// payment numbers: one number may be that of several payments.
 	FindPayments(context.Context, *FindPaymentsRequest) (*FindPaymentsResponse, error)
+	// FindEarlierTokens gives the tokens that identifiers had under closed token keys. A caller that makes its
+	// tokens itself needs them to find earlier answers, because Keyring gives no closed key.
+	FindEarlierTokens(context.Context, *FindEarlierTokensRequest) (*FindEarlierTokensResponse, error)
 	mustEmbedUnimplementedDecisionsServer()
 }
 
@@ -132,6 +149,9 @@ func (UnimplementedDecisionsServer) ReportOutcomes(context.Context, *ReportOutco
 }
 func (UnimplementedDecisionsServer) FindPayments(context.Context, *FindPaymentsRequest) (*FindPaymentsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method FindPayments not implemented")
+}
+func (UnimplementedDecisionsServer) FindEarlierTokens(context.Context, *FindEarlierTokensRequest) (*FindEarlierTokensResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FindEarlierTokens not implemented")
 }
 func (UnimplementedDecisionsServer) mustEmbedUnimplementedDecisionsServer() {}
 func (UnimplementedDecisionsServer) testEmbeddedByValue()                   {}
@@ -226,6 +246,24 @@ func _Decisions_FindPayments_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Decisions_FindEarlierTokens_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FindEarlierTokensRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DecisionsServer).FindEarlierTokens(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Decisions_FindEarlierTokens_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DecisionsServer).FindEarlierTokens(ctx, req.(*FindEarlierTokensRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Decisions_ServiceDesc is the grpc.ServiceDesc for Decisions service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -248,6 +286,10 @@ var Decisions_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FindPayments",
 			Handler:    _Decisions_FindPayments_Handler,
+		},
+		{
+			MethodName: "FindEarlierTokens",
+			Handler:    _Decisions_FindEarlierTokens_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -172,6 +172,8 @@ type InboxEntry struct {
 	// own_control_ended: count of them have ended, the last at due_ms.
 	// rule_refuses_good_customers: at the hub, most payments that a rule refuses are of good customers.
 	// purposes_changed: the hub has changed the purposes for which the institution may use the shared data.
+	// token_key_new: the hub has opened an epoch, so lists must be imported again. token_key_closed: own lists or
+	// exceptions no longer act, because their epoch is closed.
 	// auditor_key_new: an auditor has a new sealing key, for which complaints and closed days are encrypted.
 	// partner_suspended, partner_exited, partner_resumed: the hub has changed the stage of another institution.
 	// link_asked: does a merchant's number belong to a case? link_passed to the hub, link_entered, link_refused, link_ended.
@@ -286,6 +288,8 @@ type InboxEntry struct {
 	Steps []*ConflictingStep `protobuf:"bytes,90,rep,name=steps,proto3" json:"steps,omitempty"`
 	// Of own_control_ending and own_control_ended.
 	Ending *OwnEnding `protobuf:"bytes,93,opt,name=ending,proto3" json:"ending,omitempty"`
+	// Of token_key_new and token_key_closed.
+	TokenKey *TokenKeyChange `protobuf:"bytes,92,opt,name=token_key,json=tokenKey,proto3" json:"token_key,omitempty"`
 	// Of data_lost and data_restored.
 	Loss *DataLoss `protobuf:"bytes,95,opt,name=loss,proto3" json:"loss,omitempty"`
 	// Of own_rules_braked: the id of the set. Of own_rules_lost: the one that lost; steps has it and the winner.
@@ -723,6 +727,13 @@ func (x *InboxEntry) GetEnding() *OwnEnding {
 	return nil
 }
 
+func (x *InboxEntry) GetTokenKey() *TokenKeyChange {
+	if x != nil {
+		return x.TokenKey
+	}
+	return nil
+}
+
 func (x *InboxEntry) GetLoss() *DataLoss {
 	if x != nil {
 		return x.Loss
@@ -735,6 +746,68 @@ func (x *InboxEntry) GetOwnRules() string {
 		return x.OwnRules
 	}
 	return ""
+}
+
+// TokenKeyChange says which of an institution's own lists and exceptions have only tokens of an earlier key.
+type TokenKeyChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first epoch whose tokens they lack.
+	Epoch         uint32     `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	OwnLists      []*OwnList `protobuf:"bytes,2,rep,name=own_lists,json=ownLists,proto3" json:"own_lists,omitempty"`
+	Exceptions    uint64     `protobuf:"varint,3,opt,name=exceptions,proto3" json:"exceptions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TokenKeyChange) Reset() {
+	*x = TokenKeyChange{}
+	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TokenKeyChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TokenKeyChange) ProtoMessage() {}
+
+func (x *TokenKeyChange) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TokenKeyChange.ProtoReflect.Descriptor instead.
+func (*TokenKeyChange) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TokenKeyChange) GetEpoch() uint32 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *TokenKeyChange) GetOwnLists() []*OwnList {
+	if x != nil {
+		return x.OwnLists
+	}
+	return nil
+}
+
+func (x *TokenKeyChange) GetExceptions() uint64 {
+	if x != nil {
+		return x.Exceptions
+	}
+	return 0
 }
 
 // DataLoss says which of an institution's own data a node lacks.
@@ -757,7 +830,7 @@ type DataLoss struct {
 
 func (x *DataLoss) Reset() {
 	*x = DataLoss{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +842,7 @@ func (x *DataLoss) String() string {
 func (*DataLoss) ProtoMessage() {}
 
 func (x *DataLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +855,7 @@ func (x *DataLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataLoss.ProtoReflect.Descriptor instead.
 func (*DataLoss) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DataLoss) GetNode() string {
@@ -842,7 +915,7 @@ type OwnEnding struct {
 
 func (x *OwnEnding) Reset() {
 	*x = OwnEnding{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -854,7 +927,7 @@ func (x *OwnEnding) String() string {
 func (*OwnEnding) ProtoMessage() {}
 
 func (x *OwnEnding) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -867,7 +940,7 @@ func (x *OwnEnding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnEnding.ProtoReflect.Descriptor instead.
 func (*OwnEnding) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OwnEnding) GetControl() string {
@@ -934,7 +1007,7 @@ type ConflictingStep struct {
 
 func (x *ConflictingStep) Reset() {
 	*x = ConflictingStep{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +1019,7 @@ func (x *ConflictingStep) String() string {
 func (*ConflictingStep) ProtoMessage() {}
 
 func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +1032,7 @@ func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConflictingStep.ProtoReflect.Descriptor instead.
 func (*ConflictingStep) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ConflictingStep) GetWhat() string {
@@ -1008,7 +1081,7 @@ type HandleEntryRequest struct {
 
 func (x *HandleEntryRequest) Reset() {
 	*x = HandleEntryRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1093,7 @@ func (x *HandleEntryRequest) String() string {
 func (*HandleEntryRequest) ProtoMessage() {}
 
 func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1106,7 @@ func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandleEntryRequest.ProtoReflect.Descriptor instead.
 func (*HandleEntryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *HandleEntryRequest) GetId() string {
@@ -1093,7 +1166,7 @@ type WatchSubjectsRequest struct {
 
 func (x *WatchSubjectsRequest) Reset() {
 	*x = WatchSubjectsRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1178,7 @@ func (x *WatchSubjectsRequest) String() string {
 func (*WatchSubjectsRequest) ProtoMessage() {}
 
 func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1191,7 @@ func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsRequest.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WatchSubjectsRequest) GetAnew() bool {
@@ -1159,7 +1232,7 @@ type WatchSubjectsResponse struct {
 
 func (x *WatchSubjectsResponse) Reset() {
 	*x = WatchSubjectsResponse{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1244,7 @@ func (x *WatchSubjectsResponse) String() string {
 func (*WatchSubjectsResponse) ProtoMessage() {}
 
 func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1257,7 @@ func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsResponse.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WatchSubjectsResponse) GetWatched() uint64 {
@@ -1211,7 +1284,7 @@ type InboxRecord struct {
 
 func (x *InboxRecord) Reset() {
 	*x = InboxRecord{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1296,7 @@ func (x *InboxRecord) String() string {
 func (*InboxRecord) ProtoMessage() {}
 
 func (x *InboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1309,7 @@ func (x *InboxRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxRecord.ProtoReflect.Descriptor instead.
 func (*InboxRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InboxRecord) GetEntry() *InboxEntry {
@@ -1279,14 +1352,14 @@ var File_risknet_v1_inbox_proto protoreflect.FileDescriptor
 const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\n" +
 	"\x16risknet/v1/inbox.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\x1a\x16risknet/v1/links.proto\x1a\x17risknet/v1/trials.proto\"V\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\x1a\x16risknet/v1/links.proto\x1a\x19risknet/v1/ownlists.proto\x1a\x17risknet/v1/trials.proto\"V\n" +
 	"\x10ListInboxRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xae\r\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xe7\r\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1351,9 +1424,16 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\rmerchant_link\x18P \x01(\v2\x18.risknet.v1.MerchantLinkR\fmerchantLink\x12\x17\n" +
 	"\ais_link\x18Q \x01(\bR\x06isLink\x121\n" +
 	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\x12-\n" +
-	"\x06ending\x18] \x01(\v2\x15.risknet.v1.OwnEndingR\x06ending\x12(\n" +
+	"\x06ending\x18] \x01(\v2\x15.risknet.v1.OwnEndingR\x06ending\x127\n" +
+	"\ttoken_key\x18\\ \x01(\v2\x1a.risknet.v1.TokenKeyChangeR\btokenKey\x12(\n" +
 	"\x04loss\x18_ \x01(\v2\x14.risknet.v1.DataLossR\x04loss\x12\x1b\n" +
-	"\town_rules\x18` \x01(\tR\bownRules\"\xaa\x01\n" +
+	"\town_rules\x18` \x01(\tR\bownRules\"x\n" +
+	"\x0eTokenKeyChange\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\rR\x05epoch\x120\n" +
+	"\town_lists\x18\x02 \x03(\v2\x13.risknet.v1.OwnListR\bownLists\x12\x1e\n" +
+	"\n" +
+	"exceptions\x18\x03 \x01(\x04R\n" +
+	"exceptions\"\xaa\x01\n" +
 	"\bDataLoss\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05kinds\x18\x02 \x03(\tR\x05kinds\x12&\n" +
@@ -1414,45 +1494,49 @@ func file_risknet_v1_inbox_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_inbox_proto_rawDescData
 }
 
-var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*ListInboxRequest)(nil),      // 0: risknet.v1.ListInboxRequest
 	(*ListInboxResponse)(nil),     // 1: risknet.v1.ListInboxResponse
 	(*InboxEntry)(nil),            // 2: risknet.v1.InboxEntry
-	(*DataLoss)(nil),              // 3: risknet.v1.DataLoss
-	(*OwnEnding)(nil),             // 4: risknet.v1.OwnEnding
-	(*ConflictingStep)(nil),       // 5: risknet.v1.ConflictingStep
-	(*HandleEntryRequest)(nil),    // 6: risknet.v1.HandleEntryRequest
-	(*WatchSubjectsRequest)(nil),  // 7: risknet.v1.WatchSubjectsRequest
-	(*WatchSubjectsResponse)(nil), // 8: risknet.v1.WatchSubjectsResponse
-	(*InboxRecord)(nil),           // 9: risknet.v1.InboxRecord
-	(*AskedToken)(nil),            // 10: risknet.v1.AskedToken
-	(*Refusals)(nil),              // 11: risknet.v1.Refusals
-	(*MerchantLink)(nil),          // 12: risknet.v1.MerchantLink
+	(*TokenKeyChange)(nil),        // 3: risknet.v1.TokenKeyChange
+	(*DataLoss)(nil),              // 4: risknet.v1.DataLoss
+	(*OwnEnding)(nil),             // 5: risknet.v1.OwnEnding
+	(*ConflictingStep)(nil),       // 6: risknet.v1.ConflictingStep
+	(*HandleEntryRequest)(nil),    // 7: risknet.v1.HandleEntryRequest
+	(*WatchSubjectsRequest)(nil),  // 8: risknet.v1.WatchSubjectsRequest
+	(*WatchSubjectsResponse)(nil), // 9: risknet.v1.WatchSubjectsResponse
+	(*InboxRecord)(nil),           // 10: risknet.v1.InboxRecord
+	(*AskedToken)(nil),            // 11: risknet.v1.AskedToken
+	(*Refusals)(nil),              // 12: risknet.v1.Refusals
+	(*MerchantLink)(nil),          // 13: risknet.v1.MerchantLink
+	(*OwnList)(nil),               // 14: risknet.v1.OwnList
 }
 var file_risknet_v1_inbox_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
-	10, // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
-	11, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
-	12, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
-	5,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
-	4,  // 5: risknet.v1.InboxEntry.ending:type_name -> risknet.v1.OwnEnding
-	3,  // 6: risknet.v1.InboxEntry.loss:type_name -> risknet.v1.DataLoss
-	10, // 7: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
-	2,  // 8: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
-	0,  // 9: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
-	0,  // 10: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
-	6,  // 11: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
-	7,  // 12: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
-	1,  // 13: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
-	2,  // 14: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
-	2,  // 15: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
-	8,  // 16: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
-	13, // [13:17] is the sub-list for method output_type
-	9,  // [9:13] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	11, // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
+	12, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
+	13, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
+	6,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
+	5,  // 5: risknet.v1.InboxEntry.ending:type_name -> risknet.v1.OwnEnding
+	3,  // 6: risknet.v1.InboxEntry.token_key:type_name -> risknet.v1.TokenKeyChange
+	4,  // 7: risknet.v1.InboxEntry.loss:type_name -> risknet.v1.DataLoss
+	14, // 8: risknet.v1.TokenKeyChange.own_lists:type_name -> risknet.v1.OwnList
+	11, // 9: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
+	2,  // 10: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
+	0,  // 11: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
+	0,  // 12: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
+	7,  // 13: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
+	8,  // 14: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
+	1,  // 15: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
+	2,  // 16: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
+	2,  // 17: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
+	9,  // 18: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
+	15, // [15:19] is the sub-list for method output_type
+	11, // [11:15] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_inbox_proto_init() }
@@ -1462,6 +1546,7 @@ func file_risknet_v1_inbox_proto_init() {
 	}
 	file_risknet_v1_check_proto_init()
 	file_risknet_v1_links_proto_init()
+	file_risknet_v1_ownlists_proto_init()
 	file_risknet_v1_trials_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1469,7 +1554,7 @@ func file_risknet_v1_inbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_inbox_proto_rawDesc), len(file_risknet_v1_inbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -6,6 +6,7 @@
 //
 //	open.go          opens the logs in which answers are recorded
 //	service.go       searches all nodes
+//	closedkeys.go    makes the tokens of closed token keys for a search
 //	merchants.go     finds the answers about given payments or a given subject
 //	lateranswers.go  finds payments that were checked again later
 //	outcomes.go      records outcomes at all nodes

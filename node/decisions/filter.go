@@ -36,6 +36,7 @@ type Filter struct {
 	limit         int
 	requiredTexts [][]byte // substrings that every matching record contains
 	tokens        [][]byte // hashes of the subject; a record must contain one
+	keys          searchedKeys
 }
 
 // noOutcome is the filter's value for payments without a reported outcome.
@@ -66,6 +67,7 @@ func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, 
 	for _, t := range req.Subject.GetTokens() {
 		f.tokens = append(f.tokens, t.Token)
 	}
+	f.keys = searchedKeysOf(req.Subject)
 	return f, nil
 }
 
@@ -115,14 +117,17 @@ func validateSubject(subject *apiv1.Subject) error {
 // includesAllowed reports whether "allow" answers can match.
 func (f *Filter) includesAllowed() bool { return f.advice <= risk.Allow }
 
-// mayMatch is a prefilter on the encoded record, ten times as fast as decoding it. It returns false
-// if the record lacks a required substring or contains none of the tokens.
-func (f *Filter) mayMatch(record []byte) bool {
+// hasRequiredTexts and mayHaveSubject are prefilters on the encoded record, ten times as fast as decoding it.
+func (f *Filter) hasRequiredTexts(record []byte) bool {
 	for _, text := range f.requiredTexts {
 		if !bytes.Contains(record, text) {
 			return false
 		}
 	}
+	return true
+}
+
+func (f *Filter) mayHaveSubject(record []byte) bool {
 	return len(f.tokens) == 0 || slices.ContainsFunc(f.tokens, func(t []byte) bool { return bytes.Contains(record, t) })
 }
 

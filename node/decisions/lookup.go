@@ -196,6 +196,7 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 		response.AllowedFromMs = retainedSince(a.logs.Allowed)
 	}
 	response.KeptFromMs = max(response.AllowedFromMs, response.AdvisedFromMs)
+	response.SearchedFromMs = s.searchedFrom
 	CutPage(response, f.limit)
 	for _, d := range response.Decisions {
 		if err := a.addOutcomes(ctx, d); err != nil {
@@ -221,12 +222,20 @@ type search struct {
 	found   []*apiv1.Decision
 	next    string // cursor of the next page
 	err     error  // error from add
+
+	searchedFrom int64 // an answer just before this time was recorded under another token key
 }
 
 // add appends the record's decision to s.found if the decision matches the filter.
-func (s *search) add(ctx context.Context, record []byte) {
+func (s *search) add(ctx context.Context, recordTime int64, record []byte) {
 	s.budget--
-	if !s.mayMatch(record) {
+	if !s.hasRequiredTexts(record) {
+		return
+	}
+	if !s.mayHaveSubject(record) {
+		if recordTime >= s.searchedFrom && s.keys.cannotMatch(record) {
+			s.searchedFrom = recordTime + 1
+		}
 		return
 	}
 	s.budget -= decodeCost
@@ -260,9 +269,9 @@ func newestFirst(a, b *apiv1.Decision) int { return strings.Compare(b.Id, a.Id) 
 func (s *search) findByKey(ctx context.Context, key uint64, from, to int64) (isComplete bool, err error) {
 	recordCount := 0
 	for _, log := range s.logs {
-		err := log.FindBetween(ctx, key, from, to, func(_ recordlog.Position, _ int64, record []byte) bool {
+		err := log.FindBetween(ctx, key, from, to, func(_ recordlog.Position, recordTime int64, record []byte) bool {
 			recordCount++
-			s.add(ctx, record)
+			s.add(ctx, recordTime, record)
 			return s.err == nil && recordCount < maxRecordsPerKey
 		})
 		if err = cmp.Or(err, s.err); err != nil {
@@ -324,6 +333,7 @@ func (s *search) findNewestFirst(ctx context.Context) error {
 			continue
 		}
 		s.found = append(s.found, window.found...)
+		s.searchedFrom = window.searchedFrom
 		to = from
 		switch {
 		case to <= oldest:
@@ -359,11 +369,11 @@ func (s *search) oldestTime() int64 {
 // stoppedAt equals from. If the work budget runs out, stoppedAt is later than from, and the window
 // must be discarded.
 func (s *search) readWindow(ctx context.Context, from, to int64) (window *search, stoppedAt int64, err error) {
-	window = &search{Filter: s.Filter, archive: s.archive, budget: maxWindowWork}
+	window = &search{Filter: s.Filter, archive: s.archive, budget: maxWindowWork, searchedFrom: s.searchedFrom}
 	stoppedAt = from
 	for _, log := range s.logs {
 		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
-			window.add(ctx, record)
+			window.add(ctx, recordTime, record)
 			if window.budget <= 0 && to-from > 1 {
 				stoppedAt = max(from+1, min(recordTime, to-1))
 			}

@@ -64,6 +64,9 @@ type Payment struct {
 
 func (p *Payment) readsCounts() bool { return p.Windows != 0 || p.ReadsToday }
 
+// Midnight returns the start of the day on which the payment counts.
+func (p *Payment) Midnight() int64 { return p.midnightBefore(p.At) }
+
 // midnightBefore returns the start of the day that contains the time at.
 func (p *Payment) midnightBefore(at int64) int64 {
 	return at - (at+int64(p.UTCOffsetMinutes)*minute)%day

@@ -471,6 +471,18 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
+		name: "token_key_closed", topic: otherTopic,
+		singular: web.Phrase("Own lists or exceptions no longer act, because their token key is closed"),
+		plural:   web.Phrase("Own lists or exceptions no longer act, because their token key is closed"),
+		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
+		name: "token_key_new", topic: otherTopic,
+		singular: web.Phrase("The token key is being replaced, so import your lists again"),
+		plural:   web.Phrase("The token key is being replaced, so import your lists again"),
+		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
+	{
 		name: "auditor_key_new", topic: otherTopic,
 		singular: web.Phrase("An auditor has a new sealing key"),
 		plural:   web.Phrase("%d auditors have new sealing keys"),

@@ -101,6 +101,7 @@ type decisionResults struct {
 
 func (h *Handlers) findDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest) (results decisionResults, err error) {
 	results.lastResponse = &apiv1.ListDecisionsResponse{}
+	request.Subject = pc.SearchedSubject(request.Subject)
 	results.next, err = h.Node.Decisions(pc.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			results.rows = append(results.rows, NewDecisionRow(d))
@@ -162,6 +163,9 @@ func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, 
 	if results.lastResponse.LeftOut > 0 {
 		gaps = append(gaps,
 			pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
+	}
+	if from := results.lastResponse.SearchedFromMs; from > 0 {
+		gaps = append(gaps, pc.OtherKeyCaveat(from))
 	}
 	// Decisions that allowed a payment can have their own retention period.
 	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
@@ -251,6 +255,9 @@ func (h *Handlers) decisionsCSV(pc *web.Page) error {
 	name := "decisions"
 	if results.next != "" {
 		name = "decisions-newest-10000"
+	}
+	if from := results.lastResponse.SearchedFromMs; from > 0 {
+		name += "-incomplete-until-" + time.UnixMilli(from).Format(time.DateOnly)
 	}
 	return table.SendCSV(name)
 }

@@ -39,6 +39,7 @@ type activity struct {
 	holds           []*apiv1.Hold // requests to withhold the money for these payments
 	exceptions      []*apiv1.Override
 	errs            []error
+	searchedFrom    int64 // see ListDecisionsResponse.SearchedFromMs
 }
 
 // stoppedCounts counts one day's stopped payments, grouped by the advice they received.
@@ -83,6 +84,7 @@ func (h *Handlers) readActivity(ctx context.Context, subject *apiv1.Subject) *ac
 	today := web.StartOfDay(wallclock.Now())
 	nextPage, err := h.Node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments),
 		func(page *apiv1.ListDecisionsResponse) error {
+			result.searchedFrom = page.SearchedFromMs
 			for _, decision := range page.Decisions {
 				result.add(decision, today)
 				orderIDs[decision.Payment.GetTransactionId()] = true

@@ -341,14 +341,14 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 	if err != nil {
 		return nil, err
 	}
-	stopped, hasMore := 0, false
-	if h.canSeePayments() && (isLikely || len(found) > 0) {
-		stopped, hasMore = h.countStopped(pc.Context(), s)
-	}
 	if !isLikely && len(found) == 0 {
 		return nil, nil
 	}
 	h.RememberIdentifier(s, text)
+	stopped, hasMore := 0, false
+	if h.canSeePayments() {
+		stopped, hasMore = h.countStopped(pc.Context(), pc.SearchedSubject(s))
+	}
 	result := searchHit{
 		Badge:      pc.Translate("{searchfind}not listed"),
 		BadgeClass: "badge",
@@ -394,9 +394,10 @@ func (h *Handlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, h
 	defer cancel()
 	next, err := h.Node.Decisions(ctx, stoppedPaymentsRequest(s, 100), func(page *apiv1.ListDecisionsResponse) error {
 		n += len(page.Decisions)
+		hasMore = page.SearchedFromMs > 0
 		return nil
 	})
-	return n, next != "" || err != nil
+	return n, hasMore || next != "" || err != nil
 }
 
 func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisionsRequest {

@@ -90,7 +90,7 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 	}
 	waitForActivity := func(time.Duration) (*activity, int64) { return nil, 0 }
 	if page.CanSeePayments {
-		waitForActivity = h.startReadingActivity(subject) // runs while the listings are fetched
+		waitForActivity = h.startReadingActivity(pc.SearchedSubject(subject)) // runs while the listings are fetched
 	}
 	found, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
 	if err != nil {
@@ -258,6 +258,9 @@ func (h *Handlers) addActivity(pc *web.Page, page *subjectPageView, subjectActiv
 		if err != nil {
 			page.Errors = append(page.Errors, pc.ExplainError(err))
 		}
+	}
+	if from := subjectActivity.searchedFrom; from > 0 {
+		page.Errors = append(page.Errors, &web.ErrorView{Text: pc.OtherKeyCaveat(from)})
 	}
 	query := url.Values{"subject": {page.EncodedSubject}, "advice": {risk.StepUp.String()}}
 	for _, decision := range subjectActivity.newestDecisions {

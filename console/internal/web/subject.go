@@ -73,7 +73,7 @@ func ParseSubject(text string) (*apiv1.Subject, error) {
 		epoch, digits, _ := strings.Cut(part, ".")
 		number, err := strconv.ParseUint(epoch, 10, 32)
 		token, hexErr := hex.DecodeString(digits)
-		if err != nil || hexErr != nil || len(token) != tokenBytes || len(s.Tokens) == risk.MaxSubjects {
+		if err != nil || hexErr != nil || len(token) != tokenBytes || len(s.Tokens) == risk.MaxTokenLookups {
 			return nil, ErrInvalidSubject
 		}
 		s.Tokens = append(s.Tokens, &apiv1.AskedToken{Epoch: uint32(number), Token: token})

@@ -175,6 +175,8 @@ var inboxWordsInChinese = map[string]string{
 	"rules_braked":                "新规则已退回上一版",
 	"own_rules_braked":            "自有规则已退回上一版",
 	"own_rules_lost":              "自有规则集已被覆盖",
+	"token_key_new":               "令牌密钥已更换",
+	"token_key_closed":            "自有名单或例外已随旧密钥失效",
 	"members_braked":              "新规则集误拦正常交易",
 	"rule_refuses_good_customers": "规则拦截的多为正常客户",
 	"payments_passed":             "已通过交易的收款方现被列入名单",

@@ -2,6 +2,7 @@ package checklog
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
@@ -53,4 +54,15 @@ func AppendKeys(keys []uint64, record []byte) []uint64 {
 	addToken := func(lookup risk.TokenLookup) { keys = append(keys, TokenKey(lookup.Token)) }
 	readSubjects(record, func(store.NoteSubject) {}, addToken)
 	return keys
+}
+
+// HasOnlyOtherEpochs reports whether the check of a record has tokens of a kind, but none of one of the epochs.
+// The record must be one for which [IsFor] is true.
+func HasOnlyOtherEpochs(record []byte, kind risk.Kind, epochs []risk.Epoch) bool {
+	var hasKind, hasEpoch bool
+	readSubjects(record, func(store.NoteSubject) {}, func(lookup risk.TokenLookup) {
+		hasKind = hasKind || lookup.Kind == kind
+		hasEpoch = hasEpoch || slices.Contains(epochs, lookup.Epoch)
+	})
+	return hasKind && !hasEpoch
 }

@@ -5,7 +5,6 @@ package ownlists
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -163,10 +162,5 @@ func (k *Keeper) CountBefore(epoch risk.Epoch) (count uint64) {
 	return count
 }
 
-// Alarm returns an error if an import was made with a token key that is closed.
-func (k *Keeper) Alarm(oldest, _ risk.Epoch) error {
-	if k.CountBefore(oldest) == 0 {
-		return nil
-	}
-	return errors.New("own exceptions have no effect any more: an own list was imported with a token key that is closed; import it again with --only-here and --sync")
-}
+// InForce returns the imports in force, the oldest first. They must not be changed.
+func (k *Keeper) InForce() []*apiv1.OwnList { return k.inForce() }

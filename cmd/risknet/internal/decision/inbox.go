@@ -79,8 +79,9 @@ type inboxJSON struct {
 
 	Escrow string `json:"escrow,omitempty"`
 
-	Control     string `json:"control,omitempty"`      // what ends by time: own_list, here or exceptions
-	ControlName string `json:"control_name,omitempty"` // the list's source, or an exception's comment
+	Control     string        `json:"control,omitempty"`      // what ends by time: own_list, here or exceptions
+	ControlName string        `json:"control_name,omitempty"` // the list's source, or an exception's comment
+	TokenKey    *tokenKeyJSON `json:"token_key,omitempty"`
 
 	Group     string `json:"group,omitempty"` // id of a group of holds
 	GroupSize uint32 `json:"group_size,omitempty"`
@@ -163,6 +164,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Escrow:          e.Escrow,
 		Control:         e.Ending.GetControl(),
 		ControlName:     e.Ending.GetName(),
+		TokenKey:        newTokenKeyJSON(e.TokenKey),
 		Refusals:        shared.NewRefusalsJSON(e.Refusals),
 		Link:            shared.NewLinkJSON(e.MerchantLink, names),
 		texts:           explain.Entry(e),

@@ -78,6 +78,8 @@ type decisionsJSON struct {
 	KeptFrom    string         `json:"kept_from"`
 	AllowedFrom string         `json:"allowed_from"` // start of retention for "allow" answers
 	AdvisedFrom string         `json:"advised_from"` // start of retention for stricter answers
+
+	SearchedFrom string `json:"searched_from,omitempty"` // earlier answers have a token key that the node lacks
 }
 
 func newDecisionListCommand() *cobra.Command {
@@ -143,6 +145,8 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		KeptFrom:    cli.TimeText(lastPage.KeptFromMs),
 		AllowedFrom: cli.TimeText(lastPage.AllowedFromMs),
 		AdvisedFrom: cli.TimeText(lastPage.AdvisedFromMs),
+
+		SearchedFrom: cli.TimeText(lastPage.SearchedFromMs),
 	}
 	for _, d := range decisions {
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))

@@ -19,6 +19,10 @@ func NoteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse,
 		cli.Note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
 			i18n.Count(int(page.LeftOut), "answer"))
 	}
+	if page.SearchedFromMs > 0 {
+		cli.Note(cmd, "the search is complete only from %s on, because your node lacks the token key of earlier answers; add the hub's line for that epoch to its token.keys, and restart it",
+			cli.LocalTime(page.SearchedFromMs))
+	}
 	if retentionText := decisionRetentionText(page); showRetention && retentionText != "" {
 		cli.Note(cmd, "%s", retentionText)
 	}

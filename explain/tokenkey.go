@@ -1,0 +1,28 @@
+package explain
+
+import (
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+)
+
+// explainTokenKey explains an inbox entry about a new or a closed token key.
+func explainTokenKey(e *apiv1.InboxEntry) (texts []Text) {
+	left := e.TokenKey
+	isAnyLeft := len(left.OwnLists) > 0 || left.Exceptions > 0
+	switch {
+	case e.State == "done" && !isAnyLeft:
+		return []Text{i18n.Textf("none of your own lists and exceptions needs an earlier token key than that of epoch %d", left.Epoch)}
+	case e.What == "token_key_closed":
+		texts = append(texts, i18n.Textf("the hub has closed their token key, so these own lists and exceptions no longer act"))
+	default:
+		texts = append(texts, i18n.Textf("the hub has opened epoch %d; before it closes the old one, import the lists that you report again, and repeat risknet inbox watch", left.Epoch))
+	}
+	for _, list := range left.OwnLists {
+		texts = append(texts, i18n.Textf("import the own list %q (%s) again, with risknet list import --only-here %s --sync", list.Source, list.Id, list.Advice))
+	}
+	if left.Exceptions > 0 {
+		texts = append(texts, i18n.Textf("add %s again, with risknet override put or the import that made them; see risknet override list",
+			i18n.Count(int(left.Exceptions), "exception")))
+	}
+	return texts
+}
