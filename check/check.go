@@ -130,6 +130,7 @@ func (w *workspace) reset(view *View, q *Query) {
 	w.facts.ResetOnly(w.filledFacts)
 	w.filledFacts = rules.FilledSubjects{}
 	w.facts.Payment = q.Payment
+	w.isLookUp = q.IsLookUp
 	if w.phase = q.Payment.Phase; !w.phase.Valid() {
 		w.phase = risk.PhaseIn
 	}

@@ -187,7 +187,7 @@ func (w *workspace) paymentOf(s *countedSubject) *counters.Payment {
 // amount is also missing, the result is 0, and each query counts as a separate payment.
 func (w *workspace) hashPayment(q *Query, payer uint64, currency string) uint64 {
 	p := &q.Payment
-	if !w.isPayment(p) {
+	if !w.isAboutPayment(p) { // a look-up of a counted payment must not see that payment either
 		return 0
 	}
 	// Here a placeholder is as good as any payee. A stored answer has only tokens, which do not reveal
@@ -228,9 +228,12 @@ func hashID(id string) uint64 {
 	return max(1, h)
 }
 
-// isPayment reports whether a query concerns a pending payment. A request that specifies no phase
+// isPayment reports whether a query counts as a payment.
+func (w *workspace) isPayment(p *risk.Payment) bool { return !w.isLookUp && w.isAboutPayment(p) }
+
+// isAboutPayment reports whether a query concerns a pending payment. A request that specifies no phase
 // gets PhasePre, so a query in that phase may also be a plain lookup or a customer screening.
-func (w *workspace) isPayment(p *risk.Payment) bool {
+func (w *workspace) isAboutPayment(p *risk.Payment) bool {
 	switch w.phase {
 	case risk.PhaseIn:
 		return true

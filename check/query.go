@@ -30,6 +30,8 @@ type Query struct {
 	// IsPast marks a row of a file of earlier payments. It counts at Payment.Time, but never later than
 	// now. Any other payment counts at the node's time, so that a false time escapes no rule.
 	IsPast bool
+	// IsLookUp marks a question that is no payment. It is answered like one, but counts nothing.
+	IsLookUp bool
 	// OwnFacts are for the institution's own rules.
 	OwnFacts []risk.Fact
 	// IsSuspended marks a caller that was live and is suspended. If its own rules, lists or exceptions are
@@ -101,6 +103,7 @@ type workspace struct {
 	subjects   []Subject // from the query
 	now        int64
 	phase      risk.Phase
+	isLookUp   bool
 	age        cachedAge
 
 	fingerprints []uint64 // fingerprints of the tokens, in the order of the query

@@ -25,7 +25,7 @@ func TestAQuestionIsEncodedAsTheGeneratedCodeDoes(t *testing.T) {
 		lengths = append(lengths, &apiv1.Scope{Family: 1, Length: length})
 	}
 	keys := testKeyring(t, 300, lengths...)
-	full := &client.Question{MinSize: 1 << 40, MaxAge: 90 * time.Second, Explain: true,
+	full := &client.Question{MinSize: 1 << 40, MaxAge: 90 * time.Second, Explain: true, IsLookUp: true,
 		Payment: &apiv1.Payment{TransactionId: "t-1", TimeMs: 1_700_000_000_000, Amount: 12_345, Currency: "CNY", Mcc: "5411", Purpose: "aml"}}
 	for field, value := range map[string]string{"payer.ip": "203.0.113.7", "payee.email": "a@mail.example.com", "url": "https://a.example.org/x",
 		"device": "d-1", "payee.account": "0102/12345", "payer.card": "4111111111111111"} {

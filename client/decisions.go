@@ -32,6 +32,8 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 	return out, rewordOldNodeError(err)
 }
 
+var errLookUp = problem.Invalid.Errorf("id: this answer is that of a look-up, which is no payment; search for the payment by its transaction id")
+
 // Decisions calls visit for each page of matching decisions, newest first. It stops at the filter's
 // limit, if any. A page may be empty, because a node scans a bounded number of records per page. A page's
 // SearchedFromMs covers the pages before it too.
@@ -190,7 +192,7 @@ func OutcomesForPayment(
 ) (outcomes []*apiv1.PaymentOutcome) {
 	number := d.Payment.GetTransactionId()
 	decisions := []*apiv1.Decision{d}
-	if number != "" && !token.IsMissingNumber(number) {
+	if number != "" && !token.IsMissingNumber(number) && !d.LookUp { // a look-up does not stand for the payment
 		decisions = d.FilterSamePayment(withSameID)
 		if len(decisions) == len(withSameID) {
 			outcome.TransactionId = number

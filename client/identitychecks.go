@@ -43,6 +43,9 @@ func (c *Client) AddIdentityCheck(
 func (c *Client) AddIdentityCheckOf(
 	ctx context.Context, d *apiv1.Decision, check IdentityCheck,
 ) (*apiv1.IdentityCheckResponse, error) {
+	if d.LookUp {
+		return nil, errLookUp
+	}
 	check.Size = d.Answer.GetSize()
 	return c.addIdentityCheck(ctx, d.Subjects, d.Payment, check)
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -123,6 +124,17 @@ var updateOrAskAnother = problem.Remedy("update it, or ask another with --endpoi
 // hasUnknownFields reports whether a node refused a request because it is older than some of its fields.
 func hasUnknownFields(err *CallError) bool {
 	return err.IsInvalidRequest() && strings.Contains(err.Status.Message(), "fields that this node does not know")
+}
+
+// rewordRefusedLookUp explains the error of a node that does not know look-ups. The question is not sent again without
+// its mark, because the node would count it as a payment.
+func rewordRefusedLookUp(err error) error {
+	callErr, ok := errors.AsType[*CallError](err)
+	if !ok || !callErr.IsInvalidRequest() || !strings.Contains(callErr.Status.Message(), "CheckRequest has field 10,") {
+		return err
+	}
+	return problem.Errorf("endpoint: the node at %s runs an older release, which would count this look-up as a payment; %s",
+		callErr.Address, updateOrAskAnother)
 }
 
 // lacksPolicyTrials reports whether a node refused a trial because it can try only rules.

@@ -37,6 +37,9 @@ type Question struct {
 	// IsPast marks a row of a file of earlier payments, which counts at its own time. Other checks
 	// count at the node's time, and so do all checks before protocol 9.
 	IsPast bool
+	// IsLookUp marks a question that is no payment. It counts nothing, raises no alert, and is found only by the
+	// id of its answer. Nodes up to v0.4.0 refuse it.
+	IsLookUp bool
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
 	subjects []questionSubject
@@ -241,6 +244,7 @@ func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 		Explain:       q.Explain,
 		NoSubjects:    q.NoSubjects,
 		Past:          q.IsPast && k.marksPastPayments,
+		LookUp:        q.IsLookUp,
 		ScopesVersion: k.version,
 		Subjects:      make([]*apiv1.Subject, len(q.subjects)),
 	}
@@ -282,7 +286,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 				q.addReasonsForDummyValues(answer)
 				q.addReasonsForUnknownCodes(keys, answer)
 			}
-			return answer, q.explainRefusal(err)
+			return answer, q.explainRefusal(rewordRefusedLookUp(err))
 		}
 		if keys, err = c.FreshKeyring(ctx); err != nil {
 			return nil, err

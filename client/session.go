@@ -266,6 +266,9 @@ func (q *Question) appendCheck(data []byte, k *Keyring, scratch []risk.TokenLook
 	if q.NoSubjects {
 		data = appendNumber(data, 7, 1)
 	}
+	if q.IsLookUp {
+		data = appendNumber(data, 10, 1)
+	}
 	return closeField(data, check), scratch
 }
 

@@ -32,6 +32,7 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 			chrome.pressKeys("P-"+tc.language, kb.Enter)
 			chrome.checkPage("answer", ".verdict", tc.verdictText)
 
+			checkPayment(t, member, "payee.merchant", badMerchant, "transaction_id", "P-"+tc.language)
 			chrome.focusElement("nav a[href$='/decisions']")
 			chrome.pressKeys(kb.Enter)
 			chrome.checkPage("decisions", "main table", "P-"+tc.language)

@@ -172,8 +172,8 @@ func TestRiskOfficerWorkflowByKeyboard(t *testing.T) {
 			chrome.pressKeys("T-"+tc.language, kb.Enter)
 			chrome.checkPage("answer", ".verdict", tc.verdictText, tc.listed, "申诉办法", "How to appeal", badMerchant)
 
-			chrome.focusElement("a[href*='/decisions/']")
-			chrome.pressKeys(kb.Enter)
+			payment := checkPayment(t, member, "payee.merchant", badMerchant, "transaction_id", "T-"+tc.language)
+			chrome.run(chromedp.Navigate(startConsole(t, member).Link(payment)))
 			chrome.checkPage("decision", "#result", tc.noOutcome, tc.listed, "T-"+tc.language)
 			chrome.focusElement("#result button") // the first button records fraud
 			chrome.pressKeys(kb.Enter)

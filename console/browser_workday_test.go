@@ -18,7 +18,7 @@ func (chrome *testBrowser) typeAt(selector string, keys ...string) {
 
 func TestDailyWorkByKeyboard(t *testing.T) {
 	day := newWorkday(t)
-	day.member.pay("0102/A", "T-1", "900")
+	day.pay(t, "0102/A", "T-1", "900")
 	day.hub.reportMerchants("0102/A\n", "code", "12")
 	day.member.reportMerchants("0102/B\n0102/C\n", "code", "12")
 	day.member.waitForText("inbox?all=no", "Look-back 1")

@@ -73,15 +73,26 @@ func reportBadMerchant(t *testing.T, network *testnet.Local) (uint64, error) {
 func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	member, auditor := startRealNodes(t)
 	web := openConsole(t, member, "")
-	page := web.post(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
+	payment := checkPayment(t, member, "payee.merchant", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
+	page := web.post(200, "ask", "phase", "in", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
 	// payee-black-grave is the id of the rule for payees with a severe blacklist entry.
 	wantTexts(t, page, "merchant is on the black list", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent origins: 1")
+
+	lookUp := web.find(page, `decisions/[0-9a-f]{32}`)
+	if record := web.get(200, lookUp); !strings.Contains(record, "This is a look-up") || strings.Contains(record, "How the payment ended") {
+		t.Errorf("want the record of a look-up without outcomes, got: %s", record)
+	}
+	wantTexts(t, web.post(400, lookUp, "result", "confirmed_good"), "is no payment")
+	wantTexts(t, web.post(400, lookUp+"/identified"), "is no payment")
 
 	page = web.post(200, "decisions", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction", "T-1")
 	wantTexts(t, page, "99.50 CNY", "payee-black-grave")
 	_, rest, _ := strings.Cut(page, `<td class="breaks"><a href="`)
 	link, _, _ := strings.Cut(rest, `"`)
 	_, link, _ = strings.Cut(link, "decisions/")
+	if "decisions/"+link != payment || strings.Contains(page, lookUp) {
+		t.Errorf("want only the payment's answer %s, got: %s", payment, page)
+	}
 
 	wantTexts(t, web.get(200, "decisions/"+link), "payee.black &amp;&amp; payee.level == 1", "black, codes [12]", "No outcome was noted yet")
 	wantTexts(t, web.post(200, "decisions/"+link, "result", "confirmed_fraud", "note", "call 13800138000"), "confirmed fraud", "call 13")

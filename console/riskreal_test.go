@@ -63,17 +63,16 @@ func TestIdentityCheckIsNotRepeated(t *testing.T) {
 	for page := web.post(200, "report/0"); strings.Contains(page, `id="live"`); {
 		page = web.get(200, "report/0")
 	}
-	checkPayment := func() string {
-		response, err := web.client.PostForm(web.baseURL+"ask", map[string][]string{"role": {"payer", "other", "payee"}, "kind": {"phone", "device", "phone"},
-			"value": {"13900139000", "a8f5f167f44f4964e6c998dee827110c", "13800138001"}})
-		return web.readBody(200, response, err)
+	pay := func() string {
+		return web.get(200, checkPayment(t, member,
+			"payer.phone", "13900139000", "device", "a8f5f167f44f4964e6c998dee827110c", "payee.phone", "13800138001"))
 	}
-	form := identityForm.FindString(checkPayment())
+	form := identityForm.FindString(pay())
 	if form == "" {
 		t.Fatal("answer page has no identity check button")
 	}
 	wantTexts(t, web.post(200, form), "ask about the payment again")
-	if page := checkPayment(); identityForm.MatchString(page) || !strings.Contains(page, "the payer was identified on this device") {
+	if page := pay(); identityForm.MatchString(page) || !strings.Contains(page, "the payer was identified on this device") {
 		t.Error("an identified payer is asked to verify again")
 	}
 }

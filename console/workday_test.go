@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -73,6 +74,29 @@ func (web *webClient) reportMerchants(lines string, fields ...string) {
 	wantTexts(web.t, web.finished(web.post(200, web.find(tried, `report/\d+`))), "The report is done")
 }
 
+// checkPayment checks a payment as a payment system does, and returns the address of its page.
+func checkPayment(t *testing.T, node *client.Client, fields ...string) string {
+	t.Helper()
+	question := &client.Question{}
+	for field := range slices.Chunk(fields, 2) {
+		if err := question.Set(field[0], field[1]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	answer, err := node.Check(t.Context(), question)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "decisions/" + answer.DecisionId
+}
+
+// pay checks a real payment at the member's node.
+func (day *workday) pay(t *testing.T, merchant, order, amount string) {
+	t.Helper()
+	checkPayment(t, day.node, "payee.merchant", merchant, "amount_decimal", amount, "currency", "CNY", "transaction_id", order)
+}
+
+// pay looks a payment up in the console.
 func (web *webClient) pay(merchant, order, amount string) string {
 	return web.post(200, "ask", "role", "payee", "kind", "merchant", "value", merchant, "amount_decimal", amount, "currency", "CNY", "transaction_id", order, "channel", "app")
 }
@@ -118,8 +142,9 @@ func TestAnUploadIsFoundAndUndone(t *testing.T) {
 func TestALookBackTaskClosesWithItsWork(t *testing.T) {
 	day := newWorkday(t)
 	web := day.member
-	web.pay("0102/A", "T-1", "9,000")
-	web.pay("0102/B", "T-2", "20")
+	day.pay(t, "0102/A", "T-1", "9000")
+	day.pay(t, "0102/B", "T-2", "20")
+	web.pay("0102/B", "T-3", "1,000") // a look-up raises no alert, so it adds nothing to the sums below
 	day.hub.reportMerchants("0102/A\n", "code", "12")
 	day.hub.reportMerchants("0102/B\n", "code", "12")
 	web.waitForText("inbox?all=no", "Look-back 2")
@@ -296,8 +321,9 @@ func TestPagesOfRangesAndDomainsKnowTheirAdvice(t *testing.T) {
 }
 
 func TestATaskAboutOurOwnListingClosesWithAResult(t *testing.T) {
-	web := newWorkday(t).member
-	web.pay("0102/A", "T-1", "9")
+	day := newWorkday(t)
+	web := day.member
+	day.pay(t, "0102/A", "T-1", "9")
 	web.reportMerchants("0102/A\n", "code", "12")
 	entry := textBetween(t, web.waitForText("inbox?what=passed", "Look-back 1"), `name="entry" value="`, `"`)
 	wantTexts(t, web.finished(web.post(200, "inbox-many", "entry", entry, "state", "done", "result", "confirmed")), "Entries changed: 1.")

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/desk"
 	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/desk/team"
@@ -41,7 +43,12 @@ func TestNoFileHasAnIdentifierAfterADay(t *testing.T) {
 		officer.Post("holds/partners", "partner", text, "currency", "CNY", "amount", "1").Want(400)
 		officer.Post("undo", "range", text).Want(400)
 	}
-	payment := officer.Post("ask", "role", "payer", "kind", "phone", "value", phone, "transaction_id", order).Find(`(decisions/\w{32})`)
+	officer.Post("ask", "role", "payer", "kind", "phone", "value", phone, "transaction_id", order).Want(200, "This is a look-up")
+	question := &client.Question{}
+	site.Must(errors.Join(question.Set("payer.phone", phone), question.Set("transaction_id", order)))
+	answer, err := site.Client("member-1").Check(t.Context(), question)
+	site.Must(err)
+	payment := "decisions/" + answer.DecisionId
 	officer.Await(payment, order)
 	officer.Post(payment, "result", "confirmed_fraud", "note", words).Want(200, "Record an outcome · confirmed fraud", "<bdi>olga</bdi>")
 	officer.Post("warnings/send", "partner", "member-2", "orders", order, "code", "12").Want(200, "Who did what")

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/checklog"
 )
 
 // Archive searches the decisions stored on one node. A decision is the answer to a check, together
@@ -99,7 +100,7 @@ func (a *Archive) findByID(ctx context.Context, id ID, institution string) (foun
 	idText := id.String()
 	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
 		err := log.FindBetween(ctx, id.Key(), id.Time(), id.Time()+1, func(_ recordlog.Position, _ int64, record []byte) bool {
-			if d := a.decodeDecision(record); d != nil && d.Id == idText && d.Institution == institution {
+			if d := a.decodeDecisionOrLookUp(record); d != nil && d.Id == idText && d.Institution == institution {
 				found = d
 			}
 			return found == nil
@@ -142,6 +143,22 @@ func (a *Archive) decodeDecision(record []byte) *apiv1.Decision {
 	if err != nil || d == nil {
 		return nil // another kind of record, or a newer format
 	}
+	return a.restoreFields(d)
+}
+
+// decodeDecisionOrLookUp is like decodeDecision, but also decodes the record of a look-up.
+func (a *Archive) decodeDecisionOrLookUp(record []byte) *apiv1.Decision {
+	if !checklog.IsFor(checklog.LookUps, record) {
+		return a.decodeDecision(record)
+	}
+	d, err := checklog.ReadDecision(record)
+	if err != nil {
+		return nil
+	}
+	return a.restoreFields(d)
+}
+
+func (a *Archive) restoreFields(d *apiv1.Decision) *apiv1.Decision {
 	id, err := ParseID(d.Answer.GetDecisionId())
 	if err != nil {
 		return nil

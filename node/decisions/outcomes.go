@@ -229,6 +229,9 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 	if d == nil && err == nil {
 		err = a.notFoundError(ctx, gaps, id.Time(), i18n.Textf("decision_id: no stored answer has this id"))
 	}
+	if d.GetLookUp() {
+		err = problem.Errorf("decision_id: this answer is that of a look-up, which is no payment; specify the payment's own answer or its transaction id")
+	}
 	return []*apiv1.Decision{d}, nil, err
 }
 

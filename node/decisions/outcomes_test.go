@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 )
 
 // report records an outcome. It returns the number of decisions to which the outcome was added.
@@ -173,5 +174,27 @@ func TestReportRejectsOverusedTransactionID(t *testing.T) {
 	}
 	if page := node.list(t, &apiv1.ListDecisionsRequest{TransactionId: "test"}); len(page.Decisions) != MaxPageSize || page.Next == "" {
 		t.Errorf("got %d decisions and cursor %q, want a full page and a cursor", len(page.Decisions), page.Next)
+	}
+}
+
+func TestLookUpIsFoundOnlyByItsID(t *testing.T) {
+	node := newTestNode(t, "n1")
+	payment := node.recordCheck(t, startTime, func(*check.Query) {})
+	lookUp := node.recordCheck(t, startTime+1000, func(q *check.Query) { q.IsLookUp = true })
+	node.now = startTime + 10_000
+	for _, req := range []*apiv1.ListDecisionsRequest{{}, {TransactionId: "T-1"}} {
+		if found := node.list(t, req).Decisions; len(found) != 1 || found[0].Id != payment || found[0].LookUp {
+			t.Errorf("the search %v finds %v, want only the payment", req, found)
+		}
+	}
+	id, _ := ParseID(lookUp)
+	if d, err := node.Get(t.Context(), id, "acme"); err != nil || !d.LookUp {
+		t.Errorf("got %v, %v; want the look-up", d, err)
+	}
+	if count, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: lookUp, Result: "declined"}); count != 0 || err == nil {
+		t.Errorf("the look-up took an outcome: %d, %v", count, err)
+	}
+	if count, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "declined"}); count != 1 || err != nil {
+		t.Errorf("the outcome of the order went to %d answers, want 1: %v", count, err)
 	}
 }

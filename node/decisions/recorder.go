@@ -113,7 +113,12 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 	if r.logs == nil {
 		return
 	}
-	readers := r.readersOf(req, caller, isAllowed)
+	var readers checklog.Readers
+	if !q.IsLookUp {
+		readers = r.readersOf(req, caller, isAllowed)
+	} else if r.logs.keepsDecisions() {
+		readers = checklog.LookUps
+	}
 	if readers == 0 {
 		return
 	}
@@ -129,7 +134,10 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 	} else {
 		e.writeDecision(caller, q, answer)
 		e.writeText(14, req.TraceID)
-		keys = [2]uint64{id.Key(), TransactionKey(truncate(q.Payment.TransactionID))}
+		keys[0] = id.Key()
+	}
+	if readers&checklog.Decisions != 0 {
+		keys[1] = TransactionKey(truncate(q.Payment.TransactionID))
 	}
 	log := r.logs.Advised
 	if isAllowed {

@@ -85,18 +85,20 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	// What may reach the hub is counted from scratch.verdict, which has no own rules.
 	final := scratch.query.FinalVerdict(&scratch.verdict)
-	scratch.tally.add(decoded.payment.Phase, &scratch.verdict)
-	if final.OwnRules != "" {
-		s.metrics.ownAnswers[final.Advice].Inc()
+	if !decoded.isLookUp {
+		scratch.tally.add(decoded.payment.Phase, &scratch.verdict)
+		if final.OwnRules != "" {
+			s.metrics.ownAnswers[final.Advice].Inc()
+		}
+		s.countPayment(scratch)
 	}
-	s.countPayment(scratch)
 	response.fill(final, scratch.query.Foreign != nil)
 	response.message.Unenforced = scratch.isAdvisoryOnly && !final.IsOwnAlone
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
 	s.recordDecision(scratch, final, response)
-	if s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
+	if !decoded.isLookUp && s.config.Record(&scratch.caller, &scratch.query, &scratch.verdict) { // true means that the record was dropped
 		scratch.unrecorded++
 	}
 	wire.AddChinese(&response.message)
@@ -119,9 +121,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution, q.IsPast = scratch.caller.Institution, decoded.isPast
-	q.OwnFacts = decoded.facts.list
 	scratch.isAdvisoryOnly = scratch.usage.IsAdvisoryOnly()
 	q.IsSuspended = scratch.isAdvisoryOnly && scratch.usage.keepsOwnControls.Load()
+	q.OwnFacts, q.IsLookUp = decoded.facts.list, decoded.isLookUp
 	if q.Foreign = nil; !scratch.isServedCaller {
 		q.Foreign = &scratch.foreign // the caller is a client of another institution
 	}

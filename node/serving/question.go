@@ -38,6 +38,7 @@ type requestContent struct {
 	hasPayment    bool // the payment is not empty
 	noSubjects    bool // the caller omitted the subjects on purpose
 	isPast        bool // the payment is a row of a file of earlier payments
+	isLookUp      bool // the check is no payment
 }
 
 // requestSubject is a subject of a request, such as the payee. value is normally its identifier. If
@@ -96,6 +97,8 @@ func (q *decodedRequest) decode(data []byte) error {
 			q.isPast = fields.varint() != 0
 		case 9:
 			fields.setError(q.facts.add(fields.bytes()))
+		case 10:
+			q.isLookUp = fields.varint() != 0
 		default:
 			fields.failUnknownField()
 		}

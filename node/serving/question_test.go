@@ -25,7 +25,7 @@ func newRequestWithAllFields() *apiv1.CheckRequest {
 			{Kind: "phone", Role: "payer", Value: "+8613800138000"},
 			{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: make([]byte, 16)}}, Acquirer: "0102"},
 		},
-		MinSize: 3, MaxAgeMs: -4, ScopesVersion: 1 << 40, Explain: true, Past: true,
+		MinSize: 3, MaxAgeMs: -4, ScopesVersion: 1 << 40, Explain: true, Past: true, LookUp: true,
 		Facts: map[string]*structpb.Value{"score": structpb.NewNumberValue(870)},
 	}
 }
@@ -54,7 +54,8 @@ func compareRequest(t *testing.T, q *decodedRequest, m *apiv1.CheckRequest) {
 	if q.payment != want || q.phase != p.GetPhase() || q.purpose != p.GetPurpose() || q.amountText != p.GetAmountDecimal() {
 		t.Errorf("payment is %+v, not %+v", q.payment, want)
 	}
-	if q.minSize != m.MinSize || q.maxAgeMillis != m.MaxAgeMs || q.scopesVersion != m.ScopesVersion || q.explain != m.Explain || q.isPast != m.Past {
+	if q.minSize != m.MinSize || q.maxAgeMillis != m.MaxAgeMs || q.scopesVersion != m.ScopesVersion || q.explain != m.Explain || q.isPast != m.Past ||
+		q.isLookUp != m.LookUp {
 		t.Errorf("the request is %+v, not %v", q, m)
 	}
 	if len(q.facts.list) < len(m.Facts) {

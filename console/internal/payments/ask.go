@@ -79,9 +79,9 @@ func ParseCheckForm(values url.Values) *CheckForm {
 	return f
 }
 
-// ToCheckRequest converts the form into a check request, as `risknet check` does with its flags.
+// ToCheckRequest converts the form into a look-up, as `risknet check` does with its flags.
 func (f *CheckForm) ToCheckRequest() (*client.Question, error) {
-	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
+	question := &client.Question{Explain: true, IsLookUp: true, NoSubjects: f.NoSubjects}
 	values := map[string]string{}
 	for _, p := range f.Payment {
 		if p.Name == "amount_decimal" && groupedAmount.MatchString(p.Value) {
@@ -204,13 +204,10 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 			answer.describeLimit(pc, strings.ToUpper(field.Value))
 		}
 	}
-	answer.HasDevice = slices.ContainsFunc(check.Form.FilledRows(), func(s web.SubjectRow) bool {
-		return s.Kind == risk.KindDevice.String()
-	})
 	return showCheckForm(pc, http.StatusOK, check.Form, permalink, answer, nil)
 }
 
-var ErrCheckExpired = web.Errorf("path: this answer is no longer stored in the console; search for it on the Decisions page")
+var ErrCheckExpired = web.Errorf("path: this answer is no longer stored in the console; look the payment up again")
 
 // recentCheck is a payment check submitted through the form, with its answer or error.
 type recentCheck struct {

@@ -27,6 +27,7 @@ import (
 // it, the recorded outcomes, and what staff may tell the customer.
 type paymentView struct {
 	ID, Transaction  string
+	IsLookUp         bool // no payment, so it takes no outcome, hold or identity check
 	AtMS             int64
 	Amount           string
 	Channel          string
@@ -90,6 +91,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	page := &paymentView{
 		ID:               decision.Id,
 		Transaction:      p.GetTransactionId(),
+		IsLookUp:         decision.LookUp,
 		AtMS:             decision.AtMs,
 		Channel:          p.GetChannel(),
 		Program:          checkOrigin(decision),
@@ -140,7 +142,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	}
 	page.Parties = h.paymentParties(pc, decision, names)
 	page.OpposingReasons = reasonRows(pc, page.Answer, reporterNames)
-	if page.Transaction != "" && h.Role == web.RoleMember && h.CanWrite() {
+	if page.Transaction != "" && !page.IsLookUp && h.Role == web.RoleMember && h.CanWrite() {
 		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision))
 	}
 	page.Verdict = verdictSentence(pc.Locale, decision, page.Answer)

@@ -13,7 +13,7 @@ import (
 
 var errMalformed = errors.New("the record is incomplete")
 
-// ReadDecision decodes a record that [IsFor] Decisions.
+// ReadDecision decodes a record that [IsFor] Decisions or LookUps.
 func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	d := &apiv1.Decision{}
 	var subject *apiv1.Subject
@@ -34,6 +34,7 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	if err := decodeMessage(d, readSubjects(record, addSubject, addToken)); err != nil {
 		return nil, err
 	}
+	d.LookUp = IsFor(LookUps, record)
 	d.Payment.Phase = risk.Phase(record[phaseOffset]).String()
 	d.Payment.Purpose = risk.Purpose(record[purposeOffset]).String()
 	d.Answer.DecisionId = hex.EncodeToString(record[idOffset:hashOffset])

@@ -35,8 +35,10 @@ type Readers uint8
 
 // The readers of a record.
 const (
-	Decisions Readers = 1 << iota // look-ups and trials
+	Decisions Readers = 1 << iota // searches and trials
 	Journal                       // this package
+	// LookUps is the only reader of a check that is no payment. So nothing that reads payments sees it, in any release.
+	LookUps
 )
 
 // IsFor reports whether a record is that of a check, and is meant for a reader.

@@ -43,6 +43,7 @@ type decisionJSON struct {
 	Facts           []factsJSON          `json:"facts"`
 	OwnFacts        map[string]string    `json:"own_facts,omitempty"` // empty if missing or unreadable
 	TraceID         string               `json:"trace_id,omitempty"`
+	IsLookUp        bool                 `json:"look_up,omitempty"`
 	Outcomes        []outcomeJSON        `json:"outcomes"`
 	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
@@ -87,6 +88,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		Institution: d.Institution,
 		Program:     d.Program,
 		Node:        d.Node,
+		IsLookUp:    d.LookUp,
 		Payment: checkedPaymentJSON{
 			TransactionID: p.GetTransactionId(),
 			Time:          cli.TimeText(p.GetTimeMs()),
@@ -155,6 +157,9 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs),
 		cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
 	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
+	if out.IsLookUp {
+		fmt.Fprintln(w, cli.Tr("This is a look-up: it is not counted as a payment."))
+	}
 	if out.TraceID != "" {
 		cli.Printf(w, "trace id: %s\n", out.TraceID)
 	}
