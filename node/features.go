@@ -141,7 +141,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {
 		return err
 	}
-	if err = n.followTokenKeys(); err != nil {
+	if err = f.followTokenKeys(n.store, n.checker, n.ready); err != nil {
 		return err
 	}
 	if err = f.lookback.UseLog(f.answers.Checks); err != nil {

@@ -8,10 +8,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/newkey"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
 )
 
 // TokenKey is a secret key that hashes identifiers, such as card numbers, into tokens. Each key has
@@ -77,10 +79,9 @@ func (n *Node) newKeys(secrets []TokenKey) *serving.Keys {
 }
 
 // followTokenKeys opens the feature that tells the institution about a new token key.
-func (n *Node) followTokenKeys() error {
-	f := &n.features
+func (f *features) followTokenKeys(state *store.Store, checker *check.Checker, ready func() error) error {
 	f.newKey = &newkey.Keeper{
-		Env: f.env, State: n.store, Checker: n.checker, Inbox: f.inbox.Box, Ready: n.ready,
+		Env: f.env, State: state, Checker: checker, Inbox: f.inbox.Box, Ready: ready,
 		OwnLists: f.ownLists.InForce, CountExceptions: f.exceptions.CountWithoutNewestToken,
 	}
 	return f.newKey.Follow()
