@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
@@ -326,8 +327,8 @@ type searchedSubject struct {
 // addEarlierTokens adds the tokens of closed token keys to the subjects. No node hands out such a key, so the
 // identifiers are sent to the node that supplies the keyring. Nothing is sent while no key is closed.
 //
-// If the node does not answer or is too old, the subjects stay as they are. A search then says from when it is
-// complete.
+// If the node does not answer, is too old, or is that of a guest's host, the subjects stay as they are. A search
+// then says from when it is complete.
 func (c *Client) addEarlierTokens(ctx context.Context, subjects ...searchedSubject) {
 	for batch := range slices.Chunk(subjects, maxEarlierSubjects) {
 		keys, err := c.Keyring(ctx)
@@ -340,14 +341,26 @@ func (c *Client) addEarlierTokens(ctx context.Context, subjects ...searchedSubje
 		}
 		var response *apiv1.FindEarlierTokensResponse
 		err = c.askNodeOfKeys(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+			if isOwn, err := c.leadsToOwnNode(ctx, conn); !isOwn {
+				return err
+			}
 			response, err = apiv1.NewDecisionsClient(conn).FindEarlierTokens(ctx, request)
 			return err
 		})
-		if err != nil || len(response.Subjects) != len(batch) {
+		if err != nil || len(response.GetSubjects()) != len(batch) {
 			return
 		}
 		for i, s := range batch {
 			s.hashed.Tokens = append(s.hashed.Tokens, response.Subjects[i].Tokens...)
 		}
 	}
+}
+
+// leadsToOwnNode reports whether the node behind a connection has a certificate of our institution.
+func (c *Client) leadsToOwnNode(ctx context.Context, conn grpc.ClientConnInterface) (bool, error) {
+	var node peer.Peer
+	if _, err := apiv1.NewTokensClient(conn).Keyring(ctx, &apiv1.KeyringRequest{}, grpc.Peer(&node)); err != nil {
+		return false, err
+	}
+	return answeringInstitution(peer.NewContext(ctx, &node)) == c.institution(), nil
 }

@@ -190,3 +190,20 @@ func TestHostsSuspensionDoesNotApplyToOtherMembers(t *testing.T) {
 		}
 	}
 }
+
+// The host would give the tokens of a closed key too, but only for the identifier itself.
+func TestGuestSendsItsHostNoIdentifierForASearch(t *testing.T) {
+	t.Parallel()
+	n := startWithGuest(t)
+	second := node.TokenKey{Epoch: 2}
+	second.Secret[0] = 2
+	n.restartWithKeys(func(keys []node.TokenKey) []node.TokenKey { return append(keys, second) })
+	n.decideAsHub(&risk.OpenEpoch{Epoch: 2, Commitment: risk.CommitEpochKey(second.Secret)})
+	n.decideAsHub(&risk.CloseEpoch{Epoch: 1})
+	for profile, wantTokens := range map[string]int{"hub": 2, "member-1": 1} {
+		subject, err := n.client(profile, "").DecisionSubject(n.ctx, "phone", guestTestPhone)
+		if n.must(err); len(subject.Tokens) != wantTokens {
+			t.Errorf("%s searches for %v", profile, subject.Tokens)
+		}
+	}
+}
