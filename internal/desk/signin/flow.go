@@ -23,7 +23,8 @@ func (g *Gate) beginSignIn(w http.ResponseWriter, r *http.Request, isRenewal boo
 		return
 	}
 	address := g.Provider.signInAddress(g.openAttempt(w, r, isRenewal))
-	if r.Header.Get("Sec-Fetch-Site") == "same-origin" { // may be a form, or the redirect after one
+	hasSeenForms := g.cookie(r, sessionCookie) != ""
+	if hasSeenForms && r.Header.Get("Sec-Fetch-Site") == "same-origin" { // may be a form, or the redirect after one
 		g.forward(w, address, i18n.Textf("The desk is taking you to the sign-in."))
 		return
 	}
