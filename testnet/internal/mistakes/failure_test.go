@@ -1,5 +1,3 @@
-//go:build guides
-
 package mistakes
 
 import (

@@ -12,17 +12,11 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
-const (
-	day = 24 * time.Hour
-	// lag is how long the nodes may take to follow a step. The inbox notices an expiry once a minute.
-	lag = 90 * time.Second
-	// mendedProtocol is the first protocol with today's rules for errors and suspensions.
-	mendedProtocol = 9
-)
+// mendedProtocol is the first protocol with today's rules for errors and suspensions.
+const mendedProtocol = 9
 
 // game plays one sequence on a network of its own.
 type game struct {
@@ -148,5 +142,3 @@ func (g *game) cutOrHeal(step) {
 	}
 	g.observeForeignChange()
 }
-
-func nowMillis() int64 { return wallclock.Now().UnixMilli() }

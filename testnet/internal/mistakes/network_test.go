@@ -1,5 +1,3 @@
-//go:build guides
-
 package mistakes
 
 import (
@@ -9,6 +7,7 @@ import (
 	"net"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -25,11 +24,11 @@ const (
 	acquirerName = "member-2"
 )
 
-// network is four nodes in a synctest bubble, and the clients of their institutions.
+// network is nodes in a synctest bubble, and the clients of their institutions. The last two nodes are siblings.
 type network struct {
 	plan    *testnet.Plan
 	wires   *sim.Switch
-	nodes   []*node.Node
+	nodes   []*process
 	running sync.WaitGroup
 	clients []*client.Client
 
@@ -48,7 +47,7 @@ type party struct {
 	author *client.Author
 }
 
-// start starts the nodes, which run until ctx is canceled.
+// start starts four nodes, which run until ctx is canceled.
 func (n *network) start(ctx context.Context, dir string, protocol uint32) {
 	n.wires = sim.NewSwitch(1)
 	n.plan = must(testnet.NewPlan(testnet.Options{
@@ -72,23 +71,42 @@ func tuneNode(c *node.Config) {
 	c.Dynamics.Subjects, c.Dynamics.Habits = 64, 1024
 }
 
-func (n *network) startNode(ctx context.Context, planned testnet.PlannedNode) *node.Node {
+// process is one run of a node, from its start to its stop.
+type process struct {
+	opened atomic.Pointer[node.Node] // changes if the node opens itself again
+	cancel context.CancelFunc
+	ended  chan error
+}
+
+func (p *process) Ready() error    { return p.opened.Load().Ready() }
+func (p *process) Head() risk.Head { return p.opened.Load().Head() }
+
+func (p *process) stop() error {
+	p.cancel()
+	return <-p.ended
+}
+
+func (n *network) startNode(ctx context.Context, planned testnet.PlannedNode) *process {
 	config := must(node.LoadConfig(planned.Config))
 	environment := node.Environment{
 		Now:    wallclock.Now,
 		Listen: func(address string) (net.Listener, error) { return n.wires.Listen(planned.Name, address) },
 		Dial:   n.dialerOf(planned.Name),
 	}
-	opened, ended := make(chan *node.Node, 1), make(chan error, 1)
+	ctx, cancel := context.WithCancel(ctx)
+	p := &process{cancel: cancel, ended: make(chan error, 1)}
+	isOpen := make(chan struct{})
 	n.running.Go(func() {
-		ended <- node.Serve(ctx, config, environment, slog.New(slog.DiscardHandler), func(open *node.Node) {
-			opened <- open
+		p.ended <- node.Serve(ctx, config, environment, slog.New(slog.DiscardHandler), func(open *node.Node) {
+			if p.opened.Swap(open) == nil {
+				close(isOpen)
+			}
 		})
 	})
 	select {
-	case open := <-opened:
-		return open
-	case err := <-ended:
+	case <-isOpen:
+		return p
+	case err := <-p.ended:
 		panic(failure{"start " + planned.Name, err})
 	}
 }
@@ -158,12 +176,18 @@ func (n *network) advanceClocks(by time.Duration) {
 	time.Sleep(2 * time.Second) // let the nodes confirm each other's clocks
 }
 
-// setCut disconnects the acquirer's nodes from each other, or connects them again.
+func nowMillis() int64 { return wallclock.Now().UnixMilli() }
+
+// setCut disconnects the siblings from each other, or connects them again.
 func (n *network) setCut(isCut bool) {
-	first, second := n.plan.Nodes[2].Name, n.plan.Nodes[3].Name
-	n.wires.Set(first, second, func(f *sim.Faults) { f.Cut = isCut })
-	n.wires.Set(second, first, func(f *sim.Faults) { f.Cut = isCut })
+	n.setSiblingLink(func(f *sim.Faults) { f.Cut = isCut })
 	n.isCut = isCut
+}
+
+func (n *network) setSiblingLink(change func(*sim.Faults)) {
+	siblings := n.plan.Nodes[len(n.plan.Nodes)-2:]
+	n.wires.Set(siblings[0].Name, siblings[1].Name, change)
+	n.wires.Set(siblings[1].Name, siblings[0].Name, change)
 }
 
 // openEntries returns the inbox entries of one type that are not done.

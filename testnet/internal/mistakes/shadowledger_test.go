@@ -30,7 +30,7 @@ func (g *game) copyLedger() *shadowLedger {
 		s.bodies = map[risk.ItemID]risk.Body{}
 	}
 	for ; s.size < g.ledgerSize(); s.size++ {
-		leaf := must(risk.DecodeLeaf(must(g.nodes[0].Leaf(s.size))))
+		leaf := must(risk.DecodeLeaf(must(g.nodes[0].opened.Load().Leaf(s.size))))
 		signed := &risk.Signed{Header: leaf.Header, Signatures: leaf.Signatures}
 		if bodies, isRecorded := g.bodies.Load(string(leaf.Header)); isRecorded {
 			signed.Bodies, _ = bodies.([]risk.Body)
