@@ -111,7 +111,8 @@ var deny = check.Exception{Advice: risk.Deny}
 
 func TestEndIsAnnouncedAndReportedUntilRenewal(t *testing.T) {
 	n := newTestNode(t)
-	n.put(deny, 30*day, 1, 2)
+	imported := check.Exception{Advice: risk.Deny, Reporter: reporter}
+	n.put(imported, 30*day, 1, 2)
 	n.put(check.Exception{Advice: risk.Allow}, 30*day, 3)
 	n.after(22*day, "")
 	n.after(2*day, "ending 2")
@@ -120,7 +121,26 @@ func TestEndIsAnnouncedAndReportedUntilRenewal(t *testing.T) {
 	n.after(day, "ended 2")
 	n.put(deny, 30*day, 4)
 	n.after(0, "ended 2")
-	n.put(deny, 30*day, 1, 2)
+	n.put(imported, 30*day, 1, 2)
+	n.after(0, "")
+}
+
+func TestRenewalOfOneExceptionDoesNotHideTheEndOfAnother(t *testing.T) {
+	n := newTestNode(t)
+	n.put(deny, 10*day, 1)
+	n.put(deny, 30*day, 2)
+	n.after(31*day, "ended 2")
+	n.restart()
+	n.put(deny, 30*day, 2)
+	n.after(0, "ended 2")
+}
+
+func TestRenewalOfASingleExceptionClosesItsEntry(t *testing.T) {
+	n := newTestNode(t)
+	n.put(deny, 30*day, 1)
+	n.after(31*day, "ended 1")
+	n.restart()
+	n.put(deny, 30*day, 1)
 	n.after(0, "")
 }
 

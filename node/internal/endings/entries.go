@@ -112,10 +112,19 @@ func (r *round) updateEnded(e *apiv1.InboxEntry, parts []Part, announced *apiv1.
 		addEnded(e, announced.Count, proto.CloneOf(announced.Ending))
 		return true
 	case e.Ending == nil || e.Ending.IsObsolete:
-	case e.DueMs > r.now+maxSkewMillis, len(parts) == 0 && r.isRenewed(r.view, e.Ending):
+	case e.DueMs > r.now+maxSkewMillis, len(parts) == 0 && r.isWhollyRenewed(e):
 		closeEntry(e)
 	}
 	return false
+}
+
+// isWhollyRenewed reports whether all that has ended was renewed. An entry keeps one example, which can stand
+// for an import, but not for other exceptions that were made by hand.
+func (r *round) isWhollyRenewed(e *apiv1.InboxEntry) bool {
+	if e.Ending.Control == exceptions && e.Count > 1 {
+		return false
+	}
+	return r.isRenewed(r.view, e.Ending)
 }
 
 // hasEndedUnseen reports whether an announced end has passed, and nothing was renewed.
