@@ -80,7 +80,7 @@ func (a *access) callerOfHTTP(r *http.Request) Identity {
 
 // readyz answers 200 if the node is ready, and otherwise 503 with the reason.
 func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
-	err := n.readyForClients()
+	err := n.Ready()
 	if err == nil {
 		fmt.Fprintln(w, "ok")
 		return
@@ -97,9 +97,9 @@ func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
 // errOwnDataIncomplete is all that other institutions learn of a node that lacks its own controls.
 var errOwnDataIncomplete = errors.New("not ready: the own data may be incomplete")
 
-// readyForClients returns nil if clients should use this node, and otherwise the reason why they should
-// not. A node that is not ready may still answer payment checks, for example from stale data.
-func (n *Node) readyForClients() error {
+// Ready returns nil if clients should use this node, and otherwise the reason why they should not.
+// A node that is not ready may still answer payment checks, for example from stale data.
+func (n *Node) Ready() error {
 	if err := n.ready(); err != nil {
 		return err
 	}

@@ -333,9 +333,6 @@ func (n *Node) Abandon() {
 	n.gate.Cut()
 }
 
-// Ready returns nil if clients should use this node, and otherwise the reason why they should not.
-func (n *Node) Ready() error { return n.readyForClients() }
-
 // Head returns the size and root hash of the ledger, as payment checks currently see it.
 func (n *Node) Head() risk.Head { return n.checker.Load().Head }
 

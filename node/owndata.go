@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/backups"
 	"github.com/risknet/risknet/node/internal/losses"
@@ -59,14 +60,15 @@ func (n *Node) startOwnData() error {
 	n.recovery.onEarlierServer = f.losses.RecordEarlierServer
 	return f.losses.Start(losses.Dependencies{
 		Inbox: f.inbox, Ready: n.ready, Servers: servers, OwnServer: self.raftServerID(),
-		HasControls: n.hasOwnControls, OnControls: f.ownControls.SetLoss,
+		HasControls: func() bool { return f.hasOwnControls(n.checker.Load()) },
+		OnControls:  f.ownControls.SetLoss,
 	})
 }
 
 // hasOwnControls reports whether any own rule, list or exception is in force.
-func (n *Node) hasOwnControls() bool {
-	view, now := n.checker.Load(), n.now().UnixMilli()
-	if view.OwnRules().Program != nil || n.features.ownLists.CountBefore(math.MaxUint32) > 0 {
+func (f *features) hasOwnControls(view *check.View) bool {
+	now := f.env.Now().UnixMilli()
+	if view.OwnRules().Program != nil || f.ownLists.CountBefore(math.MaxUint32) > 0 {
 		return true
 	}
 	for _, exception := range view.Exceptions().All() {

@@ -35,7 +35,7 @@ func (n *Node) newRedis() *serving.Redis {
 			return n.access.mayUse(n.redisCaller(conn), doorRedis)
 		},
 		Info: func() serving.Info {
-			return serving.Info{Name: n.cfg.Name, Ready: n.readyForClients() == nil, Size: n.Head().Size,
+			return serving.Info{Name: n.cfg.Name, Ready: n.Ready() == nil, Size: n.Head().Size,
 				Age: min(n.checker.Age(), neverConfirmedAge), Listings: n.store.Count()}
 		}})
 }

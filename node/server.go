@@ -148,7 +148,7 @@ const healthCheckInterval = 250 * time.Millisecond
 func (n *Node) watchHealth(ctx context.Context) error {
 	wasReady := false
 	for {
-		state, readyErr := healthpb.HealthCheckResponse_SERVING, n.readyForClients()
+		state, readyErr := healthpb.HealthCheckResponse_SERVING, n.Ready()
 		if readyErr != nil {
 			state = healthpb.HealthCheckResponse_NOT_SERVING
 		}
