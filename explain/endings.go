@@ -28,7 +28,7 @@ func describeControl(e *apiv1.InboxEntry) (control, renewal Text) {
 	switch e.Ending.Control {
 	case "own_list":
 		return i18n.Textf("%[1]s of your own list %[2]q", i18n.Count(count, "identifier"), e.Ending.Name),
-			i18n.Textf("to renew, import the file again with risknet list import --only-here ADVICE --sync")
+			i18n.Textf("to renew, repeat its risknet list import with the same file name and flags, and add --sync")
 	case "here":
 		return i18n.Textf("%[1]s that you imported with --here on %[2]s", i18n.Count(count, "identifier"), day),
 			i18n.Textf("to renew, import the file again with risknet list import --here ADVICE")

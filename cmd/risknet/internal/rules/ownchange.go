@@ -112,7 +112,9 @@ func (o *ownCommand) switchRule() error {
 	if err != nil {
 		return err
 	}
-	if err := o.putInForce(source, publicationOf(source), cli.Tr("Publish your own rule set again with this change?")); err != nil {
+	call := publicationOf(source)
+	call.MayStop = o.status.InForce().MayStop
+	if err := o.putInForce(source, call, cli.Tr("Publish your own rule set again with this change?")); err != nil {
 		return err
 	}
 	cli.Note(o.cmd, "your own file does not have this change; to update it, run risknet rules show --here")
