@@ -210,6 +210,7 @@ func (k *Keeper) fetchFrom(ctx context.Context, node *risk.NodeRecord) {
 	k.mu.Lock()
 	from := k.siblings[node.Node]
 	isDue := k.state.Incident != nil && !k.state.Incident.IsFirstStart && from != nil && !from.hasCopied
+	isDue = isDue && !from.answer.GetLacksControls() // it cannot give everything back
 	k.mu.Unlock()
 	if !isDue {
 		return
