@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/ownrules"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -53,7 +54,7 @@ func newTestNode(t testing.TB) *testNode {
 		hub: newReporter('h', 2), acquirer: newReporter('a', 1), bank: newReporter('b', 1)}
 	secret := TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
 	node.keys, node.network, node.cfg.Stale, node.cfg.Journal = node.newKeys([]TokenKey{secret}), risk.Hash{}, DefaultConfig().Stale, DefaultConfig().Journal
-	node.cfg.Data = t.TempDir()
+	node.cfg.Data, node.cfg.Anchor = t.TempDir(), t.TempDir()
 	node.now = func() time.Time { return node.at }
 	node.openState()
 	t.Cleanup(node.closeState)
@@ -101,6 +102,7 @@ func (node *testNode) openState() {
 		ReporterID: node.institution.reporterID, CopyPayers: node.rules.brake.CopyPayers,
 	})
 	must(err)
+	node.features.ownControls = owncontrols.New(node.features.env, node.checker)
 	must(node.reloadState())
 	must(node.startOwnData())
 	node.checker.MarkViewComplete(node.at)

@@ -126,7 +126,8 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
 	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce
-	if s.Caller(ctx).Institution == n.Institution {
+	hasOwnPart := nodeStatus.Recording != nil || nodeStatus.OwnControls != nil
+	if hasOwnPart && s.Caller(ctx).Institution == n.Institution {
 		row.Recording, row.OwnControls = nodeStatus.Recording, nodeStatus.OwnControls
 	}
 	return row

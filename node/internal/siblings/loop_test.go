@@ -23,7 +23,7 @@ var first, second = &risk.NodeRecord{Node: risk.ID{1}, Name: "n1"}, &risk.NodeRe
 
 func newEnv(log slog.Handler) *env.Env {
 	nodes := func() ([]*risk.NodeRecord, error) { return []*risk.NodeRecord{first, second}, nil }
-	return &env.Env{Nodes: nodes, Log: slog.New(log), DownSiblings: &owndata.NodeSet{}}
+	return &env.Env{Now: time.Now, Nodes: nodes, Log: slog.New(log), DownSiblings: &owndata.NodeSet{}}
 }
 
 func hang(ctx context.Context) error {
