@@ -41,6 +41,7 @@ var protocol9Facts = []wantedFact{
 func (n *openedRelease) wantRestoredFacts(t *testing.T, r *release) {
 	t.Helper()
 	if !r.hasOwnData() {
+		n.closeLossEntry(t, "data_lost")
 		n.wantFacts(t, withoutTypes(r.facts, missingInBackups...))
 		return
 	}
@@ -58,10 +59,24 @@ func (n *openedRelease) wantRestoredFacts(t *testing.T, r *release) {
 // order in escrow is due, and no hold is accepted automatically.
 func (n *openedRelease) closeRestoreEntry(t *testing.T) {
 	t.Helper()
+	n.closeLossEntry(t, "data_restored")
+	await.Condition(t, "an order in escrow is due", func() bool {
+		escrows, err := n.localClient.Escrows(t.Context(), "")
+		return err == nil && slices.ContainsFunc(escrows, func(e *apiv1.Escrow) bool { return e.ToDoOrders > 0 })
+	})
+	await.Condition(t, "a partner's holds are accepted", func() bool {
+		partners, err := n.localClient.Partners(t.Context())
+		return err == nil && slices.ContainsFunc(partners, func(p *apiv1.Partner) bool { return len(p.Acceptances) > 0 })
+	})
+}
+
+// closeLossEntry closes an entry, and waits until the node's answers no longer doubt its own controls.
+func (n *openedRelease) closeLossEntry(t *testing.T, what string) {
+	t.Helper()
 	var id string
-	await.Condition(t, "the inbox reports the restore", func() bool {
+	await.Condition(t, "the inbox reports "+what, func() bool {
 		err := n.localClient.Inbox(t.Context(), 0, nil, func(entry *apiv1.InboxEntry) error {
-			if entry.What == "data_restored" {
+			if entry.What == what {
 				id = entry.Id
 			}
 			return nil
@@ -71,13 +86,10 @@ func (n *openedRelease) closeRestoreEntry(t *testing.T) {
 	if _, err := n.localClient.HandleEntry(t.Context(), &apiv1.HandleEntryRequest{Id: id, State: "done", By: "fixture"}); err != nil {
 		t.Fatal(err)
 	}
-	await.Condition(t, "an order in escrow is due", func() bool {
-		escrows, err := n.localClient.Escrows(t.Context(), "")
-		return err == nil && slices.ContainsFunc(escrows, func(e *apiv1.Escrow) bool { return e.ToDoOrders > 0 })
-	})
-	await.Condition(t, "a partner's holds are accepted", func() bool {
-		partners, err := n.localClient.Partners(t.Context())
-		return err == nil && slices.ContainsFunc(partners, func(p *apiv1.Partner) bool { return len(p.Acceptances) > 0 })
+	await.Condition(t, "the loss is accepted", func() bool {
+		rows, err := n.localClient.Status(t.Context())
+		isInDoubt := func(row *apiv1.StatusRow) bool { return row.OwnControls.GetMissing() || row.OwnControls.GetOld() }
+		return err == nil && !slices.ContainsFunc(rows, isInDoubt)
 	})
 }
 

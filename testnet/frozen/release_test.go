@@ -26,6 +26,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -183,7 +184,7 @@ func startClock(fromMillis int64) func() time.Time {
 	return func() time.Time { return time.UnixMilli(fromMillis).Add(time.Since(start)) }
 }
 
-// serve starts the node and waits until it is ready. The node stops when the test ends.
+// serve starts the node and waits until it is ready, or waits for an operator. The node stops when the test ends.
 func (n *openedRelease) serve(t *testing.T, cfg node.Config) {
 	t.Helper()
 	env := node.Environment{Now: n.now, Free: func(string) (uint64, error) { return 1 << 40, nil },
@@ -219,8 +220,10 @@ func (n *openedRelease) serve(t *testing.T, cfg node.Config) {
 			t.Fatalf("the node did not open the stored data: %v", err)
 		case <-time.After(5 * time.Millisecond):
 		}
-		if running != nil && running.Ready() == nil {
-			return
+		if running != nil {
+			if err := running.Ready(); err == nil || errors.Is(err, readiness.ErrNeedsOperator) {
+				return
+			}
 		}
 		if time.Now().After(deadline) {
 			t.Fatal("the node does not become ready")

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -41,7 +42,7 @@ func (s *surveyor) lookupPayer(localClient *client.Client, payer, currency strin
 	if err := errors.Join(q.Set("payer.email", payer), q.Set("currency", currency), q.Set("phase", "pre")); err != nil {
 		return nil, err
 	}
-	isLoadingNote := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && !r.Own }
+	isLoadingNote := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && !r.Own && !isNewKeyNote(r) }
 	for {
 		answer, err := localClient.Check(s.ctx, &q)
 		if err != nil {
@@ -56,6 +57,11 @@ func (s *surveyor) lookupPayer(localClient *client.Client, payer, currency strin
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
+}
+
+// isNewKeyNote recognises the note that the story's new token key causes. Releases up to v0.4.0 do not give it.
+func isNewKeyNote(r *apiv1.Reason) bool {
+	return strings.HasPrefix(r.Text, "the token key was replaced")
 }
 
 // readBrake records the state of the brake, and how the node answers a payment that brakedRule
