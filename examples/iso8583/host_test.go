@@ -74,10 +74,16 @@ func TestResponseCodeForEachAdvice(t *testing.T) {
 		terminal.payUntil(t, goodMerchant, approved)
 	})
 	t.Run("a suspended institution", func(t *testing.T) {
+		const listed = "000000000000007"
+		n.run("hub", "list", "add", "--kind", "merchant", acquirerCode+"/"+listed, "--code", "12")
+		terminal.payUntil(t, listed, verifyPayer)
 		n.run("hub", "institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-		terminal.payUntil(t, merchantByAdvice["deny"], approved) // the host ignores the advice and asks only its backend
-		if _, answer := terminal.pay(t, merchantByAdvice["deny"], 600_000); answer.Code != noFunds {
+		terminal.payUntil(t, listed, approved) // the host ignores the advice and asks only its backend
+		if _, answer := terminal.pay(t, listed, 600_000); answer.Code != noFunds {
 			t.Errorf("got %+v, want %s", answer, noFunds)
+		}
+		if _, answer := terminal.pay(t, merchantByAdvice["deny"], 9900); answer.Code != suspectedFraud {
+			t.Errorf("its own exception: got %+v, want %s", answer, suspectedFraud)
 		}
 	})
 	t.Run("no answer in time", func(t *testing.T) {
