@@ -31,6 +31,7 @@ func TestResponseCodeForEachAdvice(t *testing.T) {
 	for advice, merchant := range merchantByAdvice {
 		n.run("member-1", "override", "put", "--kind", "merchant", "--advice", advice, "--expires", "1h", "--comment", "test", acquirerCode+"/"+merchant)
 	}
+	n.awaitExceptions("member-1", len(merchantByAdvice))
 	h, terminal := startHost(t, n)
 	for _, tc := range []struct {
 		name, merchant       string

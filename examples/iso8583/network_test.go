@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,8 +33,8 @@ func startNetwork(t *testing.T) *testNetwork {
 	return n
 }
 
-// run runs a risknet command with an institution's profile.
-func (n *testNetwork) run(institution string, args ...string) {
+// run runs a risknet command with an institution's profile, and returns its output.
+func (n *testNetwork) run(institution string, args ...string) string {
 	n.t.Helper()
 	command := exec.Command(n.program, args...)
 	command.Dir = n.dir
@@ -42,7 +43,35 @@ func (n *testNetwork) run(institution string, args ...string) {
 	if institution != "" {
 		command.Env = append(command.Env, "RISKNET_PROFILE="+filepath.Join(n.dir, "net", "profiles", institution+".yaml"))
 	}
-	n.output(command)
+	return n.output(command)
+}
+
+// awaitExceptions waits until each node of an institution has copied that many exceptions.
+func (n *testNetwork) awaitExceptions(institution string, count int) {
+	n.t.Helper()
+	var network struct {
+		Nodes []struct{ Institution, API string }
+	}
+	text, err := os.ReadFile(filepath.Join(n.dir, "net", "testnet.json"))
+	if err == nil {
+		err = json.Unmarshal(text, &network)
+	}
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	giveUpAt := time.Now().Add(waitTimeout)
+	for _, node := range network.Nodes {
+		for node.Institution == institution {
+			list := n.run(institution, "override", "list", "--endpoint", node.API, "-o", "json")
+			if strings.Count(list, `"advice"`) == count {
+				break
+			}
+			if time.Now().After(giveUpAt) {
+				n.t.Fatalf("%s has not copied %d exceptions:\n%s", node.API, count, list)
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+	}
 }
 
 func (n *testNetwork) output(command *exec.Cmd) string {
