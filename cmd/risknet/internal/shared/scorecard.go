@@ -1,0 +1,107 @@
+package shared
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/scorecard"
+)
+
+// PrintScorecard prints what was stopped, the table by rule, and the comparison with an old system.
+func PrintScorecard(w io.Writer, card *scorecard.Card) {
+	printStopped(w, card)
+	fmt.Fprintln(w)
+	printRows(w, card)
+	if card.Old != nil {
+		fmt.Fprintln(w)
+		printOldSystem(w, card)
+	}
+}
+
+func printStopped(w io.Writer, card *scorecard.Card) {
+	lines := slices.Concat(
+		stoppedLines(cli.Tr("{label}frauds"), card.Stopped.Frauds, card.All.Frauds),
+		stoppedLines(cli.Tr("{label}good payments"), card.Stopped.Good, card.All.Good),
+	)
+	if card.All.Neither.Payments > 0 {
+		lines = append(lines, stoppedLines(cli.Tr("{label}neither"), card.Stopped.Neither, card.All.Neither)...)
+	}
+	header := cli.Columns("stopped by risknet", "payments", "of all", "share", "amount", "of all", "share")
+	cli.PrintColumns(w, 1, header, lines)
+}
+
+// stoppedLines returns a line for each currency. Only the first has the numbers of payments.
+func stoppedLines(label string, stopped, all scorecard.Sum) (lines []table.Row) {
+	line := table.Row{label, cli.FormatCount(stopped.Payments), cli.FormatCount(all.Payments),
+		scorecard.Share(stopped.Payments, all.Payments)}
+	for _, currency := range slices.Sorted(maps.Keys(all.Amounts)) {
+		part, whole := stopped.Amounts[currency], all.Amounts[currency]
+		line = append(line, client.AmountText(part, currency), client.AmountText(whole, currency), scorecard.Share(part, whole))
+		lines = append(lines, line)
+		line = table.Row{"", "", "", ""}
+	}
+	if len(lines) == 0 {
+		return []table.Row{append(line, "", "", "")}
+	}
+	return lines
+}
+
+func printRows(w io.Writer, card *scorecard.Card) {
+	hasNeither := card.All.Neither.Payments > 0
+	header := cli.Columns("rule", "mode", "frauds", "good payments", "frauds alone", "good alone")
+	if hasNeither {
+		header = append(header, cli.Columns("neither")...)
+	}
+	var lines []table.Row
+	for _, row := range card.Rows {
+		line := table.Row{row.Rule, modeText(row.Mode)}
+		line = append(line, countsWithShares(&row.Matched, &card.All)...)
+		line = append(line, cli.FormatCount(row.Alone.Frauds.Payments), cli.FormatCount(row.Alone.Good.Payments))
+		if hasNeither {
+			line = append(line, cli.FormatCount(row.Matched.Neither.Payments))
+		}
+		lines = append(lines, line)
+	}
+	cli.PrintColumns(w, 2, header, lines)
+	cli.Printf(w, "alone: nothing else stops the payment\n")
+}
+
+func modeText(mode scorecard.Mode) string {
+	switch mode {
+	case scorecard.Stops:
+		return cli.Tr("{rule mode}stops")
+	case scorecard.Observes:
+		return cli.Tr("{rule mode}observes")
+	}
+	return cli.Tr("{rule mode}shadow")
+}
+
+func printOldSystem(w io.Writer, card *scorecard.Card) {
+	line := func(who string, split *scorecard.Split) table.Row {
+		counts := countsWithShares(split, &card.All)
+		return slices.Concat(table.Row{who}, counts, table.Row{cli.FormatCount(split.Neither.Payments)})
+	}
+	cli.PrintColumns(w, 1, cli.Columns("stopped by", "frauds", "good payments", "neither"), []table.Row{
+		line(cli.Tr("{stopped by}both"), &card.Old.Both),
+		line(cli.Tr("{stopped by}only the old system"), &card.Old.OnlyOld),
+		line(cli.Tr("{stopped by}only risknet"), &card.Old.OnlyRisknet),
+		line(cli.Tr("{stopped by}none"), &card.Old.None),
+	})
+}
+
+func countsWithShares(part, all *scorecard.Split) table.Row {
+	return table.Row{countWithShare(part.Frauds, all.Frauds), countWithShare(part.Good, all.Good)}
+}
+
+func countWithShare(part, all scorecard.Sum) string {
+	if part.Payments == 0 {
+		return "0"
+	}
+	return fmt.Sprintf("%s (%s)", cli.FormatCount(part.Payments), scorecard.Share(part.Payments, all.Payments))
+}
