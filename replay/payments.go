@@ -17,16 +17,6 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// Payment is one labelled payment.
-type Payment struct {
-	At       int64  // milliseconds since the Unix epoch
-	Customer uint32 // whose institution is this number modulo how many there are
-	Terminal uint32
-	Amount   int64 // minor units
-	Fraud    bool
-	Scenario uint8 // how the fraud was done; 0 for none
-}
-
 // Fields of a payment, and the columns where the Fraud Detection Handbook has them.
 var columns = map[string]string{"time": "tx_datetime", "customer": "customer_id", "terminal": "terminal_id",
 	"amount": "tx_amount", "fraud": "tx_fraud", "scenario": "tx_fraud_scenario"}
@@ -183,4 +173,20 @@ func moment(text string) (int64, error) {
 		}
 	}
 	return 0, problem.Errorf("time: %q is not a valid time; write it like 2018-04-01T00:00:31", text)
+}
+
+// Write writes payments as a file that [ReadFiles] reads.
+func Write(out io.Writer, payments []Payment) error {
+	w := bufio.NewWriter(out)
+	fmt.Fprintln(w, "transaction_id,tx_datetime,customer_id,terminal_id,tx_amount,tx_fraud,tx_fraud_scenario")
+	for i := range payments {
+		p := &payments[i]
+		fraud := 0
+		if p.Fraud {
+			fraud = 1
+		}
+		fmt.Fprintf(w, "%d,%s,%d,%d,%d.%02d,%d,%d\n", i, time.UnixMilli(p.At).UTC().Format(layouts[0]), p.Customer, p.Terminal,
+			p.Amount/100, p.Amount%100, fraud, p.Scenario)
+	}
+	return w.Flush()
 }

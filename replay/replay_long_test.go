@@ -8,7 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 )
+
+// defaultOptions returns options under which a fraud is reported after a week. Under the baseline
+// policies, the report stays in force for 28 days.
+func defaultOptions() Options {
+	return Options{Institutions: 10, Delay: 168 * time.Hour, Life: 28 * 24 * time.Hour}
+}
 
 func mustRun(t *testing.T, payments []Payment, o Options) *Result {
 	t.Helper()
@@ -17,49 +24,6 @@ func mustRun(t *testing.T, payments []Payment, o Options) *Result {
 		t.Fatal(err)
 	}
 	return r
-}
-
-// The three baseline policies are simple enough to compute directly: they stop a payment at a
-// reported terminal. Alone needs a report by the payer's institution, SharedOne a report by any
-// institution, and SharedTwo reports by two. The replay uses the real store, checker and rules, and
-// must produce the same counts.
-func TestBaselinePoliciesMatchDirectComputation(t *testing.T) {
-	w := DefaultWorld()
-	w.Days, w.Customers, w.Terminals, w.Radius = 50, 120, 150, 25
-	payments := w.Generate()
-	o := defaultOptions()
-	got := mustRun(t, payments, o)
-	want := map[string]*Tally{Alone: newTally(), SharedOne: newTally(), SharedTwo: newTally()}
-	type report struct {
-		at          int64
-		institution uint32
-	}
-	reports := map[uint32][]report{}
-	var losses []Payment
-	for _, p := range payments {
-		for len(losses) > 0 && losses[0].At+o.Delay.Milliseconds() <= p.At {
-			l := losses[0]
-			losses = losses[1:]
-			reports[l.Terminal] = append(reports[l.Terminal], report{l.At + o.Delay.Milliseconds(), l.Customer % 10})
-		}
-		reporters := map[uint32]bool{}
-		for _, r := range reports[p.Terminal] {
-			if p.At < r.at+o.Life.Milliseconds() {
-				reporters[r.institution] = true
-			}
-		}
-		want[Alone].add(&p, reporters[p.Customer%10], 0)
-		want[SharedOne].add(&p, len(reporters) >= 1, 0)
-		want[SharedTwo].add(&p, len(reporters) >= 2, 0)
-		if p.Fraud {
-			losses = append(losses, p)
-		}
-	}
-	for name, w := range want {
-		if g := got.Policies[name]; g.Caught() != w.Caught() || g.Stopped != w.Stopped || w.Caught() == 0 {
-			t.Errorf("%s catches %d and stops %d; want %d and %d", name, g.Caught(), g.Stopped, w.Caught(), w.Stopped)
-		}
-	}
 }
 
 // The default policy must catch more frauds than an institution catches alone, and stop far fewer

@@ -3,23 +3,12 @@ package replay
 import (
 	"bytes"
 	"compress/gzip"
-	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/risknet/risknet/risk"
 )
-
-// defaultOptions returns options under which a fraud is reported after a week. Under the baseline
-// policies, the report stays in force for 28 days.
-func defaultOptions() Options {
-	return Options{Institutions: 10, Delay: 168 * time.Hour, Life: 28 * 24 * time.Hour}
-}
 
 func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	w := DefaultWorld()
@@ -78,29 +67,5 @@ func TestReadExplainsInvalidFiles(t *testing.T) {
 	}
 	if _, err := Read(strings.NewReader(head), map[string]string{"colour": "c"}); err == nil {
 		t.Error("a column mapping for an unknown field was accepted")
-	}
-}
-
-// A replay must stop soon after cancellation, even while it skips the payments of other
-// institutions. Here the simulated institution's payments have odd indexes, and the replay tests
-// its context only at even indexes. So the test fails if skipping a payment also skips the test of
-// the context.
-func TestReplayStopsSoonAfterCancellation(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	o := defaultOptions()
-	o.customers = 100
-	payments := make([]Payment, 20_000)
-	for i := range payments {
-		payments[i] = Payment{At: 1_767_225_600_000 + int64(i), Customer: uint32(i % 2), Terminal: 1, Amount: 100}
-	}
-	checked := 0
-	sim, err := newPolicySimulation(&o, DefaultUnshared)
-	if err != nil {
-		t.Fatal(err)
-	}
-	sim.markStopped = func(*risk.Verdict, map[string]bool) { cancel(); checked++ }
-	if err := sim.run(ctx, payments, []uint32{1}); !errors.Is(err, context.Canceled) || checked > 1000 {
-		t.Errorf("the replay checked %d payments and returned %v, want context.Canceled within 1000 payments", checked, err)
 	}
 }

@@ -52,6 +52,7 @@ func RemoveRoundingError(amount string) string {
 // a point. It keeps a currency sign, which is later compared with the currency column.
 func normaliseAmount(amount string) string {
 	switch {
+	case !strings.ContainsAny(amount, ", E"): // most amounts, which need no pattern
 	case commaGrouped.MatchString(amount), spaceGrouped.MatchString(amount):
 		amount = strings.NewReplacer(",", "", " ", "").Replace(amount)
 	case decimalComma.MatchString(amount):

@@ -39,7 +39,8 @@ var cellTypes = map[string]cellType{
 // cellReader holds the column types and the state needed to parse times.
 type cellReader struct {
 	types           []cellType
-	zone            *time.Location // default zone; nil means time.Local
+	zone            *time.Location // the user's zone; may be nil
+	defaultZone     *time.Location // applies without the user's; nil means time.Local
 	usedDefaultZone bool           // a time without a zone has been read
 	// Indexes of the "transaction_date" and "time" columns, or -1 if absent.
 	dateColumn, timeColumn int

@@ -19,7 +19,7 @@ import (
 // timeFields is the set of fields that hold dates or times.
 var timeFields = func() map[string]bool {
 	fields := map[string]bool{}
-	for _, name := range strings.Fields("time transaction_date listed delisted expires source_date occurred_from occurred_to found effective review next until") {
+	for _, name := range strings.Fields("time transaction_date listed delisted expires source_date occurred_from occurred_to found effective review next until reported") {
 		fields[name] = true
 	}
 	return fields

@@ -76,6 +76,17 @@ func (r *RowReader) requireFields(required []Field) error {
 	return nil
 }
 
+// chooseColumns replaces the mappings with those of o.ChooseColumns, if that is set.
+func (o *RowOptions) chooseColumns(titles []string) error {
+	if o.ChooseColumns == nil {
+		return nil
+	}
+	o.Columns, o.leftOut, o.nameTitles = o.ChooseColumns(titles), nil, nil
+	o.separateLeftOut()
+	o.separateNameColumns()
+	return o.validateColumns()
+}
+
 // validateColumns validates the user's column mappings. A column may also be mapped to a helper
 // field, such as a bank code or a status. The reader uses helper fields internally and does not
 // return them.

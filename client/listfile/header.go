@@ -120,6 +120,9 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 		titles = titles[:len(titles)-1]
 	}
 	r.width, r.headerLine, r.lines.width = len(titles), rec.line, len(titles)
+	if err := o.chooseColumns(titles); err != nil {
+		return err
+	}
 	if err := o.requireLeftOutColumns(titles); err != nil {
 		return err
 	}

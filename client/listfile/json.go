@@ -20,8 +20,11 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 	if err != nil {
 		return err
 	}
-	r.isUnmappedJSON = len(o.Columns) == 0
 	titles := r.firstKeys(lines)
+	if err := o.chooseColumns(titles); err != nil {
+		return err
+	}
+	r.isUnmappedJSON = len(o.Columns) == 0
 	if err := o.addFactFields(titles...); err != nil {
 		return err
 	}

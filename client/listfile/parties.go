@@ -199,7 +199,7 @@ func (r *RowReader) refuseOverlookedColumn() error {
 	hasParty := func(role string) bool {
 		return slices.ContainsFunc(r.Columns, func(c Column) bool {
 			_, isKind := fieldKind(c.Field)
-			return isKind && (strings.HasPrefix(c.Field, role) || role == "payer." && !strings.Contains(c.Field, "."))
+			return c.Field+"." == role || isKind && (strings.HasPrefix(c.Field, role) || role == "payer." && !strings.Contains(c.Field, "."))
 		})
 	}
 	for _, title := range r.Unused {

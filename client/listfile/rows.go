@@ -182,6 +182,9 @@ type RowOptions struct {
 	Sheet string
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
+	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then
+	// only helps to find the header.
+	ChooseColumns func(titles []string) []Column
 
 	leftOut    []string  // titles of the columns that are not read; see noField
 	nameTitles []string  // titles of the columns that the user declared to have names
@@ -217,7 +220,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 			return nil, problem.Errorf("sheet: the file is not a workbook and has no sheets; %s", omitSheetRemedy)
 		}
 	}
-	if err := o.validateColumns(); err != nil {
+	if err := o.validateColumns(); err != nil && o.ChooseColumns == nil {
 		return nil, err
 	}
 	if err := r.detectFormat(&o); err != nil {

@@ -88,7 +88,7 @@ func invalidTimeError(text string) error {
 	return problem.Errorf("%q is not a time; write 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00+08:00", text)
 }
 
-// parseCommonTime is the fast path of ParseSpan. It handles the two formats that nearly all payment
+// parseCommonTime is the fast path of ParseSpan. It handles the formats that nearly all payment
 // times use.
 func parseCommonTime(text string, zone *time.Location) (Span, bool) {
 	if len(text) < len(time.DateTime) || text[4] != '-' {
@@ -96,11 +96,15 @@ func parseCommonTime(text string, zone *time.Location) (Span, bool) {
 	}
 	var t time.Time
 	var err error
+	layout := time.DateTime
 	if text[10] == 'T' {
+		layout = "2006-01-02T15:04:05"
+	}
+	if text[10] == 'T' && strings.ContainsAny(text[len(layout):], "Z+-") {
 		t, err = time.Parse(time.RFC3339, text)
 		return instantSpan(t), err == nil && t.UnixMilli() >= 0
 	}
-	t, err = time.ParseInLocation(time.DateTime, text, zone)
+	t, err = time.ParseInLocation(layout, text, zone)
 	return spanWithoutZone(t), err == nil && t.UnixMilli() >= 0
 }
 

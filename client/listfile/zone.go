@@ -26,12 +26,11 @@ func (r *RowReader) AssumedZone() *time.Location {
 // Zone returns the default time zone, which applies to times that do not specify one.
 func (r *RowReader) Zone() *time.Location { return r.cells.location() }
 
-func (c *cellReader) location() *time.Location {
-	if c.zone == nil {
-		return time.Local
-	}
-	return c.zone
-}
+// SetDefaultZone replaces this machine's zone for the times whose zone neither the table nor
+// RowOptions.Zone names. Call it before the first row is read.
+func (r *RowReader) SetDefaultZone(zone *time.Location) { r.cells.defaultZone = zone }
+
+func (c *cellReader) location() *time.Location { return cmp.Or(c.zone, c.defaultZone, time.Local) }
 
 // zonedLayout is RFC 3339 with optional fractional seconds.
 const zonedLayout = "2006-01-02T15:04:05.999Z07:00"

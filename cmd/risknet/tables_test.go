@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/list"
 	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/tables"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -44,6 +45,9 @@ var tableReaders = func() map[string]tableReader {
 	return map[string]tableReader{
 		"risknet check": check, "risknet audit replay": check, "risknet decision report": check, "risknet inbox watch": watch, "risknet inbox tail": watch,
 		"risknet link list": watch,
+		"risknet replay": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
+			return history.NewReader(history.Options{}).OpenPayments(in, o)
+		}, false, []string{"交易时间,订单号,商户号,交易金额(元),是否欺诈,店员", "2026-12-20 16:33:45,K-101,0102/7101,12.50,是,王", "2026-12-20 16:46:14,K-102,0102/7102,88.00,否,李"}},
 		"risknet list import": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 			template := client.NewReport(0, time.Now())
 			return template.OpenRows(in, time.Time{}, o)
@@ -62,8 +66,7 @@ var tableReaders = func() map[string]tableReader {
 func TestTableReadersIsComplete(t *testing.T) {
 	var walk func(*cobra.Command)
 	walk = func(cmd *cobra.Command) {
-		// The replay command is exempt, because it reads only one research data format.
-		if path := cmd.CommandPath(); cmd.Flags().Lookup("column") != nil && path != "risknet replay" {
+		if path := cmd.CommandPath(); cmd.Flags().Lookup("column") != nil {
 			if _, isListed := tableReaders[path]; !isListed {
 				t.Errorf("%s reads tables and is not in tableReaders", path)
 			}

@@ -24,6 +24,7 @@ var commonFlags = map[string]string{
 	"list undo":        "since dry-run note reporter yes",
 	"list export":      "format kind code state reporter changed-since",
 	"hold ask":         "partner amount-decimal currency code note file merchant since dry-run",
+	"replay":           "column outcomes currency amounts own-rules rules delay code answers",
 	"audit replay":     "at until check column institution",
 }
 

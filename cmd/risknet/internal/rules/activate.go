@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -130,7 +131,7 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 			}
 			return uint32(n), nil
 		}
-		source, err := ruleSource(args[0])
+		source, err := shared.RuleSource(args[0])
 		if errors.Is(err, fs.ErrNotExist) {
 			return 0, problem.Errorf("version: %q is neither the number of a rule set nor a file; to list the rule sets, run risknet rules history", args[0])
 		}

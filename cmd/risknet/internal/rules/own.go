@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
@@ -81,14 +82,14 @@ func compileOwnFile(cmd *cobra.Command, path string) (*rules.Program, []byte, er
 		return nil, nil, err
 	}
 	program, err := rules.CompileOwn(source)
-	return program, source, noteProblems(cmd, err, path)
+	return program, source, shared.NoteRuleProblems(cmd, err, path)
 }
 
 // readOwnFileOrSet returns the source in a file, or of the own set with this hash. An empty name selects
 // the set in force.
 func readOwnFileOrSet(cmd *cobra.Command, name string) (source []byte, err error) {
 	if _, err := hex.DecodeString(name); err != nil {
-		return ruleSource(name)
+		return shared.RuleSource(name)
 	}
 	err = cli.WithNode(cmd, func(c *client.Client) error {
 		status, err := c.OwnRules(cmd.Context(), name)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -259,7 +260,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	}
 	merged, err := rules.Merge(current, addition)
 	if err != nil {
-		return out, noteProblems(cmd, err, path)
+		return out, shared.NoteRuleProblems(cmd, err, path)
 	}
 	before, err := rules.Compile(current)
 	if err != nil {

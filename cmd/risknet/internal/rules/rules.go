@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -41,41 +42,21 @@ func NewRulesCommand() *cobra.Command {
 	)
 }
 
-// starterName is the file argument that selects the built-in rule set.
-const starterName = "starter"
-
-// maxSourceBytes limits how much of a rule or test file is read. It is far larger than any valid
-// rule set. An oversized set is thus usually read in full, and the error can state its size.
-const maxSourceBytes = 16 << 20
-
-// ruleSource returns the text of the rule set in a file, or the built-in set if path is
-// starterName.
-func ruleSource(path string) ([]byte, error) {
-	if path == starterName {
-		return industry.Complete, nil
-	}
-	source, err := settings.ReadFile(path, maxSourceBytes)
-	if err != nil {
-		return nil, problem.Errorf("file: %w; specify a rule set file, or %q for the built-in set", err, starterName)
-	}
-	return source, nil
-}
-
 // compileFile reads and compiles a rule set for the network, and returns the program and its text. It
-// prints compile errors with noteProblems.
+// prints compile errors with shared.NoteRuleProblems.
 func compileFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error) {
 	source, err := networkRuleSource(cmd, path)
 	if err != nil {
 		return nil, nil, err
 	}
 	program, err := rules.CompileNew(source)
-	return program, source, noteProblems(cmd, err, path)
+	return program, source, shared.NoteRuleProblems(cmd, err, path)
 }
 
-// networkRuleSource is like ruleSource, but returns the built-in set in a form that the network accepts.
+// networkRuleSource is like shared.RuleSource, but returns the built-in set in a form that the network accepts.
 func networkRuleSource(cmd *cobra.Command, path string) ([]byte, error) {
-	if path != starterName {
-		return ruleSource(path)
+	if path != shared.StarterName {
+		return shared.RuleSource(path)
 	}
 	c, err := cli.Dial(cmd)
 	if err != nil {
@@ -86,19 +67,6 @@ func networkRuleSource(cmd *cobra.Command, path string) ([]byte, error) {
 		return industry.Source, nil
 	}
 	return industry.Complete, nil
-}
-
-// noteProblems prints each compile error in err on its own line, and returns a one-line summary as
-// an error. If err is not a list of compile errors, noteProblems returns it unchanged.
-func noteProblems(cmd *cobra.Command, err error, path string) error {
-	problems, ok := errors.AsType[rules.Problems](rules.InFile(err, path))
-	if !ok {
-		return err
-	}
-	for _, p := range problems {
-		cli.Note(cmd, "%v", p)
-	}
-	return problem.Errorf("rules: %s has %s; fix the errors above and try again", path, i18n.Count(len(problems), "problem"))
 }
 
 type problemJSON struct {
@@ -169,7 +137,7 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 
 func lint(cmd *cobra.Command, path string) (lintJSON, error) {
 	out := lintJSON{File: path, Problems: []problemJSON{}, Warnings: []warningJSON{}}
-	source, err := ruleSource(path)
+	source, err := shared.RuleSource(path)
 	if err != nil {
 		return out, err
 	}
@@ -191,7 +159,7 @@ func lint(cmd *cobra.Command, path string) (lintJSON, error) {
 // hintIfPartialRuleSet prints a hint if the file contains valid rules that could be added to another
 // set. It is called for files that do not compile as a complete rule set.
 func hintIfPartialRuleSet(cmd *cobra.Command, path string) {
-	source, err := ruleSource(path)
+	source, err := shared.RuleSource(path)
 	if err != nil {
 		return
 	}
@@ -233,13 +201,13 @@ tests.yaml if that file does not exist.
 Pass "starter" as FILE to test the rule set that comes with risknet.`,
 		Example: "  risknet rules test rules.yaml rules_test.yaml\n  risknet rules test starter", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			source, err := ruleSource(args[0])
+			source, err := shared.RuleSource(args[0])
 			if err != nil {
 				return err
 			}
 			program, err := compileLocally(cmd, source)
 			if err != nil {
-				return noteProblems(cmd, err, args[0])
+				return shared.NoteRuleProblems(cmd, err, args[0])
 			}
 			out, failed := []testJSON{}, 0
 			paths, err := testFiles(args)
@@ -277,12 +245,12 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 
 // testFiles returns the test files for the arguments of "rules test". args[0] is the rule set. If
 // no test file follows, testFiles looks for one in the directory of the rule set. For the built-in
-// set it returns starterName, which selects the built-in tests.
+// set it returns shared.StarterName, which selects the built-in tests.
 func testFiles(args []string) ([]string, error) {
 	if len(args) > 1 {
 		return args[1:], nil
 	}
-	if args[0] == starterName {
+	if args[0] == shared.StarterName {
 		return args, nil
 	}
 	ext := filepath.Ext(args[0])
@@ -299,9 +267,9 @@ func testFiles(args []string) ([]string, error) {
 
 func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {
 	source := industry.Tests
-	if path != starterName {
+	if path != shared.StarterName {
 		var err error
-		if source, err = settings.ReadFile(path, maxSourceBytes); err != nil {
+		if source, err = settings.ReadFile(path, shared.MaxSourceBytes); err != nil {
 			return nil, problem.Errorf("tests: %w; specify a readable test file", err)
 		}
 	}

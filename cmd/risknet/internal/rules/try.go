@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -111,7 +112,7 @@ func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
 		compile = func(source []byte) (*rules.Program, error) { return rules.CompileNew(source) }
 	}
 	if _, err := compile(source); err != nil {
-		return nil, noteProblems(cmd, err, arg)
+		return nil, shared.NoteRuleProblems(cmd, err, arg)
 	}
 	noteChangesFromActive(cmd, source)
 	return source, nil

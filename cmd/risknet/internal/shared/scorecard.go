@@ -96,12 +96,13 @@ func printOldSystem(w io.Writer, card *scorecard.Card) {
 }
 
 func countsWithShares(part, all *scorecard.Split) table.Row {
-	return table.Row{countWithShare(part.Frauds, all.Frauds), countWithShare(part.Good, all.Good)}
+	return table.Row{CountWithShare(part.Frauds.Payments, all.Frauds.Payments), CountWithShare(part.Good.Payments, all.Good.Payments)}
 }
 
-func countWithShare(part, all scorecard.Sum) string {
-	if part.Payments == 0 {
+// CountWithShare returns a cell such as "6,715 (5.7%)".
+func CountWithShare(part, all int) string {
+	if part == 0 {
 		return "0"
 	}
-	return fmt.Sprintf("%s (%s)", cli.FormatCount(part.Payments), scorecard.Share(part.Payments, all.Payments))
+	return fmt.Sprintf("%s (%s)", cli.FormatCount(part), scorecard.Share(part, all))
 }

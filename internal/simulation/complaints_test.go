@@ -1,6 +1,6 @@
 //go:build guides
 
-package replay
+package simulation
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +28,7 @@ type mistakeScenario struct {
 	unansweredPerMille   uint64 // share of complaints that the reporter ignores
 	confirmedPerMille    uint64 // share of listings that other reporters confirm
 
-	reportHonestly   reportFunc
+	reportHonestly   func(*network, *member, checkedPayment) error
 	previousTerminal map[uint32]uint32 // by customer: the terminal used before the last one
 	lastTerminal     map[uint32]uint32
 	wrongListings    map[reportedTerminal]bool
@@ -63,10 +64,10 @@ func (s *mistakeScenario) isChosen(perMille, value uint64) bool {
 // report reports a fraud. Occasionally it blames the wrong terminal, namely the one that the
 // customer used before.
 func (s *mistakeScenario) report(n *network, m *member, fraud checkedPayment) error {
-	reported, sizeBefore := reportedTerminal{m.reporter, fraud.Terminal}, n.store.Head().Size
-	previous, isKnown := s.previousTerminal[fraud.Customer]
+	reported, sizeBefore := reportedTerminal{m.reporter, fraud.Payee}, n.store.Head().Size
+	previous, isKnown := s.previousTerminal[fraud.PayerNumber]
 	var err error
-	if s.isChosen(s.wrongReportsPerMille, uint64(fraud.At)+uint64(fraud.Customer)) && isKnown && previous != fraud.Terminal {
+	if s.isChosen(s.wrongReportsPerMille, uint64(fraud.At)+uint64(fraud.PayerNumber)) && isKnown && previous != fraud.Payee {
 		reported.terminal = previous
 		if _, isListed := s.listings[reported]; !isListed {
 			s.wrongListings[reported] = true
@@ -118,7 +119,7 @@ func (s *mistakeScenario) countRefusal(err error) error {
 
 // handlePayment is called for each payment. It first performs the complaint steps that are due.
 // Then, if a wrong listing stopped a good payment, it makes the merchant complain.
-func (s *mistakeScenario) handlePayment(n *network, p *Payment, verdict *risk.Verdict) error {
+func (s *mistakeScenario) handlePayment(n *network, p *history.Payment, verdict *risk.Verdict) error {
 	for len(s.openComplaints) > 0 && s.openComplaints[0].nextStepAt <= n.now {
 		complaint := s.openComplaints[0]
 		s.openComplaints = s.openComplaints[1:]
@@ -126,14 +127,14 @@ func (s *mistakeScenario) handlePayment(n *network, p *Payment, verdict *risk.Ve
 			return err
 		}
 	}
-	if s.lastTerminal[p.Customer] != p.Terminal {
-		s.previousTerminal[p.Customer], s.lastTerminal[p.Customer] = s.lastTerminal[p.Customer], p.Terminal
+	if s.lastTerminal[p.PayerNumber] != p.Payee {
+		s.previousTerminal[p.PayerNumber], s.lastTerminal[p.PayerNumber] = s.lastTerminal[p.PayerNumber], p.Payee
 	}
-	if !s.merchantsComplain || verdict.Advice <= risk.Observe || p.Fraud {
+	if !s.merchantsComplain || verdict.Advice <= risk.Observe || p.IsFraud() {
 		return nil
 	}
 	for i := range verdict.Reasons {
-		if reported := (reportedTerminal{verdict.Reasons[i].Reporter, p.Terminal}); s.wrongListings[reported] {
+		if reported := (reportedTerminal{verdict.Reasons[i].Reporter, p.Payee}); s.wrongListings[reported] {
 			s.listings[reported] = verdict.Reasons[i].Listing
 			if err := s.fileComplaint(n, reported); err != nil {
 				return err
@@ -194,17 +195,12 @@ func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	t.Helper()
 	s.previousTerminal, s.lastTerminal, s.wrongListings = map[uint32]uint32{}, map[uint32]uint32{}, map[reportedTerminal]bool{}
 	s.listings = map[reportedTerminal]risk.ListingID{}
-	o := defaultOptions()
-	o.customers = 4 * countCustomers(payments) / int(o.Institutions)
-	simulation, err := newPolicySimulation(&o, Default)
-	if err != nil {
-		t.Fatal(err)
-	}
+	simulation := newPass(mustPlan(t, payments, defaultOptions()))
 	s.reportHonestly, simulation.reportFraud, simulation.onVerdict = simulation.reportFraud, s.report, s.handlePayment
-	if err := simulation.run(context.Background(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}); err != nil {
+	if err := simulation.run(context.Background(), simulation.allInstitutions(), &progress{}); err != nil {
 		t.Fatal(err)
 	}
-	return simulation.tallies[Default]
+	return simulation.tally
 }
 
 // In most scenarios, 5% of the reports blame an innocent terminal. One such report is enough to

@@ -1,6 +1,6 @@
 //go:build guides
 
-package replay
+package simulation
 
 import (
 	"testing"
@@ -12,8 +12,9 @@ import (
 // Its clock starts at 2026-01-01.
 func newTenMemberNetwork(t *testing.T) *network {
 	t.Helper()
-	allInstitutions := []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}
-	n, err := newNetwork(1_767_225_600_000, allInstitutions, defaultRules(&Options{}), 100)
+	const start = 1_767_225_600_000
+	p := mustPlan(t, []Payment{{At: start, Customer: 9, Amount: 1000}}, defaultOptions())
+	n, err := newNetwork(p, start, p.allInstitutions())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +39,9 @@ func (n *network) mustReport(t *testing.T, institution, terminal uint32, item ri
 // tests, each terminal represents one merchant.
 func (n *network) mustCheck(t *testing.T, terminal uint32) *risk.Verdict {
 	t.Helper()
-	v, err := n.checkPayment(n.members[9], &Payment{At: n.now, Customer: 9, Terminal: terminal, Amount: 1000})
+	payment := n.history.Payments[0]
+	payment.At, payment.Payee = n.now, terminal
+	v, err := n.checkPayment(n.members[9], &payment)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,10 +152,7 @@ func TestFiveCopiesOfOneListCountAsOneSource(t *testing.T) {
 // (StepUp), until the protection expires.
 func TestThreeColludersCannotBlockProtectedMerchant(t *testing.T) {
 	n := newTenMemberNetwork(t)
-	lookup, err := n.token(risk.KindTerminal, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	lookup := n.token(1)
 	content := risk.ProtectionBody{Token: lookup.Token, Epoch: lookup.Epoch, Covers: "a hospital", Comment: "approved by two"}
 	data, err := content.Encode()
 	if err != nil {

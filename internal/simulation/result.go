@@ -1,12 +1,27 @@
-package replay
+package simulation
 
-import "slices"
+import (
+	"slices"
 
-// Result is what each policy has come to.
+	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/scorecard"
+)
+
+// Result is what a replay has found.
 type Result struct {
-	Payments int
-	Frauds   map[uint8]int // by scenario
-	Policies map[string]*Tally
+	Institutions int
+	Frauds       map[uint8]int // by scenario
+	Policies     map[string]*Tally
+	// Card is about the policy Default.
+	Card scorecard.Card
+	// HasAmountRule is set if the rule [AmountRule] has run.
+	HasAmountRule bool
+	// CannotMatch has the fields that a rule lacks, by its id.
+	CannotMatch map[string][]string
+	// DefaultedFacts counts the payments for which an own fact was missing or unreadable, by its field.
+	DefaultedFacts map[string]int
+	// HasLostCounts is set if the counters have forgotten payments that a rule reads.
+	HasLostCounts bool
 }
 
 // Tally is what one policy has come to.
@@ -24,17 +39,17 @@ func newTally() *Tally { return &Tally{Frauds: map[uint8]int{}, seen: map[uint32
 
 // add counts one payment. Reported is when the terminal's earliest report was made; 0
 // if none stands.
-func (t *Tally) add(p *Payment, stopped bool, reported int64) {
-	if !stopped {
+func (t *Tally) add(p *history.Payment, stopped bool, reported int64) {
+	if !stopped || p.Label == scorecard.Neither {
 		return
 	}
-	if !p.Fraud {
+	if !p.IsFraud() {
 		t.Stopped++
 		return
 	}
 	t.Frauds[p.Scenario]++
-	if reported != 0 && !t.seen[p.Terminal] {
-		t.seen[p.Terminal] = true
+	if reported != 0 && !t.seen[p.Payee] {
+		t.seen[p.Payee] = true
 		t.Protected = append(t.Protected, p.At-reported)
 	}
 }
@@ -49,9 +64,6 @@ func (t *Tally) join(o *Tally) {
 
 // Caught is how many frauds were stopped.
 func (t *Tally) Caught() int { return total(t.Frauds) }
-
-// Total is how many frauds there were.
-func (r *Result) Total() int { return total(r.Frauds) }
 
 func total(by map[uint8]int) int {
 	n := 0

@@ -1,6 +1,6 @@
 //go:build guides
 
-package replay
+package simulation
 
 import (
 	"testing"
@@ -60,10 +60,7 @@ func (r rival) checkPayment() *risk.Verdict {
 	r.t.Helper()
 	q, v := &check.Query{}, &risk.Verdict{}
 	for _, terminal := range []uint32{mainTerminal, otherTerminal} {
-		lookup, err := r.token(risk.KindTerminal, terminal)
-		if err != nil {
-			r.t.Fatal(err)
-		}
+		lookup := r.token(terminal)
 		q.Subjects = append(q.Subjects, check.Subject{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: []risk.TokenLookup{lookup}})
 	}
 	if err := r.members[9].checker.Check(q, v); err != nil {

@@ -1,4 +1,4 @@
-package replay
+package simulation
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,18 +30,18 @@ func (n *network) setRestThreshold(institutions uint16) error {
 
 // recordStopped records a payment that was stopped because its terminal is blacklisted. It ignores
 // other payments.
-func (d *fraudReporter) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
+func (d *fraudReporter) recordStopped(m *member, p *history.Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
 	// PlaceCode is the risk code for a place where stolen cards are used.
 	isStoppedForTerminal := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
 	})
-	if !isStoppedForTerminal {
+	if !isStoppedForTerminal || !p.IsAtPlace || p.Label == scorecard.Neither {
 		return
 	}
 	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves // counters of the payer's recent payments
-	place := reportedPlace{m.reporter, p.Terminal}
-	d.stopped[place] = append(d.stopped[place], stoppedAtTerminal{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
-		At: p.At, Payer: strconv.Itoa(int(p.Customer)), HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
+	place := reportedPlace{m.reporter, p.Payee}
+	d.stopped[place] = append(d.stopped[place], stoppedAtTerminal{isFraud: p.IsFraud(), outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
+		At: p.At, Payer: strconv.Itoa(int(p.Payer)), HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
 }
 
 // reportCleanPlaces reports the blacklisted terminals that show no more fraud. It simulates
@@ -111,12 +113,7 @@ func (d *fraudReporter) reportAllClean(n *network, m *member, findings map[risk.
 
 // stolenCardListings returns the active listings that report the use of stolen cards at a terminal.
 func (n *network) stolenCardListings(terminal uint32) ([]*risk.ListingDetail, error) {
-	lookup, err := n.token(risk.KindTerminal, terminal)
-	if err != nil {
-		return nil, err
-	}
-	// Standing returns the token's listings, including ended ones.
-	listings, _, err := n.store.Reader().Standing(n.store.Version(), risk.KindTerminal, lookup.Token)
+	listings, err := n.listingsOf(terminal)
 	var places []*risk.ListingDetail
 	for i := range listings {
 		if s := &listings[i]; s.Listing.Item.Code == blame.PlaceCode && s.ActiveAt(n.now) {

@@ -1,4 +1,4 @@
-package replay
+package simulation
 
 import (
 	"context"
@@ -12,12 +12,11 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
-	"github.com/risknet/risknet/token"
 )
 
 // member is one institution, with its signing keys and the checker of its node.
@@ -27,39 +26,33 @@ type member struct {
 	checker  *check.Checker
 	query    check.Query
 	verdict  risk.Verdict
+	lookups  [risk.MaxSubjects][1]risk.TokenLookup // the memory of the query's tokens
 }
 
 // network simulates a ledger and one node for each member. All nodes would have the same state, so
 // they share one store. Each node has its own checker.
 type network struct {
+	*plan
 	dir       string
 	store     *store.Store
-	keyring   *token.Keyring
+	cache     listingCache
 	hub       member
 	members   map[uint32]*member // by institution number
 	id        risk.Hash
 	now       int64 // the simulated clock, in Unix milliseconds
 	lastIndex uint64
-	tokens    map[identifier]risk.TokenLookup
-
-	customers int // capacity of each member's payment counters
-}
-
-type identifier struct {
-	kind   risk.Kind
-	number uint32
+	madeUpIDs int    // for payments without a transaction id
+	rebuiltAt uint64 // the index at which the filters were last rebuilt
+	alarm     error  // of a checker; it fails the replay
 }
 
 // day is one day in milliseconds.
 const day = int64(24 * time.Hour / time.Millisecond)
 
-// currency is the currency of all payments.
-const currency = "EUR"
-
-// newNetwork creates a network with the given institutions and rule set. Its clock starts at
+// newNetwork creates a network with the given institutions. Its clock starts at
 // startMs, in Unix milliseconds.
-func newNetwork(startMs int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
-	n = &network{now: startMs, customers: customers, members: map[uint32]*member{}, tokens: map[identifier]risk.TokenLookup{}}
+func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err error) {
+	n = &network{plan: p, now: startMs, members: map[uint32]*member{}}
 	if n.dir, err = os.MkdirTemp("", "risknet-replay-"); err != nil {
 		return nil, err
 	}
@@ -71,6 +64,7 @@ func newNetwork(startMs int64, institutions []uint32, rules []byte, customers in
 	n.store, err = store.Open(n.dir, store.Options{Logger: slog.New(slog.DiscardHandler), MemTableBytes: 16 << 20,
 		OnCut: func(changes store.TransactionChanges) { // called after each commit
 			batch := n.batchOf(changes)
+			n.cache.forgetChanged(&batch)
 			for _, m := range n.members {
 				m.checker.ApplyBatch(batch)
 			}
@@ -78,10 +72,9 @@ func newNetwork(startMs int64, institutions []uint32, rules []byte, customers in
 	if err != nil {
 		return n, err
 	}
+	reader := n.store.Reader()
+	n.cache = listingCache{Source: node.SourceOf(reader), reader: reader, byKey: map[check.Key]cachedListings{}}
 	secret := sha256.Sum256([]byte("risknet replay"))
-	if n.keyring, err = token.NewKeyring(token.NewKey(1, secret)); err != nil {
-		return n, err
-	}
 	n.hub = newMember("hub", 0, 2) // the hub signs network-wide changes with two keys
 	err = n.send(&n.hub, &risk.FoundNetwork{Name: "replay", Origin: "replay.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: n.hub.publicKeys(), EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
@@ -96,7 +89,7 @@ func newNetwork(startMs int64, institutions []uint32, rules []byte, customers in
 		}
 		joining[i] = &m
 	}
-	return n, n.startCheckers(joining, rules)
+	return n, n.startCheckers(joining)
 }
 
 // batchOf converts the changes of one store transaction into an update for the checkers.
@@ -120,22 +113,22 @@ func (n *network) batchOf(changes store.TransactionChanges) check.Batch {
 }
 
 // startCheckers creates a checker for each joining member, and adds the member to the network.
-func (n *network) startCheckers(joining map[uint32]*member, rules []byte) error {
+func (n *network) startCheckers(joining map[uint32]*member) error {
 	for i, m := range joining {
-		var alarm error // an alarm during Reset fails the replay
-		checker, err := check.New(check.Config{Self: m.reporter, Alarm: func(err error) { alarm = err }, MaxAge: 100 * 366 * 24 * time.Hour,
-			Dynamics: check.NewVelocityCounters(n.customers), Now: func() time.Time { return time.UnixMilli(n.now) }})
+		checker, err := check.New(check.Config{Self: m.reporter, Alarm: func(err error) { n.alarm = err }, MaxAge: 100 * 366 * 24 * time.Hour,
+			Dynamics: n.newCounters(i), Now: func() time.Time { return time.UnixMilli(n.now) }})
 		if err != nil {
 			return err
 		}
 		first := check.Batch{Version: n.store.Version(), Head: n.store.Head(), Time: n.now, Protocol: risk.ProtocolVersion,
-			Rules: []check.RuleSet{{Version: 1, Text: rules}}, Policy: risk.PolicyOf(risk.ProtocolVersion)}
-		if err := checker.Reset(context.Background(), node.SourceOf(n.store.Reader()), first); err != nil {
+			Rules: []check.RuleSet{{Version: 1, Text: n.networkRules}}, Policy: risk.PolicyOf(risk.ProtocolVersion)}
+		if err := checker.Reset(context.Background(), &n.cache, first); err != nil {
 			return err
 		}
-		if alarm != nil {
-			return alarm
+		if n.alarm != nil {
+			return n.alarm
 		}
+		checker.SetOwnRules(check.OwnRules{Program: n.ownRules})
 		checker.MarkViewComplete(time.UnixMilli(n.now))
 		m.checker, n.members[i] = checker, m
 	}
@@ -176,6 +169,12 @@ func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
 // send signs a command with m's keys and applies it at the simulated time. It returns an error if the
 // command or one of its items is refused.
 func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies []risk.Body) error {
+	n.cache.forgetAll()
+	return n.apply(m, params, items, bodies)
+}
+
+// apply is like send, for a report.
+func (n *network) apply(m *member, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	command := &risk.Command{Network: n.id, Author: m.reporter, Time: n.now, NotAfter: n.now + 15*60_000, Params: params, Items: items}
 	for _, key := range m.publicKeys() {
 		command.Signers = append(command.Signers, risk.Signer{Reporter: m.reporter, Key: key.ID(), Algorithm: risk.Ed25519})
@@ -205,13 +204,10 @@ func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies 
 	return nil
 }
 
-// publish adds a terminal to the blacklist on behalf of member m.
-func (n *network) publish(m *member, terminal uint32, item risk.Item, body risk.ListingBody) error {
-	lookup, err := n.token(risk.KindTerminal, terminal)
-	if err != nil {
-		return err
-	}
-	item.Op, item.Kind, item.Scope, item.Level, item.List = risk.ItemPublish, risk.KindTerminal, lookup.Scope, 2, risk.ListBlack
+// publish adds a payee to the blacklist on behalf of member m.
+func (n *network) publish(m *member, payee history.ID, item risk.Item, body risk.ListingBody) error {
+	lookup := n.token(payee)
+	item.Op, item.Kind, item.Scope, item.Level, item.List = risk.ItemPublish, lookup.Kind, lookup.Scope, 2, risk.ListBlack
 	if item.Origin.Kind == 0 {
 		item.Origin.Kind = risk.OriginOwn
 	}
@@ -223,60 +219,32 @@ func (n *network) publish(m *member, terminal uint32, item risk.Item, body risk.
 	sealed := risk.Body{Data: data}
 	binary.BigEndian.PutUint64(sealed.Salt[:], n.lastIndex) // a simulation needs no secret salt
 	item.Commitment = sealed.Commit()
-	return n.send(m, &risk.Listings{}, []risk.Item{item}, []risk.Body{sealed})
-}
-
-// token returns the token (keyed hash) of the terminal or account with the given number.
-func (n *network) token(kind risk.Kind, number uint32) (risk.TokenLookup, error) {
-	id := identifier{kind, number}
-	lookup, known := n.tokens[id]
-	if known {
-		return lookup, nil
-	}
-	lookup, err := n.keyring.TokenForListing(kind, fmt.Sprintf("replay/%d", number))
-	n.tokens[id] = lookup
-	return lookup, err
-}
-
-// recordOutcome updates the payer's counters at m's node, once m knows whether the payment was a
-// fraud.
-func (n *network) recordOutcome(m *member, payment checkedPayment) error {
-	outcome := blame.OutcomeGood
-	if payment.Fraud {
-		outcome = blame.OutcomeFraud
-	}
-	customer, err := n.token(risk.KindAccount, payment.Customer)
-	if err != nil {
+	if err := n.apply(m, &risk.Listings{}, []risk.Item{item}, []risk.Body{sealed}); err != nil {
 		return err
 	}
-	// Asked holds the tokens to look up.
-	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{customer}}
-	if looksStolen := blame.SuggestsStolenCard(payment.stop, outcome); looksStolen != blame.SuggestsStolenCard(payment.stop, blame.OutcomeUnknown) {
-		m.checker.VelocityCounters().SetStolenCardSign(payer, payment.At, looksStolen)
-	}
-	if payment.Fraud && payment.hasPassed {
-		m.checker.VelocityCounters().SetFraud(payer, check.PassedPayment{At: payment.At, Amount: payment.Amount, Currency: currency}, true)
-	}
-	return nil
+	return n.rebuildFiltersIfDue()
 }
 
-// checkPayment checks a payment at m's node. The next check at that node overwrites the verdict.
-func (n *network) checkPayment(m *member, p *Payment) (*risk.Verdict, error) {
-	n.now = max(n.now, p.At)
-	terminal, err := n.token(risk.KindTerminal, p.Terminal)
-	if err != nil {
-		return nil, err
+// commandsPerRebuild bounds the changes that a filter copies for each report.
+const commandsPerRebuild = 8192
+
+// rebuildFiltersIfDue does what a node does in the background.
+func (n *network) rebuildFiltersIfDue() (err error) {
+	if n.lastIndex < n.rebuiltAt+commandsPerRebuild {
+		return nil
 	}
-	customer, err := n.token(risk.KindAccount, p.Customer)
-	if err != nil {
-		return nil, err
+	n.rebuiltAt = n.lastIndex
+	for _, m := range n.members {
+		err = errors.Join(err, m.checker.Rebuild(context.Background()))
 	}
-	q := &m.query
-	q.Payment = risk.Payment{Time: p.At, Amount: p.Amount, Currency: currency, Phase: risk.PhaseIn, Purpose: risk.PurposeScreening}
-	if cap(q.Subjects) == 0 {
-		q.Subjects = []check.Subject{{Kind: risk.KindTerminal, Role: risk.RolePayee, Asked: make([]risk.TokenLookup, 1)},
-			{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: make([]risk.TokenLookup, 1)}}
-	}
-	q.Subjects[0].Asked[0], q.Subjects[1].Asked[0] = terminal, customer
-	return &m.verdict, m.checker.Check(q, &m.verdict)
+	return err
+}
+
+func (n *network) token(id history.ID) risk.TokenLookup { return n.history.Identifiers[id].Lookup }
+
+// listingsOf returns the listings of an identifier, also those that have ended.
+func (n *network) listingsOf(id history.ID) ([]risk.ListingDetail, error) {
+	lookup := n.token(id)
+	listings, _, err := n.store.Reader().Standing(n.store.Version(), lookup.Kind, lookup.Token)
+	return listings, err
 }

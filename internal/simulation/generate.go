@@ -1,9 +1,6 @@
-package replay
+package simulation
 
 import (
-	"bufio"
-	"fmt"
-	"io"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -159,20 +156,4 @@ func poisson(r *rand.Rand, mean float64) int {
 		n++
 	}
 	return n
-}
-
-// Write writes payments as a file that [ReadFiles] reads.
-func Write(out io.Writer, payments []Payment) error {
-	w := bufio.NewWriter(out)
-	fmt.Fprintln(w, "transaction_id,tx_datetime,customer_id,terminal_id,tx_amount,tx_fraud,tx_fraud_scenario")
-	for i := range payments {
-		p := &payments[i]
-		fraud := 0
-		if p.Fraud {
-			fraud = 1
-		}
-		fmt.Fprintf(w, "%d,%s,%d,%d,%d.%02d,%d,%d\n", i, time.UnixMilli(p.At).UTC().Format(layouts[0]), p.Customer, p.Terminal,
-			p.Amount/100, p.Amount%100, fraud, p.Scenario)
-	}
-	return w.Flush()
 }

@@ -1,6 +1,6 @@
 //go:build guides
 
-package replay
+package simulation
 
 import (
 	"cmp"
@@ -22,14 +22,14 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	payments := world.Generate()
 	simulate := func(payments []Payment, restThreshold uint16, liars int) (*Tally, error) {
 		o := defaultOptions()
-		o.RestThreshold, o.customers = restThreshold, 4*countCustomers(payments)/int(o.Institutions)
-		simulation, err := newPolicySimulation(&o, Default)
+		o.RestThreshold = restThreshold
+		plan, err := newPlan(numberedHistory(payments), o)
 		if err != nil {
 			return nil, err
 		}
-		simulation.fraudReporter.liars = liars // institutions that call every terminal clean
-		err = simulation.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
-		return simulation.tallies[Default], err
+		simulation := newPass(plan)
+		simulation.reporter.liars = liars // institutions that call every terminal clean
+		return simulation.tally, simulation.run(t.Context(), plan.allInstitutions(), &progress{})
 	}
 	var withoutRest, honest, attacked *Tally
 	var group errgroup.Group

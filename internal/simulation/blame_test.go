@@ -1,6 +1,6 @@
 //go:build guides
 
-package replay
+package simulation
 
 import (
 	"fmt"
@@ -18,18 +18,11 @@ import (
 func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
-	payments := world.Generate()
+	plan := mustPlan(t, world.Generate(), defaultOptions())
 	replayReports := func(applyFlags func(*blame.Finding)) (*Tally, error) {
-		o := defaultOptions()
-		o.customers = 4 * countCustomers(payments) / int(o.Institutions)
-		sim, err := newPolicySimulation(&o, Default)
-		if err != nil {
-			return nil, err
-		}
-		// sim.fraudReporter simulates the institutions' nightly reporting of frauds.
-		sim.fraudReporter.applyFlags = applyFlags
-		err = sim.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
-		return sim.tallies[Default], err
+		sim := newPass(plan)
+		sim.reporter.applyFlags = applyFlags
+		return sim.tally, sim.run(t.Context(), plan.allInstitutions(), &progress{})
 	}
 	withoutFlags, err := replayReports(nil)
 	if err != nil {

@@ -1,0 +1,86 @@
+package history
+
+import (
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+)
+
+// The units of amounts, as [Remarks] names them.
+const (
+	MajorUnits = "major"
+	MinorUnits = "minor"
+)
+
+// maxAmount is in minor units. A float64 holds it exactly.
+const maxAmount = 1e15
+
+// amount is a cell that has been read.
+type amount struct {
+	minor     int64
+	isRefund  bool
+	isRounded bool
+}
+
+var (
+	minorUnitInTitle = regexp.MustCompile(`分|(?:^|[^a-z])(?:fen|cents?|minor)(?:$|[^a-z])`)
+	minusSigns       = strings.NewReplacer("-", "", "−", "", "(", "", ")", "")
+)
+
+func titleSaysMinorUnits(title string) bool {
+	return minorUnitInTitle.MatchString(strings.ToLower(title))
+}
+
+// parseAmount reads an amount in the given unit. decimals is the number that its currency has.
+func parseAmount(text, unit, currency string, decimals int) (amount, error) {
+	number, err := strconv.ParseFloat(text, 64)
+	if err != nil && unit == MajorUnits {
+		return parseMoney(text, currency)
+	}
+	if err != nil || math.IsNaN(number) {
+		return amount{}, invalidAmountError(text)
+	}
+	if unit == MajorUnits {
+		number *= math.Pow10(decimals)
+	}
+	rounded := math.Round(number)
+	// The product has the error of a float, which is no rounding.
+	isRounded := math.Abs(number-rounded) > math.Abs(number)*1e-14
+	switch {
+	case math.Abs(rounded) > maxAmount:
+		return amount{}, problem.Errorf("amount: %.40q is too large; give the amounts in a larger unit", text)
+	case isRounded && unit == MinorUnits:
+		return amount{}, problem.Errorf("amount: %.40q is not a whole number of minor units; if the amounts are in major units, add --amounts yuan", text)
+	}
+	return amount{minor: int64(rounded), isRefund: number < 0, isRounded: isRounded}, nil
+}
+
+// parseMoney reads an amount with a currency sign or brackets, such as $-77.00 or (77.00).
+func parseMoney(text, currency string) (amount, error) {
+	unsigned := minusSigns.Replace(text)
+	if !strings.ContainsAny(unsigned, "0123456789") {
+		return amount{}, invalidAmountError(text)
+	}
+	minor, err := client.Money(unsigned, currency)
+	if err != nil {
+		return amount{}, problem.Errorf("amount: %w", err)
+	}
+	return amount{minor: minor, isRefund: minor > 0 && unsigned != text}, nil
+}
+
+func invalidAmountError(text string) error {
+	return problem.Errorf("amount: %.40q is not a number; write it like 57.16", text)
+}
+
+// decimalsOf returns the decimals of a currency. One for which ISO 4217 defines none, such as gold, gets two.
+func decimalsOf(currency string) int {
+	if decimals, isDefined := risk.Decimals(currency); isDefined {
+		return decimals
+	}
+	return 2
+}

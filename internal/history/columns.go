@@ -1,0 +1,132 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
+)
+
+// The fields that a history has in addition to those of a check.
+const (
+	fieldPayer       = "payer"
+	fieldPayee       = "payee"
+	fieldFraud       = "fraud"
+	fieldResult      = "result" // read where there is no fraud
+	fieldReported    = "reported"
+	fieldInstitution = "institution"
+	fieldOldDecision = "old_decision"
+	fieldScenario    = "tx_fraud_scenario"
+
+	fieldID            = "transaction_id"
+	fieldTime          = "time"
+	fieldAmount        = "amount"
+	fieldAmountDecimal = "amount_decimal"
+	fieldCurrency      = "currency"
+	fieldTerminal      = "payee.terminal"
+)
+
+var (
+	paymentFields = append(client.QuestionFields(),
+		fieldPayer, fieldPayee, fieldFraud, fieldResult, fieldReported, fieldInstitution, fieldOldDecision, fieldScenario)
+	outcomeFields = []string{fieldID, fieldFraud, fieldResult, fieldReported, fieldTime}
+
+	fieldsByTitle = map[string]string{
+		"payer_id": fieldPayer, "payee_id": fieldPayee, "reported_at": fieldReported,
+		"is_fraud": fieldFraud, "isfraud": fieldFraud, "是否欺诈": fieldFraud,
+	}
+)
+
+// handbookColumns are read like the user's mappings. They are those of the Fraud Detection Handbook.
+var handbookColumns = []listfile.Column{
+	{Name: "tx_datetime", Field: fieldTime}, {Name: "customer_id", Field: fieldPayer},
+	{Name: "tx_amount", Field: fieldAmount}, {Name: "tx_fraud", Field: fieldFraud},
+}
+
+// firstFields has the fields of v0.1.0, whose mappings may also be written as FIELD=TITLE.
+var firstFields = map[string]string{
+	"time": fieldTime, "customer": fieldPayer, "terminal": fieldTerminal,
+	"amount": fieldAmount, "fraud": fieldFraud, "scenario": fieldScenario,
+}
+
+// mappings are the user's --column flags. Each applies to the tables that have its title.
+type mappings []listfile.Column
+
+// resolve returns a flag as it applies to a table with these titles.
+func resolve(flag listfile.Column, titles []string) (c listfile.Column, hasTitle bool) {
+	if field := firstFields[flag.Name]; field != "" && slices.Contains(titles, flag.Field) {
+		return listfile.Column{Name: flag.Field, Field: field}, true
+	}
+	flag.Field = cmp.Or(firstFields[flag.Field], flag.Field)
+	meansTheSame := func(title string) bool { return listfile.FieldOf(title) == listfile.FieldOf(flag.Name) }
+	return flag, slices.ContainsFunc(titles, meansTheSame)
+}
+
+// possibleTitles helps the reader to find the header.
+func (m mappings) possibleTitles() []listfile.Column {
+	columns := slices.Concat(m, handbookColumns)
+	for _, flag := range m {
+		if field := firstFields[flag.Name]; field != "" {
+			columns = append(columns, listfile.Column{Name: flag.Field, Field: field})
+		}
+	}
+	return columns
+}
+
+// forOutcomes returns the mappings for a table of outcomes, and the flags that it has used.
+func (m mappings) forOutcomes(titles []string) (columns []listfile.Column, used mappings) {
+	for _, flag := range m {
+		c, hasTitle := resolve(flag, titles)
+		if hasTitle && (c.Field == "-" || slices.Contains(outcomeFields, c.Field)) {
+			columns = append(columns, c)
+			used = append(used, flag)
+		}
+	}
+	return withHandbookColumns(columns, titles, outcomeFields), used
+}
+
+// forPayments returns the mappings for a table of payments. A flag that fits neither this table nor the
+// outcomes stays among them, so that the reader refuses it. The time of a report comes from the
+// outcomes alone if they have it, because both tables may call their column "time".
+func (m mappings) forPayments(titles []string, usedByOutcomes mappings) (columns []listfile.Column) {
+	for _, flag := range m {
+		c, hasTitle := resolve(flag, titles)
+		if !slices.Contains(usedByOutcomes, flag) || hasTitle && c.Field != fieldReported {
+			columns = append(columns, c)
+		}
+	}
+	return withHandbookColumns(columns, titles, paymentFields)
+}
+
+func withHandbookColumns(columns []listfile.Column, titles, fields []string) []listfile.Column {
+	for _, usual := range handbookColumns {
+		isUsual := func(title string) bool { return listfile.NormaliseTitle(title) == usual.Name }
+		isReplaced := slices.ContainsFunc(columns, func(c listfile.Column) bool { return c.Field == usual.Field || isUsual(c.Name) })
+		if i := slices.IndexFunc(titles, isUsual); i >= 0 && !isReplaced && slices.Contains(fields, usual.Field) {
+			columns = append(columns, listfile.Column{Name: titles[i], Field: usual.Field})
+		}
+	}
+	return columns
+}
+
+// cellsByField finds the cells of a row. It has the indexes of each field's columns.
+type cellsByField map[string][]int
+
+func indexColumns(columns []listfile.Column) cellsByField {
+	indexes := cellsByField{}
+	for i, c := range columns {
+		indexes[c.Field] = append(indexes[c.Field], i)
+	}
+	return indexes
+}
+
+// firstFilled returns the first value in these columns of a row.
+func firstFilled(cells []string, indexes []int) string {
+	for _, i := range indexes {
+		if cells[i] != "" {
+			return cells[i]
+		}
+	}
+	return ""
+}
