@@ -197,6 +197,17 @@ func (l *Log) Flush() error {
 // Stats returns the size of the log, its oldest record and the number of lost records.
 func (l *Log) Stats() Stats { return l.StatsSince(l.retentionCutoff()) }
 
+// CompleteSince returns the time from which the log has all its records, in Unix milliseconds. It returns
+// zero if the log has never removed any.
+func (l *Log) CompleteSince() int64 {
+	cutoff := l.retentionCutoff()
+	s := l.StatsSince(cutoff)
+	if !s.HasRemoved {
+		return 0
+	}
+	return max(s.Oldest, cutoff) // Oldest is zero if all records have expired
+}
+
 // StatsSince is like [Log.Stats], but takes the records before cutoff as expired.
 func (l *Log) StatsSince(cutoff int64) Stats {
 	uncounted := l.uncounted.Load()

@@ -12,15 +12,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MaxPageSize is the maximum number of decisions on a page.
+// MaxPageSize is the maximum number of decisions on a page, unless the request has a higher limit.
 const MaxPageSize = 100
+
+// maxRequestedPageSize is about as many answers as a search decodes in one time window. With smaller
+// pages, a reader of all answers makes the node decode each answer up to ten times.
+const maxRequestedPageSize = 1_000
 
 // Limit returns the page size for a request.
 func Limit(req *apiv1.ListDecisionsRequest) int {
 	if req.Limit == 0 {
 		return MaxPageSize
 	}
-	return int(min(req.Limit, MaxPageSize))
+	return int(min(req.Limit, maxRequestedPageSize))
 }
 
 // Filter is a parsed request for decisions, the stored answers to checks. Results are paged in
@@ -150,10 +154,13 @@ func (f *Filter) matchesAdvice(answer *apiv1.CheckResponse) bool {
 }
 
 // matchesReason reports whether the answer's reasons include the filter's rule and listing. A
-// reason can refer to further listings in its Matched field.
+// reason can refer to further listings in its Matched field. A rule that matched in shadow counts too.
 func (f *Filter) matchesReason(answer *apiv1.CheckResponse) bool {
 	hasReason := func(matches func(*apiv1.Reason) bool) bool { return slices.ContainsFunc(answer.GetReasons(), matches) }
-	return (f.req.Rule == "" || hasReason(func(r *apiv1.Reason) bool { return r.Rule == f.req.Rule })) &&
+	hasRule := func(id string) bool {
+		return slices.Contains(answer.GetShadow(), id) || hasReason(func(r *apiv1.Reason) bool { return r.Rule == id })
+	}
+	return (f.req.Rule == "" || hasRule(f.req.Rule)) &&
 		(f.req.Listing == "" || hasReason(func(r *apiv1.Reason) bool {
 			return r.Listing == f.req.Listing || slices.ContainsFunc(r.Matched, func(m *apiv1.Matched) bool { return m.Listing == f.req.Listing })
 		}))

@@ -127,7 +127,7 @@ func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt 
 	case skipped > 0:
 		return newNotFoundError(message, i18n.Textf("this node was too busy at the time to store every \"allow\" answer, so it may have skipped this one"))
 	default:
-		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: retainedSince(a.logs.Allowed), AdvisedFromMs: retainedSince(a.logs.Advised)}
+		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: a.logs.Allowed.CompleteSince(), AdvisedFromMs: a.logs.Advised.CompleteSince()}
 		if answeredAt < a.CompleteSince() {
 			keptSince := retention.KeptSince(apiv1.FormatMillis)
 			return newNotFoundError(message, i18n.Textf("the answer may be too old: %[1]s", keptSince, apiv1.FormatMillis(a.CompleteSince())))
@@ -167,15 +167,6 @@ func (a *Archive) restoreFields(d *apiv1.Decision) *apiv1.Decision {
 	return d
 }
 
-// retainedSince returns the time of a log's oldest record, or zero if the log has never removed
-// any.
-func retainedSince(log *recordlog.Log) int64 {
-	if s := log.Stats(); s.HasRemoved {
-		return s.Oldest
-	}
-	return 0
-}
-
 func (a *Archive) countMissing(ctx context.Context, log *recordlog.Log, from, to int64) (uint64, error) {
 	return newGapReader(from).countMissing(ctx, log, from, to)
 }
@@ -208,9 +199,9 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 	if err != nil {
 		return nil, err
 	}
-	response := &apiv1.ListDecisionsResponse{Decisions: s.found, Next: s.next, AdvisedFromMs: retainedSince(a.logs.Advised)}
+	response := &apiv1.ListDecisionsResponse{Decisions: s.found, Next: s.next, AdvisedFromMs: a.logs.Advised.CompleteSince()}
 	if f.includesAllowed() {
-		response.AllowedFromMs = retainedSince(a.logs.Allowed)
+		response.AllowedFromMs = a.logs.Allowed.CompleteSince()
 	}
 	response.KeptFromMs = max(response.AllowedFromMs, response.AdvisedFromMs)
 	response.SearchedFromMs = s.searchedFrom

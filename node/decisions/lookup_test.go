@@ -98,6 +98,7 @@ func TestListAppliesEachFilterField(t *testing.T) {
 	node.storeDecision(t, startTime, "acme", "T-1", "allow")
 	node.storeDecision(t, startTime+1000, "acme", "T-2", "deny", func(decision *apiv1.Decision) {
 		decision.Answer.Reasons = []*apiv1.Reason{{Rule: "night-limit"}, {Listing: "12.0", Matched: []*apiv1.Matched{{Listing: "12.1"}}}}
+		decision.Answer.Shadow = []string{"own/trial"}
 		decision.Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: newToken(1)}, {Token: newToken(2)}}}}
 	})
 	node.storeDecision(t, startTime+2000, "acme", "T-3", "step_up", func(decision *apiv1.Decision) { decision.Payment.Phase = "in" })
@@ -121,6 +122,7 @@ func TestListAppliesEachFilterField(t *testing.T) {
 		"a minimum advice":               {&apiv1.ListDecisionsRequest{Advice: "limit"}, "T-2"},
 		"allow as minimum advice":        {&apiv1.ListDecisionsRequest{Advice: "allow"}, "T-3 T-2 T-1"},
 		"a rule":                         {&apiv1.ListDecisionsRequest{Rule: "night-limit"}, "T-2"},
+		"a rule in shadow":               {&apiv1.ListDecisionsRequest{Rule: "own/trial"}, "T-2"},
 		"a part of a rule's name":        {&apiv1.ListDecisionsRequest{Rule: "night"}, ""},
 		"a listing":                      {&apiv1.ListDecisionsRequest{Listing: "12.0"}, "T-2"},
 		"a listing in Matched":           {&apiv1.ListDecisionsRequest{Listing: "12.1"}, "T-2"},
@@ -290,6 +292,23 @@ func TestListReportsRetentionStart(t *testing.T) {
 	id, _ := ParseID(oldID)
 	if _, err := node.Get(t.Context(), id, "acme"); err == nil || !strings.Contains(err.Error(), "too old") {
 		t.Error(err)
+	}
+}
+
+func TestListReportsRetentionStartIfAllAllowAnswersHaveExpired(t *testing.T) {
+	node := newTestNode(t, "n1")
+	node.storeDecision(t, startTime, "acme", "T-1", "allow")
+	node.now = startTime + 181*dayMillis
+	if from, want := node.list(t, &apiv1.ListDecisionsRequest{}).AllowedFromMs, startTime+dayMillis; from != want {
+		t.Errorf("got AllowedFromMs %d, want %d", from, want)
+	}
+}
+
+func TestOnlyAHigherLimitGivesLargerPages(t *testing.T) {
+	for limit, want := range map[uint32]int{0: 100, 7: 7, 500: 500, 5000: 1000} {
+		if got := Limit(&apiv1.ListDecisionsRequest{Limit: limit}); got != want {
+			t.Errorf("limit %d: got pages of %d, want %d", limit, got, want)
+		}
 	}
 }
 

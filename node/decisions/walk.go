@@ -122,7 +122,7 @@ func (a *Archive) oldestAnswerTime() int64 {
 // CompleteSince returns the time from which all stored answers are still kept, in Unix
 // milliseconds. It returns zero if no answer was ever removed.
 func (a *Archive) CompleteSince() int64 {
-	return max(retainedSince(a.logs.Allowed), retainedSince(a.logs.Advised))
+	return max(a.logs.Allowed.CompleteSince(), a.logs.Advised.CompleteSince())
 }
 
 // CountMissing returns the number of answers that are missing between two times.
