@@ -73,6 +73,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 		"rules/edit/{number}":        func() { web.postFile(200, "rules/edit", "", nil, "do", "check", "source", hostileRules+hostileText) },
 		"rules/trials/{number}":      func() { web.post(200, "rules/trials", "version", "1") },
 		"rules/hits/{number}":        func() { web.post(200, "rules/hits") },
+		"comparison/{number}":        func() { web.post(200, "comparison") },
 		"search/{number}":            func() { web.post(200, "search", "q", "13800138000") },
 		"then/{number}":              func() { web.post(200, "then", "size", "1", "kind", "phone", "value", "13800138000") },
 		"verify":                     func() { web.post(200, "verify") },

@@ -60,12 +60,14 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 	for _, language := range []string{"en", "zh-CN"} {
 		web := openConsole(t, hostileNode(), "")
 		web.get(200, "ask?lang="+language)
+		web.post(200, "comparison")
 		for name, page := range map[string]string{
-			"ask":       web.post(200, "ask", "kind", "phone", "value", "13800138000", "transaction_id", hostileText[:40]),
-			"decisions": web.get(200, "decisions"),
-			"decision":  web.get(200, "decisions/"+decisionID),
-			"network":   web.get(200, "network"),
-			"rules":     web.get(200, "rules"),
+			"ask":        web.post(200, "ask", "kind", "phone", "value", "13800138000", "transaction_id", hostileText[:40]),
+			"decisions":  web.get(200, "decisions"),
+			"decision":   web.get(200, "decisions/"+decisionID),
+			"comparison": web.waitForPage("comparison/0"),
+			"network":    web.get(200, "network"),
+			"rules":      web.get(200, "rules"),
 		} {
 			t.Run(language+" "+name, func(t *testing.T) {
 				wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;", `\u001b[2J`, `\u202eright\u200f\u2028`)
@@ -87,8 +89,12 @@ func wantNoControlChars(t *testing.T, text string) {
 }
 
 func TestCSVsHaveNoFormulas(t *testing.T) {
-	web := openConsole(t, hostileNode(), "")
-	for _, name := range []string{"decisions.csv", "network.csv"} {
+	node := hostileNode()
+	node.pastDecisions.Decisions[0].Answer.Reasons[0].Advice = "deny" // so its rule is the first row of the comparison
+	web := openConsole(t, node, "")
+	web.post(200, "comparison")
+	web.waitForPage("comparison/0")
+	for _, name := range []string{"decisions.csv", "network.csv", "comparison/0/sheet.csv"} {
 		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
 		wantNoControlChars(t, text)
 		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()

@@ -277,7 +277,7 @@ func DecisionFilterForm() []web.Field {
 		{Name: "advice", Label: "This advice or a stricter one", Terms: adviceNames},
 		{Name: "outcome", Label: "Outcome", Terms: append([]string{"none"}, client.PaymentResults...)},
 		{Name: "phase", Label: "Phase", Terms: phases},
-		{Name: "rule", Label: "Rule among the reasons"},
+		{Name: "rule", Label: "Rule that matched, also in shadow mode"},
 		{Name: "listing", Label: "Listing among the reasons", Example: "41.7"},
 	}
 }

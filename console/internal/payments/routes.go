@@ -1,5 +1,5 @@
-// Package payments has the pages about payments: the form that checks one, stored decisions, and
-// look-back alerts.
+// Package payments has the pages about payments: the form that checks one, stored decisions, their
+// comparison with outcomes, and look-back alerts.
 package payments
 
 import (
@@ -38,6 +38,10 @@ func (h *Handlers) Area() web.Area {
 			"GET /decisions.csv":  h.decisionsCSV,
 			"GET /decisions/{id}": h.decisionPage,
 
+			"GET /comparison":                    h.comparisonFormPage,
+			"GET /comparison/{number}":           h.comparisonPage,
+			"GET /comparison/{number}/sheet.csv": h.comparisonCSV,
+
 			"GET /alerts":           h.alertsPage,
 			"GET /alerts.csv":       h.alertsCSV,
 			"GET /alerts/{listing}": h.alertPage,
@@ -47,11 +51,13 @@ func (h *Handlers) Area() web.Area {
 			"POST /decisions":                 {Apply: h.searchDecisions, Show: h.showSearchFault},
 			"POST /decisions/{id}":            {Apply: h.recordOutcome, Show: h.showDecision},
 			"POST /decisions/{id}/identified": {Apply: h.recordIdentityCheck, Show: h.showDecision},
+			"POST /comparison":                {Apply: h.startComparison, Show: h.showComparisonFault},
 			"POST /alerts/{listing}":          {Apply: h.handleAlert, Show: h.showAlertFault},
 		},
 		Forms: map[string][]web.Field{
-			"ask":       PaymentForm(),
-			"decisions": DecisionFilterForm(),
+			"ask":        PaymentForm(),
+			"decisions":  DecisionFilterForm(),
+			"comparison": comparisonForm(nil),
 		},
 		Labels: labels,
 	}

@@ -22,6 +22,7 @@ var Sections = []Section{
 	{"decisions", "Decisions"},
 	{"ask", "Ask"},
 	{"alerts", "Look-back alerts"},
+	{"comparison", "Frauds and good payments"},
 	{"holds", "Hold requests"},
 	{"holds/partners", "Partners"},
 	{"warnings", "Warnings"},
@@ -83,7 +84,7 @@ func (e MenuEntry) withTab(tab Section) MenuEntry {
 var menus = map[string][]MenuEntry{
 	RoleMember: {
 		newMenuEntry("Today", "home", "inbox"),
-		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts month/close"),
+		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts comparison month/close"),
 		newMenuEntry("Requests", "talk", "holds warnings escrows complaints holds/partners"),
 		newMenuEntry("Lists", "list", "listings report inspections exceptions"),
 		newMenuEntry("{menu}Network", "network", "rules own-rules network month permits"),

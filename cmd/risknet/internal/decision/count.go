@@ -38,7 +38,8 @@ func newDecisionCountCommand() *cobra.Command {
 		Long: `Shows how many payments your nodes checked in each hour, and how many got each advice. Hours without
 payments are omitted. Nodes keep these counts for a year.
 
-The advice is the network's. For your own rules, see "risknet rules hits --here".
+The advice is the one before your own rules, and a payment counts each time that it is checked. For
+the final advice, with each payment counted once, see "risknet decision compare".
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
 "hold_funds","deny"}],"kept_from"}. With -o ndjson, each hour is printed on its own line.`,
@@ -57,10 +58,20 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 			if err != nil {
 				return err
 			}
+			defer noteOwnRules(cmd, c)
 			return emitCounts(cmd, counts)
 		})
 	}
 	return cmd
+}
+
+// noteOwnRules says that the counts lack own rules, if the institution has ever had any. A node
+// keeps own rules out of every count that may reach the hub.
+func noteOwnRules(cmd *cobra.Command, c *client.Client) {
+	status, err := c.OwnRules(cmd.Context(), "")
+	if err == nil && len(status.History) > 0 {
+		cli.Note(cmd, "these counts leave out your own rules; for the final advice, run: risknet decision compare")
+	}
 }
 
 func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {

@@ -25,6 +25,7 @@ func NewDecisionCommand() *cobra.Command {
 		newDecisionShowCommand(),
 		newDecisionListCommand(),
 		newDecisionCountCommand(),
+		newDecisionCompareCommand(),
 		newDecisionOutcomeCommand(),
 		newDecisionReportCommand(),
 		newReportCleanPlacesCommand(),

@@ -32,7 +32,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.to, "to", "", "only answers before this `time`; if you pass a date, that day is included")
 	f.StringVar(&o.request.TransactionId, "transaction", "", "only answers for the payment with this transaction id")
 	f.StringVar(&o.request.Advice, "advice", "", "only answers with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
-	f.StringVar(&o.request.Rule, "rule", "", "only answers that cite this rule id as a reason")
+	f.StringVar(&o.request.Rule, "rule", "", "only answers in which the rule with this id matched, also in shadow mode")
 	f.StringVar(&o.request.Listing, "listing", "", "only answers that cite this listing id, such as 41.7, as a reason")
 	f.StringVar(&o.subject, "subject", "",
 		"only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")

@@ -47,6 +47,9 @@ mode, where a rule does not affect the advice, are counted separately. Matches u
 rule set count too, if the rule had the same condition. If you have recorded outcomes with
 "risknet decision outcome", the output also shows how many payments were fraud.
 
+For each rule's share of all frauds and of all good payments, your own rules included, see
+"risknet decision compare".
+
 While a new rule set is being rolled out with "risknet rules stage", a second table shows the rules
 that the new set adds or changes. A changed rule is shown next to its current version.
 
@@ -90,7 +93,9 @@ For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules
 				return err
 			}
 			out := newRuleMatchesJSON(result)
-			if !req.Own {
+			if req.Own {
+				defer cli.Note(cmd, "for each rule's share of frauds and good payments, with each payment counted once, run: risknet decision compare")
+			} else {
 				out.countRefusals(cmd, c)
 			}
 			return cli.Emit(cmd, out, out.print)

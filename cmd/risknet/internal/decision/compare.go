@@ -1,0 +1,95 @@
+package decision
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/comparison"
+	"github.com/risknet/risknet/internal/wallclock"
+)
+
+type comparisonJSON struct {
+	*comparison.Result
+	First        string `json:"first,omitempty"`
+	Last         string `json:"last,omitempty"`
+	CompleteFrom string `json:"complete_from,omitempty"`
+}
+
+func newDecisionCompareCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "compare",
+		Short: "Show which frauds and good payments were stopped, by rule and against your old system",
+		Long: `Reads the stored answers of all your nodes, and the outcomes that you have recorded with
+"risknet decision outcome". It shows how many frauds and good payments got step_up or stricter advice:
+in all, by rule, and beside the decisions of your old system. The advice is the final one, with your
+own rules, lists and exceptions. Nothing leaves your institution.
+
+Answers with the same transaction id are one payment, unless their payers or payees differ. A payment
+is stopped if any of its answers in the phases pre and in stopped it. Checks in the phase post, and
+checks that are about no payment, are left out.
+
+A payment is a fraud if its latest finding is charged_back or confirmed_fraud. A declined payment
+without a finding is neither fraud nor good. All other payments are good. The outcomes approved and
+declined are the decisions of your old system, and a chargeback means approved.
+
+The row "listing" has the shared list, and "local_override" your own lists and exceptions.
+
+JSON: {"all","stopped","by_rule":[{"rule","mode","matched","alone"}],"old_system":{"both","only_old",
+"only_risknet","none"},"first","last","answers","other_checks","without_transaction_id",
+"without_outcome","without_old_decision","young","enforced","unreachable","left_out","complete_from"}.
+Each group of payments is {"frauds","good","neither"}, each with "payments" and "amounts" in minor
+units. Answers are missing if "unreachable", "left_out" or "complete_from" has a value.`,
+		Example: "  risknet decision compare\n  risknet decision compare --since 90d --until 28d -o json",
+		Args:    cobra.NoArgs,
+	}
+	since := cmd.Flags().String("since", "30d",
+		"only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	until := cmd.Flags().String("until", "", "only answers before this `time`; if you pass a date, that day is included")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
+		request := comparison.Request{Now: wallclock.Now()}
+		request.FromMs, request.ToMs, err = cli.ParsePastPeriodWithEndFlag("until", *since, *until, request.Now)
+		if err != nil {
+			return err
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			meter := cli.NewMeter(cmd, "records read", 0)
+			request.OnProgress = meter.Update
+			result, err := request.Run(cmd.Context(), c)
+			meter.Finish()
+			if err != nil {
+				return err
+			}
+			return emitComparison(cmd, result)
+		})
+	}
+	return cmd
+}
+
+func emitComparison(cmd *cobra.Command, result *comparison.Result) error {
+	out := comparisonJSON{
+		Result:       result,
+		First:        cli.TimeText(result.FirstMs),
+		Last:         cli.TimeText(result.LastMs),
+		CompleteFrom: cli.TimeText(result.CompleteFromMs),
+	}
+	err := cli.Emit(cmd, out, func(w io.Writer) { printComparison(w, result) })
+	cli.NoteTableWarnings(cmd, result.Warnings(cli.LocalTime)) // last, so that they do not scroll away
+	return err
+}
+
+func printComparison(w io.Writer, result *comparison.Result) {
+	cli.Printf(w, "%s\n", result.Summary(cli.LocalTime))
+	if result.Answers > 0 {
+		fmt.Fprintln(w)
+		shared.PrintScorecard(w, &result.Card)
+		fmt.Fprintln(w)
+	}
+	for _, note := range result.Notes() {
+		cli.Printf(w, "%s\n", note)
+	}
+}
