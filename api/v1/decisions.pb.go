@@ -637,7 +637,7 @@ type ListDecisionsRequest struct {
 	Outcome string `protobuf:"bytes,9,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// The cursor of the page before.
 	After string `protobuf:"bytes,10,opt,name=after,proto3" json:"after,omitempty"`
-	// At most so many decisions; zero, and what is more than a node gives, mean 100.
+	// At most so many decisions; zero means 100. A node gives at most 1,000, and nodes up to v0.4.0 at most 100.
 	Limit uint32 `protobuf:"varint,11,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Look only at the node that is asked. Nodes ask each other so.
 	ThisNode bool `protobuf:"varint,12,opt,name=this_node,json=thisNode,proto3" json:"this_node,omitempty"`
