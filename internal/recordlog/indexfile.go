@@ -115,6 +115,8 @@ func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
 	return f, nil
 }
 
+func (f *indexFile) pages() int { return (f.entries + pageEntries - 1) / pageEntries }
+
 func (f *indexFile) allBlocks() ([]block, error) {
 	b, err := readWithChecksum(f.source, indexHeaderBytes, make([]byte, f.blocks*blockEntryBytes+checksumBytes))
 	if err != nil {

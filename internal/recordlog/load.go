@@ -37,6 +37,7 @@ type segment struct {
 type segmentFlags struct {
 	damaged atomic.Bool // the damage has been reported
 	removed atomic.Bool // the log removed the file, so its absence is not an error
+	digests digestCache // only a Finder uses it
 }
 
 func (l *Log) path(number uint32, suffix string) string {

@@ -216,6 +216,9 @@ func (l *Log) maintain() {
 	if l.index.records > 0 && (l.size+l.index.fileBytes() >= l.segmentSizeLimit() || l.isOld()) {
 		l.seal()
 	}
+	for _, s := range l.sealed {
+		s.digests.freeIfIdle()
+	}
 	cutoff := l.removalCutoff()
 	for _, s := range l.sealed {
 		if s.newest < cutoff && l.canRemove(s) {
