@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/internal/counted"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -23,6 +24,8 @@ type countedSubject struct {
 	hash      uint64
 	former    uint64 // its hash under the previous token key; 0 for none
 	key       uint64 // hash of the payment and the subject; 0 if the payment cannot be identified
+
+	wasCounted bool // Query.FindEarlier has found the payment with this subject
 }
 
 // setVelocity fills in the subjects' payment counters and usual amounts (the Moves facts). It skips
@@ -51,6 +54,9 @@ func (w *workspace) setVelocity(q *Query) {
 	}
 	w.filledFacts.Moves = true
 	w.warmCounters(d.store)
+	if q.IsPast && q.FindEarlier != nil {
+		w.markEarlierSubjects(q, d.store)
+	}
 	hasPayer := slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return q.Subjects[s.subject].IsPayer() })
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
@@ -142,24 +148,24 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 			continue
 		}
 		hash := w.countedHash(q, i)
-		counted := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForRole: isForRole, hash: max(1, hash^salt)}
+		subject := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForRole: isForRole, hash: max(1, hash^salt)}
 		switch {
 		case s.Role == risk.RolePayer:
-			counted.party = counters.PartyOf(payee)
+			subject.party = counters.PartyOf(payee)
 		case s.Role == risk.RolePayee || hash != payer: // a payer who appears twice is not their own counterparty
-			counted.party = counters.PartyOf(payer)
+			subject.party = counters.PartyOf(payer)
 		}
 		if former := formerHash(s); former != 0 {
-			counted.former = former ^ salt
+			subject.former = former ^ salt
 		}
 		if payment != 0 {
-			counted.key = max(1, counters.MixHashes(payment, counted.hash))
+			subject.key = max(1, counters.MixHashes(payment, subject.hash))
 			if !w.payment.HasID {
-				counted.key = counters.WithTime(counted.key, cmp.Or(q.Payment.Time, w.now))
+				subject.key = counters.WithTime(subject.key, cmp.Or(q.Payment.Time, w.now))
 			}
-			w.checker.config.Dynamics.store.Prefetch(counted.key)
+			w.checker.config.Dynamics.store.Prefetch(subject.key)
 		}
-		w.countedSubjects = append(w.countedSubjects, counted)
+		w.countedSubjects = append(w.countedSubjects, subject)
 	}
 }
 
@@ -178,6 +184,7 @@ func (w *workspace) paymentOf(s *countedSubject) *counters.Payment {
 	p.Subject, p.Former = s.hash, s.former
 	p.Key, p.Party = s.key, s.party
 	p.IsAddress = s.kind == risk.KindIP
+	p.WasCounted = s.wasCounted
 	return p
 }
 
@@ -231,17 +238,9 @@ func hashID(id string) uint64 {
 // isPayment reports whether a query counts as a payment.
 func (w *workspace) isPayment(p *risk.Payment) bool { return !w.isLookUp && w.isAboutPayment(p) }
 
-// isAboutPayment reports whether a query concerns a pending payment. A request that specifies no phase
-// gets PhasePre, so a query in that phase may also be a plain lookup or a customer screening.
+// isAboutPayment reports whether a query concerns a pending payment.
 func (w *workspace) isAboutPayment(p *risk.Payment) bool {
-	switch w.phase {
-	case risk.PhaseIn:
-		return true
-	case risk.PhasePre:
-		return (p.Amount != 0 || p.TransactionID != "") && p.Purpose&(risk.PurposeOnboarding|risk.PurposeInvestigation) == 0
-	default:
-		return false
-	}
+	return counted.IsPayment(w.phase, p.Purpose, p.Amount != 0 || p.TransactionID != "")
 }
 
 // mergeCounts merges one subject's counts and sums into those of its role or kind. Each is the maximum

@@ -30,6 +30,10 @@ type Query struct {
 	// IsPast marks a row of a file of earlier payments. It counts at Payment.Time, but never later than
 	// now. Any other payment counts at the node's time, so that a false time escapes no rule.
 	IsPast bool
+	// FindEarlier, if not nil, finds older checks of a past payment with a transaction id, because the counters
+	// recognise a repetition only for a day. It returns when the payment was counted, in Unix milliseconds, and
+	// its advice. Bit i of subjects is set if it was checked with Subjects[i], for which it then does not count again.
+	FindEarlier func(*Query) (at int64, advice risk.Advice, subjects uint32)
 	// IsLookUp marks a question that is no payment. It is answered like one, but counts nothing.
 	IsLookUp bool
 	// OwnFacts are for the institution's own rules.

@@ -20,6 +20,7 @@
 //	id.go                 the id of an answer
 //	record.go             the records and their lookup keys
 //	recorder.go           records answers without waiting for the disk
+//	earlier.go            finds the answers to a past payment, so that it counts once
 //	quota.go              the time and disk space of each log
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go           records how payments ended

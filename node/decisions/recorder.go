@@ -64,6 +64,7 @@ type RequestState struct {
 	isOverLimit        bool   // the rate limit was hit during this request
 	skipped            uint64 // "allow" answers not stored
 	encoder            encoder
+	earlier            *earlierAnswers // nil until the request has a past payment
 }
 
 // grantSize is the batch size in which a RequestState reserves id counter values and permission to
@@ -191,6 +192,10 @@ func (r *Recorder) reserve(req *RequestState) bool {
 // End must be called after the last answer to a request.
 func (r *Recorder) End(req *RequestState) {
 	req.TraceID = ""
+	if req.earlier != nil {
+		req.earlier.close()
+		req.earlier = nil
+	}
 	if req.skipped > 0 {
 		r.skippedSinceGap.Add(req.skipped)
 		r.skippedTotal.Add(req.skipped)

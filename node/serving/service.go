@@ -99,8 +99,18 @@ func New(config Config) *Service {
 	}
 	s := &Service{config: config, checker: config.Checker, keys: config.Keys, metrics: config.Metrics,
 		shedder: newLoadShedder(config.CheckWait, newMonotonicClock(), config.Metrics.refused)}
-	s.scratch.New = func() any { return &checkScratch{} }
+	s.scratch.New = func() any { return s.newScratch() }
 	return s
+}
+
+func (s *Service) newScratch() *checkScratch {
+	scratch := &checkScratch{}
+	if recorder := s.config.Decisions; recorder != nil {
+		scratch.query.FindEarlier = func(q *check.Query) (int64, risk.Advice, uint32) {
+			return recorder.FindEarlier(&scratch.recorderState, q)
+		}
+	}
+	return scratch
 }
 
 // takeScratch takes a checkScratch from the pool and prepares it for a request.

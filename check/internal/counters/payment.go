@@ -60,6 +60,17 @@ type Payment struct {
 	IsUsual          bool // not stopped, so the amount belongs to the habit
 	IsDenied         bool
 	HasUnusualAmount bool // the subject is the payer, and a rule about the amount advised a stop
+
+	// WasCounted is set if the check Earlier has counted the payment, even if the table of payments has
+	// forgotten it.
+	WasCounted bool
+	Earlier    EarlierCheck
+}
+
+// EarlierCheck is the check that counted a payment.
+type EarlierCheck struct {
+	At                int64 // when the payment counts
+	IsUsual, IsDenied bool  // as in Payment
 }
 
 func (p *Payment) readsCounts() bool { return p.Windows != 0 || p.ReadsToday }

@@ -88,7 +88,7 @@ func ticksSince(entry uint64, tick int64) int64 {
 
 // countedPayment is the entry of a payment, or the place at which a new entry would go.
 type countedPayment struct {
-	word      *uint64 // nil for a payment without a key
+	word      *uint64 // nil for a payment without a key, and from forgottenEntry
 	entry     uint64  // the value that was loaded from word
 	isCounted bool    // entry belongs to this payment and has not expired
 }
@@ -100,11 +100,24 @@ func (c *countedPayment) id() uint32 { return uint32(c.entry >> hashShift) }
 
 // countedAt returns the time at which the payment counts, to the tick.
 func (c *countedPayment) countedAt(p *Payment) int64 {
+	if c.word == nil {
+		return p.Earlier.At
+	}
 	if c.marks().has(markPast) {
 		return p.At
 	}
 	return (p.Now/tickMillis - entryAge(c.entry, p.Now)) * tickMillis
 }
+
+// forgottenEntry returns the entry that the check p.Earlier once had in the table. It is only for reading.
+func (p *Payment) forgottenEntry() countedPayment {
+	m := marks(0).with(markUsual, p.Earlier.IsUsual && p.Amount > 0)
+	m = m.with(markDenied, p.Earlier.IsDenied)
+	return countedPayment{entry: p.Key<<hashShift | uint64(m), isCounted: true}
+}
+
+// IsRepetition reports whether the table of payments has the payment.
+func (s *Store) IsRepetition(p *Payment) bool { return s.payments.find(p).isCounted }
 
 // Prefetch starts to load the memory in which Read looks for a key.
 func (s *Store) Prefetch(key uint64) {

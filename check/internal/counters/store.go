@@ -120,6 +120,9 @@ func (s *Store) Read(p *Payment, into *rules.Velocity) {
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
 	earlier := s.payments.find(p)
+	if p.WasCounted && !earlier.isCounted {
+		earlier = p.forgottenEntry()
+	}
 	s.readHabit(sh, p, &earlier, into)
 	if !p.readsCounts() {
 		return
@@ -144,6 +147,11 @@ func (s *Store) Add(p *Payment) {
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
 	earlier := s.payments.find(p)
+	if p.WasCounted && !earlier.isCounted {
+		// Outcomes may have changed its marks, which are forgotten. So the new answer changes nothing. An
+		// event would make the other nodes count the payment again.
+		return
+	}
 	if !earlier.isCounted {
 		s.count(sh, p, &earlier)
 		s.feed.Load().append(eventCount, p)

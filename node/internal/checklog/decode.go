@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -21,16 +22,7 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 		subject = &apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}
 		d.Subjects = append(d.Subjects, subject)
 	}
-	addToken := func(lookup risk.TokenLookup) {
-		token := &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
-		if kind := lookup.Kind.String(); kind != subject.Kind {
-			token.Kind = kind
-		}
-		if lookup.Scope != (risk.Scope{}) {
-			token.Scope = &apiv1.Scope{Family: uint32(lookup.Scope.Family), Length: uint32(lookup.Scope.Length)}
-		}
-		subject.Tokens = append(subject.Tokens, token)
-	}
+	addToken := func(lookup risk.TokenLookup) { addTokenTo(subject, lookup) }
 	if err := decodeMessage(d, readSubjects(record, addSubject, addToken)); err != nil {
 		return nil, err
 	}
@@ -39,6 +31,29 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	d.Payment.Purpose = risk.Purpose(record[purposeOffset]).String()
 	d.Answer.DecisionId = hex.EncodeToString(record[idOffset:hashOffset])
 	return d, nil
+}
+
+// SubjectsOf returns the subjects of a query as [ReadDecision] would return them from its record.
+func SubjectsOf(q *check.Query) []*apiv1.Subject {
+	subjects := make([]*apiv1.Subject, len(q.Subjects))
+	for i, s := range q.Subjects {
+		subjects[i] = &apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}
+		for _, lookup := range s.Asked {
+			addTokenTo(subjects[i], lookup)
+		}
+	}
+	return subjects
+}
+
+func addTokenTo(subject *apiv1.Subject, lookup risk.TokenLookup) {
+	token := &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
+	if kind := lookup.Kind.String(); kind != subject.Kind {
+		token.Kind = kind
+	}
+	if lookup.Scope != (risk.Scope{}) {
+		token.Scope = &apiv1.Scope{Family: uint32(lookup.Scope.Family), Length: uint32(lookup.Scope.Length)}
+	}
+	subject.Tokens = append(subject.Tokens, token)
 }
 
 func decodeMessage(d *apiv1.Decision, message []byte) error {

@@ -1,0 +1,143 @@
+package decisions
+
+import (
+	"cmp"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/counted"
+	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/risk"
+)
+
+// maxEarlierRecords limits the records that are read for one key in one log. Otherwise a file with the same
+// transaction id in all rows would take quadratic time.
+const maxEarlierRecords = 32
+
+// FindEarlier implements [check.Query.FindEarlier] with the stored answers. It sees the answers from before its
+// first call in a request. The counters recognise later ones themselves.
+func (r *Recorder) FindEarlier(req *RequestState, q *check.Query) (at int64, advice risk.Advice, subjects uint32) {
+	if !r.IsEnabled() {
+		return 0, 0, 0
+	}
+	if req.earlier == nil {
+		req.earlier = openEarlierAnswers(r.logs)
+	}
+	search := earlierSearch{query: q}
+	isCrowded := req.earlier.find(TransactionKey(truncate(q.Payment.TransactionID)), &search)
+	if isCrowded {
+		// Terminals repeat their ids. This key also depends on payee and amount, but only the journal's
+		// records have it, and it changes with the token key.
+		req.earlier.find(checklog.PaymentKey(q), &search)
+	}
+	return search.at, search.advice, search.subjects
+}
+
+// earlierAnswers searches the logs of answers during one request.
+type earlierAnswers struct {
+	finders     []*recordlog.Finder
+	crowdedKeys []uint64 // keys that reached maxEarlierRecords without a match
+}
+
+func openEarlierAnswers(logs *Logs) *earlierAnswers {
+	a := &earlierAnswers{}
+	for _, log := range []*recordlog.Log{logs.Allowed, logs.Advised} {
+		if finder, err := log.NewFinder(); err == nil { // fails only while the node stops
+			a.finders = append(a.finders, finder)
+		}
+	}
+	return a
+}
+
+func (a *earlierAnswers) close() {
+	for _, finder := range a.finders {
+		finder.Close()
+	}
+}
+
+// find passes the records with a key to a search, oldest first. It reports whether it has left some out.
+func (a *earlierAnswers) find(key uint64, s *earlierSearch) (isCrowded bool) {
+	if slices.Contains(a.crowdedKeys, key) {
+		return true
+	}
+	// A payment's time is at most a day after its check, and another check of it is at most a day away.
+	from := s.query.Payment.Time - 2*dayMillis
+	for _, finder := range a.finders {
+		recordCount := 0
+		// An answer that cannot be read is not stored any more, and the check must still be answered.
+		_ = finder.Find(key, from, func(checkedAt int64, record []byte) bool {
+			recordCount++
+			s.add(checkedAt, record)
+			return !s.isComplete() && recordCount < maxEarlierRecords
+		})
+		if s.isComplete() {
+			return false
+		}
+		isCrowded = isCrowded || recordCount == maxEarlierRecords
+	}
+	if isCrowded && s.subjects == 0 {
+		a.crowdedKeys = append(a.crowdedKeys, key)
+	}
+	return isCrowded
+}
+
+// earlierSearch collects the stored answers to one payment.
+type earlierSearch struct {
+	query *check.Query
+	asked *apiv1.Decision // the query's subjects; nil until a record needs them
+
+	at       int64 // when the payment was counted; 0 until an answer is found
+	advice   risk.Advice
+	subjects uint32 // a bit for each subject of the query that an answer has
+}
+
+func (s *earlierSearch) isComplete() bool { return s.subjects == 1<<len(s.query.Subjects)-1 }
+
+// add notes a record if it is an answer to the payment.
+func (s *earlierSearch) add(checkedAt int64, record []byte) {
+	d, _ := ReadDecision(record) // a search skips what it cannot decode
+	if d == nil || d.Institution != s.query.Institution {
+		return
+	}
+	if !counted.IsPaymentByName(d.Payment.GetPhase(), d.Payment.GetPurpose(), true) {
+		return
+	}
+	paidAt := cmp.Or(d.Payment.GetTimeMs(), checkedAt)
+	if !s.hasSameFields(d.Payment, paidAt) {
+		return
+	}
+	if s.asked == nil {
+		s.asked = &apiv1.Decision{Subjects: checklog.SubjectsOf(s.query)}
+	}
+	if d.IsDifferentPayment(s.asked) {
+		return
+	}
+	if s.at == 0 {
+		s.at = min(paidAt, checkedAt)
+		s.advice, _ = risk.ParseAdvice(d.Answer.GetAdvice()) // the node has written the name itself
+	}
+	for i, subject := range s.asked.Subjects {
+		// A row may have more subjects than the live check, and those were not counted.
+		if isPresent, _ := d.MatchSubject(subject); isPresent || len(subject.Tokens) == 0 {
+			s.subjects |= 1 << i
+		}
+	}
+}
+
+// hasSameFields compares two payments as the counters compare repetitions. A row without a time matches any time.
+func (s *earlierSearch) hasSameFields(stored *apiv1.Payment, paidAt int64) bool {
+	p := &s.query.Payment
+	if p.Time != 0 && max(p.Time-paidAt, paidAt-p.Time) >= dayMillis {
+		return false
+	}
+	return stored.GetTransactionId() == truncate(p.TransactionID) && stored.GetAmount() == p.Amount &&
+		currencyCode(stored.GetCurrency()) == currencyCode(p.Currency)
+}
+
+// currencyCode returns one code for all names of a currency, such as CNY for RMB.
+func currencyCode(name string) string {
+	code, _ := risk.Currencies.Canonical(name)
+	return cmp.Or(code, name)
+}
