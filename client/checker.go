@@ -21,10 +21,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/counted"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -52,7 +54,8 @@ type Checker struct {
 	// Progress, if set, is called after each batch with the number of records answered so far.
 	Progress func(answered int)
 	// Warn, if set, is called at the end for each column with values that the node did not know, such
-	// as a misspelt channel. The warning names the most frequent values, with count and sum.
+	// as a misspelt channel. The warning names the most frequent values, with count and sum. If
+	// Template.IsPast is set, it is also called with the number of rows that were too old to count.
 	Warn func(warning string)
 	// WarnText is like Warn, but its text can also be shown in Chinese.
 	WarnText func(warning i18n.Text)
@@ -107,6 +110,7 @@ type checkRun struct {
 	unanswered         []*batch // left over from a broken stream; to be sent again
 	answered           int
 	unknownWords       tally.Values
+	tooOldRows         int       // see countTooOldRows
 	lastAnswerAt       time.Time // when the last answer arrived
 }
 
@@ -159,6 +163,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 		err = readErr
 	}
 	run.warnAboutUnknownWords()
+	run.warnAboutTooOldRows()
 	return run.answered, err
 }
 
@@ -428,6 +433,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 		}
 	}
 	run.recordUnknownWords(b)
+	run.countTooOldRows(b)
 	run.answered += len(b.answers)
 	run.lastAnswerAt = time.Now()
 	if run.Progress != nil {
@@ -553,12 +559,45 @@ func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Paymen
 func (run *checkRun) warnAboutUnknownWords() {
 	effect := i18n.Textf("no rule knows these values; correct them, or leave the column out with --column NAME=-")
 	for _, warning := range run.unknownWords.Describe(effect) {
-		if run.Warn != nil {
-			run.Warn(warning.String())
+		run.warn(warning)
+	}
+}
+
+func (run *checkRun) warn(warning i18n.Text) {
+	if run.Warn != nil {
+		run.Warn(warning.String())
+	}
+	if run.WarnText != nil {
+		run.WarnText(warning)
+	}
+}
+
+// countedDays is the longest window of the counters.
+const countedDays = 30
+
+// countTooOldRows counts the answered payments of a batch that lie before all windows of the counters.
+func (run *checkRun) countTooOldRows(b *batch) {
+	oldest := wallclock.Now().Add(-countedDays * 24 * time.Hour).UnixMilli()
+	for i, request := range b.request.Checks {
+		paidAt := request.Payment.GetTimeMs()
+		isAnswered := b.answers[b.answerIndex[i]].Error == ""
+		if request.Past && paidAt != 0 && paidAt <= oldest && isAnswered && countsAsPayment(request) {
+			run.tooOldRows++
 		}
-		if run.WarnText != nil {
-			run.WarnText(warning)
-		}
+	}
+}
+
+// countsAsPayment reports whether a node counts a check.
+func countsAsPayment(request *apiv1.CheckRequest) bool {
+	p := request.Payment
+	hasAmountOrID := p.GetAmount() != 0 || p.GetAmountDecimal() != "" || p.GetTransactionId() != ""
+	return !request.LookUp && counted.IsPaymentByName(p.GetPhase(), p.GetPurpose(), hasAmountOrID)
+}
+
+func (run *checkRun) warnAboutTooOldRows() {
+	if run.tooOldRows > 0 {
+		run.warn(i18n.Textf("%s older than %d days, too old for the counts and sums that rules read; only the usual amounts can change",
+			i18n.Count(run.tooOldRows, "row"), countedDays))
 	}
 }
 

@@ -32,7 +32,12 @@ If all identifiers are invalid, the check fails.
 Each row of a file must contain at least one subject. If the file has payee columns, such as
 payee.account, each row must fill at least one of them. A row without a payee is an error, unless
 its other subjects already stop the payment. Use --no-subjects to accept rows without a subject or
-without a payee.`,
+without a payee.
+
+The rows of a file count as payments, each at its own time, so they change the answers to later
+checks. Rows older than 30 days change only the usual amounts. A row with a transaction id does not
+count again while the node stores an answer to that payment. To try rules on history and change
+nothing, use "risknet replay FILE".`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
 		Args: cobra.NoArgs,

@@ -35,6 +35,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 		slices.ContainsFunc(lines.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
 		cli.Note(cmd, "amounts are read as fen (minor units); if they are in yuan, add --amounts yuan")
 	}
+	noteCountedRows(cmd, o.Question.Payment, lines.Columns)
 	out := &shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}
 	o.Question.IsPast = true // a row without a time still counts now
 	checker := &client.Checker{Client: c, Template: o.Question, Progress: m.Update}
