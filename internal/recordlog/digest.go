@@ -56,6 +56,9 @@ func (d *indexDigest) find(x *indexFile, key uint64) ([]uint32, error) {
 	return x.collect(key, number, page)
 }
 
+// pagesPerSearch is about what a search without a digest reads. Frequent keys make it miss its first guess.
+const pagesPerSearch = 8
+
 // digestCache holds the digest of a segment while it is searched often. The digest is built once the searches have
 // cost as much as reading the whole index.
 type digestCache struct {
@@ -74,7 +77,7 @@ func (c *digestCache) load() *indexDigest {
 
 // recordSearch counts a search without a digest, and builds the digest when it is due.
 func (c *digestCache) recordSearch(x *indexFile) error {
-	if c.searches.Add(1) != int64(x.pages()) {
+	if c.searches.Add(1) != int64(x.pages()/pagesPerSearch+1) {
 		return nil
 	}
 	digest, err := readDigest(x)
