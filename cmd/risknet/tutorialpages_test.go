@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-var tutorials = []string{"first-check", "acquirer", "own-rules", "hub", "auditor"}
+var tutorials = []string{"first-check", "acquirer", "replay", "own-rules", "hub", "auditor"}
 
 const integratingGuide = "../../docs/integrate/check.md"
 
