@@ -55,6 +55,8 @@ func answer(text string) *apiv1.Decision {
 			d.Payment.Purpose = value
 		case "no-amount":
 			d.Payment.Amount = 0
+		case "larger":
+			d.Payment.Amount = 900
 		case "old":
 			d.AtMs = now.AddDate(0, 0, -ChargebackDays-1).UnixMilli()
 		case "live":
@@ -114,6 +116,14 @@ func TestEachPaymentCountsOnce(t *testing.T) {
 		r := compare(t, nodeWith(c.answers...))
 		if r.All.Payments() != c.payments || r.Stopped.Payments() != c.stopped || r.All.Good.Amounts["CNY"] != int64(100*c.payments) {
 			t.Errorf("%s: got %+v, stopped %+v; want %d and %d payments", name, r.All, r.Stopped, c.payments, c.stopped)
+		}
+	}
+}
+
+func TestAnotherAmountOnAnotherDayIsAnotherPayment(t *testing.T) {
+	for earlier, want := range map[string]int{"T allow old": 2, "T allow": 1} {
+		if r := compare(t, nodeWith("T deny larger", earlier)); r.All.Payments() != want {
+			t.Errorf("after %q: got %d payments, want %d", earlier, r.All.Payments(), want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // counter groups answers into payments. Answers are about one payment if they have the same transaction
-// id, unless their payers or payees differ. A node attaches outcomes by the same rule.
+// id, unless their payers or payees differ, or both their amounts and their days.
 type counter struct {
 	result      Result
 	youngFromMs int64
@@ -37,7 +37,7 @@ func (c *counter) addAnswer(d *apiv1.Decision) {
 	}
 	id := d.Payment.GetTransactionId()
 	if id != "" && !token.IsMissingNumber(id) {
-		c.findPayment(id, partiesOf(d)).add(d)
+		c.findPayment(id, d).add(d)
 		return
 	}
 	var alone payment
@@ -48,10 +48,10 @@ func (c *counter) addAnswer(d *apiv1.Decision) {
 	}
 }
 
-// findPayment returns the payment with this id and these parties, and adds it if it is new.
-func (c *counter) findPayment(id string, named parties) *payment {
-	withID := c.byID[id]
-	index := slices.IndexFunc(withID, func(p payment) bool { return !p.parties.contradict(named) })
+// findPayment returns the payment that an answer with this id is about, and adds it if it is new.
+func (c *counter) findPayment(id string, d *apiv1.Decision) *payment {
+	withID, named := c.byID[id], partiesOf(d)
+	index := slices.IndexFunc(withID, func(p payment) bool { return !p.parties.contradict(named) && !p.isOtherThan(d) })
 	if index < 0 {
 		c.byID[id] = append(withID, payment{parties: named})
 		return &c.byID[id][len(withID)]

@@ -3,6 +3,7 @@ package comparison
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/scorecard"
@@ -50,6 +51,12 @@ func isAboutPendingPayment(d *apiv1.Decision) bool {
 		return false
 	}
 	return p.GetAmount() != 0 || p.GetTransactionId() != ""
+}
+
+// isOtherThan reports whether an answer has another amount, and was given more than a day earlier.
+func (p *payment) isOtherThan(d *apiv1.Decision) bool {
+	amount := d.Payment.GetAmount()
+	return amount != 0 && p.amount != 0 && amount != p.amount && p.checkedMs-d.AtMs > (24*time.Hour).Milliseconds()
 }
 
 // add takes only the outcomes from a check after the payment. Its advice came too late to stop the

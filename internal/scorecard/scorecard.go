@@ -134,11 +134,12 @@ func (c *Card) Row(cause Cause) *Row {
 	return row
 }
 
-// Sort orders the rows by mode, and then by the payments that they match.
+// Sort orders the rows by mode, and then by the payments that they match. Rows without any come last.
 func (c *Card) Sort() {
 	modes := []Mode{Stops, Observes, Shadow}
 	slices.SortFunc(c.Rows, func(a, b *Row) int {
 		return cmp.Or(
+			min(1, b.Matched.Payments())-min(1, a.Matched.Payments()),
 			slices.Index(modes, a.Mode)-slices.Index(modes, b.Mode),
 			b.Matched.Payments()-a.Matched.Payments(),
 			cmp.Compare(a.Rule, b.Rule),
