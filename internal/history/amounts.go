@@ -1,12 +1,15 @@
 package history
 
 import (
+	"cmp"
 	"math"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -53,9 +56,9 @@ func parseAmount(text, unit, currency string, decimals int) (amount, error) {
 	isRounded := math.Abs(number-rounded) > math.Abs(number)*1e-14
 	switch {
 	case math.Abs(rounded) > maxAmount:
-		return amount{}, problem.Errorf("amount: %.40q is too large; give the amounts in a larger unit", text)
+		return amount{}, problem.Errorf("amount: %.40q is too large; give the amounts in a larger unit", mask.Text(text))
 	case isRounded && unit == MinorUnits:
-		return amount{}, problem.Errorf("amount: %.40q is not a whole number of minor units; if the amounts are in major units, add --amounts yuan", text)
+		return amount{}, problem.Errorf("amount: %.40q is not a whole number of minor units; if the amounts are in major units, add --amounts yuan", mask.Text(text))
 	}
 	return amount{minor: int64(rounded), isRefund: number < 0, isRounded: isRounded}, nil
 }
@@ -74,7 +77,7 @@ func parseMoney(text, currency string) (amount, error) {
 }
 
 func invalidAmountError(text string) error {
-	return problem.Errorf("amount: %.40q is not a number; write it like 57.16", text)
+	return problem.Errorf("amount: %.40q is not a number; write it like 57.16", mask.Text(text))
 }
 
 // decimalsOf returns the decimals of a currency. One for which ISO 4217 defines none, such as gold, gets two.
@@ -83,4 +86,27 @@ func decimalsOf(currency string) int {
 		return decimals
 	}
 	return 2
+}
+
+// decimalPoints watches for a table in which 1.250 is above a thousand, and must not be rounded to 1.25.
+type decimalPoints struct {
+	hasComma     bool // as in 12,50
+	hasThousands bool // perhaps
+}
+
+var pointBeforeThousands = regexp.MustCompile(`^-?[1-9][0-9]{0,2}\.[0-9]{3}$`)
+
+func (d *decimalPoints) add(row *listfile.Row, amount, amountDecimal []int) error {
+	text := cmp.Or(firstFilled(row.Cells, amount), firstFilled(row.Cells, amountDecimal))
+	whole, decimals, hasPoint := strings.Cut(text, ".")
+	switch {
+	case len(decimals) == 3:
+		d.hasThousands = d.hasThousands || pointBeforeThousands.MatchString(text)
+	case hasPoint && !strings.Contains(row.Text, text): // the reader has changed it
+		d.hasComma = d.hasComma || strings.Contains(row.Text, whole[max(0, len(whole)-1):]+","+decimals)
+	}
+	if d.hasComma && d.hasThousands {
+		return problem.Errorf("amount: the table has decimal commas, and amounts such as 1.250, which may mean thousands; write all amounts with their decimals")
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"math"
 	"regexp"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/risk"
@@ -15,9 +17,9 @@ import (
 
 // results has the words that listfile.ParsePaymentResult lacks, and what they stand for.
 var results = indexWords(map[string]string{
-	"confirmed_fraud": "1 1.0 true t yes y 是 真 second_chargeback notification_of_fraud",
-	"confirmed_good":  "0 0.0 false f no n 否 假 legit normal non_fraud nonfraud no_fraud 正常",
-	"approved":        "authorised authorized accept accepted allow allowed pass captured sent_for_settle 放行",
+	"confirmed_fraud": "1 1.0 true t yes y wahr vrai 是 真 second_chargeback notification_of_fraud",
+	"confirmed_good":  "0 0.0 false f no n falsch faux 否 假 legit normal non_fraud nonfraud no_fraud 正常",
+	"approved":        "authorised authorized accept accepted allow allowed pass captured sent_for_settle settled_externally refunded_externally chargeback_reversed 放行",
 	"declined":        "deny denied reject block blocked error expired 拦截",
 })
 
@@ -57,7 +59,7 @@ func parseLabel(text string) (label scorecard.Label, isFinding bool, err error) 
 	case "declined", "unpaid":
 		return scorecard.Neither, false, nil
 	}
-	return 0, false, problem.Errorf("fraud: %.40q is not known; write 1 or 0, or an outcome such as Chargeback, Settled or Refused", text)
+	return 0, false, problem.Errorf("fraud: %.40q is not known; write 1 or 0, or an outcome such as Chargeback, Settled or Refused", mask.Text(text))
 }
 
 func parseOldDecision(text string) (scorecard.OldDecision, error) {
@@ -70,13 +72,13 @@ func parseOldDecision(text string) (scorecard.OldDecision, error) {
 	case "declined":
 		return scorecard.Declined, nil
 	}
-	return 0, problem.Errorf("old_decision: %.40q is not known; write approved or declined", text)
+	return 0, problem.Errorf("old_decision: %.40q is not known; write approved or declined", mask.Text(text))
 }
 
 func parseScenario(text string) (uint8, error) {
 	scenario, err := strconv.ParseUint(text, 10, 8)
 	if err != nil {
-		return 0, problem.Errorf("scenario: %.40q is not a number from 0 to 255", text)
+		return 0, problem.Errorf("scenario: %.40q is not a number from 0 to 255", mask.Text(text))
 	}
 	return uint8(scenario), nil
 }
@@ -91,7 +93,8 @@ func parseTime(field, text string, zone *time.Location) (listfile.Span, error) {
 		return span, nil
 	}
 	if !secondsWithFraction.MatchString(text) {
-		return span, listfile.AddFieldName(field, err)
+		_, maskedErr := listfile.ParseSpan(mask.Text(text), zone) // the column may be one of cards
+		return span, listfile.AddFieldName(field, cmp.Or(maskedErr, err))
 	}
 	seconds, err := strconv.ParseFloat(text, 64)
 	millis := int64(math.Round(1000 * seconds))

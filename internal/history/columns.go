@@ -30,7 +30,7 @@ const (
 var (
 	paymentFields = append(client.QuestionFields(),
 		fieldPayer, fieldPayee, fieldFraud, fieldResult, fieldReported, fieldInstitution, fieldOldDecision, fieldScenario)
-	outcomeFields = []string{fieldID, fieldFraud, fieldResult, fieldReported, fieldTime}
+	outcomeFields = []string{fieldID, fieldFraud, fieldResult, fieldReported}
 
 	fieldsByTitle = map[string]string{
 		"payer_id": fieldPayer, "payee_id": fieldPayee, "reported_at": fieldReported,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -35,7 +36,7 @@ func (r *Reader) detailsOf(cells detailCells, currency string) (*details, error)
 		if text == "" {
 			continue
 		}
-		isReadable, err := d.set(field, text)
+		isReadable, err := d.set(field, mask.Text(text))
 		if err != nil {
 			return nil, listfile.AddFieldName(field, err)
 		}
@@ -62,6 +63,7 @@ func (d *details) set(field, text string) (isReadable bool, err error) {
 		d.Currency, err = client.CurrencyCode(text)
 	case "phase":
 		d.Phase, err = risk.ParsePhase(text)
+		d.Phase = max(d.Phase, risk.PhaseIn) // a payment passes pre and in, and is checked once for both
 	case "purpose":
 		d.Purpose, err = risk.ParsePurpose(text)
 	case "channel":

@@ -5,6 +5,7 @@ package history
 import (
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/risknet/risknet/internal/scorecard"
@@ -69,6 +70,9 @@ type History struct {
 	// IsSimulated is set if the table has the simulation's column of scenarios.
 	IsSimulated bool
 	HasPlaces   bool
+	// Zone is that of the times that name none. UTCOffset is its offset at the last payment.
+	Zone      *time.Location
+	UTCOffset time.Duration
 
 	fields         map[string]bool // see HasField
 	details        []risk.Payment  // without id, time and amount
@@ -121,6 +125,12 @@ func (h *History) AppendFacts(facts []risk.Fact, p *Payment) []risk.Fact {
 	return facts
 }
 
+// Since returns the payments from a time on.
+func (h *History) Since(from int64) []Payment {
+	first := sort.Search(len(h.Payments), func(i int) bool { return h.Payments[i].At >= from })
+	return h.Payments[first:]
+}
+
 // KnownAt returns when the label of a payment became known. That is never before the payment.
 func (p *Payment) KnownAt(delay time.Duration) int64 {
 	if p.ReportedAt == 0 {
@@ -146,9 +156,5 @@ func (h *History) YoungPayments(delay time.Duration) []Payment {
 		slices.Sort(waits)
 		wait = waits[len(waits)*9/10]
 	}
-	first := len(h.Payments)
-	for first > 0 && h.Payments[first-1].At > madeAt-wait {
-		first--
-	}
-	return h.Payments[first:]
+	return h.Since(madeAt - wait + 1)
 }

@@ -17,9 +17,7 @@ type outcome struct {
 	label     scorecard.Label
 	isFinding bool
 	at        listfile.Span
-	// isAtInDoubt is set if at comes from a column "time", which may repeat the time of the payment.
-	isAtInDoubt bool
-	payments    int
+	payments  int
 }
 
 // OpenOutcomes reads the header of a table of outcomes.
@@ -74,11 +72,7 @@ func readOutcome(cells []string, columns cellsByField, zone *time.Location) (*ou
 	if text := firstFilled(cells, slices.Concat(columns[fieldFraud], columns[fieldResult])); text != "" {
 		o.label, o.isFinding, labelErr = parseLabel(text)
 	}
-	field := fieldReported
-	if firstFilled(cells, columns[fieldReported]) == "" {
-		field, o.isAtInDoubt = fieldTime, true
-	}
-	o.at, timeErr = parseTime(field, firstFilled(cells, columns[field]), zone)
+	o.at, timeErr = parseTime(fieldReported, firstFilled(cells, columns[fieldReported]), zone)
 	return o, cmp.Or(labelErr, timeErr)
 }
 
@@ -109,7 +103,7 @@ func (r *Reader) applyOutcomes(outcomes map[string]*outcome) {
 			continue
 		}
 		p.Label, r.isLabelled[i] = o.label, true
-		if o.at.First > p.At || o.at.First != 0 && !o.isAtInDoubt {
+		if o.at.First != 0 {
 			p.ReportedAt = reportedAt(o.at)
 		}
 	}

@@ -28,6 +28,7 @@ type paymentTable struct {
 	unit          string // of the column "amount"
 	isUnitInDoubt bool   // check --file would read it as minor units, and no row has had decimals yet
 	hasAmounts    bool   // in the column "amount"
+	points        decimalPoints
 
 	subjects      []subjectColumn
 	facts         []factColumn
@@ -126,7 +127,10 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 		return nil
 	}
 	p := Payment{Amount: amount.minor, Line: uint32(row.Line), File: t.file}
-	if err := cmp.Or(t.readTimes(&p, row.Cells), t.readLabels(&p, row.Cells), t.readInstitution(&p, row.Cells)); err != nil {
+	if err := t.readTimes(&p, row.Cells); err != nil {
+		return err
+	}
+	if err := cmp.Or(t.readLabels(&p, row.Cells), t.readInstitution(&p, row.Cells), t.points.add(row, t.amount, t.amountDecimal)); err != nil {
 		return err
 	}
 	t.readSubjects(&p, row.Cells, details.Channel)
@@ -186,6 +190,9 @@ func (t *paymentTable) readTimes(p *Payment, cells []string) error {
 
 func (t *paymentTable) readLabels(p *Payment, cells []string) (err error) {
 	label := firstFilled(cells, t.label)
+	if label == "" && p.ReportedAt != 0 {
+		label = fieldFraud // only a fraud is reported
+	}
 	t.isLabelled = append(t.isLabelled, label != "")
 	if label != "" {
 		if p.Label, _, err = parseLabel(label); err != nil {

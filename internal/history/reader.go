@@ -25,13 +25,15 @@ type Remarks struct {
 	Units []string `json:"units"` // MajorUnits, MinorUnits or both
 	Zones []string `json:"zones"` // of the times that name none
 	// AssumedCurrency is set if some rows have no currency, and the user has named none.
-	AssumedCurrency string         `json:"assumed_currency,omitempty"`
-	HasLabels       bool           `json:"has_labels"`
-	Refunds         int            `json:"refunds"` // left out
-	Rounded         int            `json:"rounded"`
-	WithoutAmount   int            `json:"without_amount"`
-	NotOfKind       map[string]int `json:"not_of_kind"` // by field; taken as they are written
-	Unreadable      map[string]int `json:"unreadable"`  // by field; taken as empty
+	AssumedCurrency  string         `json:"assumed_currency,omitempty"`
+	HasLabels        bool           `json:"has_labels"`
+	Refunds          int            `json:"refunds"`     // left out
+	Repetitions      int            `json:"repetitions"` // merged into an earlier row
+	ReportedTooEarly int            `json:"reported_before_payment"`
+	Rounded          int            `json:"rounded"`
+	WithoutAmount    int            `json:"without_amount"`
+	NotOfKind        map[string]int `json:"not_of_kind"` // by field; taken as they are written
+	Unreadable       map[string]int `json:"unreadable"`  // by field; taken as empty
 
 	UnmatchedOutcomes int `json:"unmatched_outcomes"` // transaction ids that no payment has
 	SharedOutcomes    int `json:"shared_outcomes"`    // transaction ids that several payments have
@@ -159,8 +161,12 @@ func (r *Reader) Finish() (*History, Remarks, error) {
 	}
 	for i, isLabelled := range r.isLabelled {
 		r.remarks.HasLabels = r.remarks.HasLabels || isLabelled
-		if p := &h.Payments[i]; !isLabelled && p.Old != scorecard.Declined {
+		p := &h.Payments[i]
+		if !isLabelled && p.Old != scorecard.Declined {
 			p.Label = scorecard.Good
+		}
+		if p.IsFraud() && p.ReportedAt != 0 && p.ReportedAt < p.At {
+			r.remarks.ReportedTooEarly++
 		}
 	}
 	if h.fields[fieldInstitution] {
@@ -170,5 +176,9 @@ func (r *Reader) Finish() (*History, Remarks, error) {
 		delete(r.remarks.NotOfKind, fieldTerminal) // they are numbered
 	}
 	h.fields[fieldCurrency] = h.fields[fieldCurrency] || r.options.Currency != ""
-	return r.builder.Build(), r.remarks, nil
+	h = r.builder.Build()
+	r.remarks.Repetitions = h.mergeRepetitions()
+	_, offset := time.UnixMilli(h.Payments[len(h.Payments)-1].At).In(r.zone).Zone()
+	h.Zone, h.UTCOffset = r.zone, time.Duration(offset)*time.Second
+	return h, r.remarks, nil
 }

@@ -102,6 +102,7 @@ func TestBadInputGetsOneError(t *testing.T) {
 		`line 2: fraud: "maybe"`:             {payments: head + "2026-03-01,a,1,maybe,,\n"},
 		`line 2: old_decision: "1"`:          {payments: head + "2026-03-01,a,1,0,1,\n"},
 		`line 2: currency: "coins"`:          {payments: head + "2026-03-01,a,1,0,,coins\n"},
+		"may mean thousands":                 {payments: "time;payer;amount\n2026-03-01;a;1.250\n2026-03-01;a;12,50\n"},
 		"contains no payments":               {payments: head},
 		"no column has the time":             {payments: "payer,payee\na,b\n"},
 		"add --amounts fen":                  {payments: "time,payer,amount\n2026-03-01,a,1200\n"},
@@ -114,6 +115,15 @@ func TestBadInputGetsOneError(t *testing.T) {
 	} {
 		if _, _, err := in.read(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestAnErrorShowsNoCardNumber(t *testing.T) {
+	for _, field := range []string{"time", "amount", "currency", "fraud", "reported", "old_decision"} {
+		_, _, err := input{payments: "tx_datetime,x\n2026-03-01,4111111111111111\n", columns: "x=" + field}.read()
+		if err == nil || strings.Contains(err.Error(), "4111111111111111") {
+			t.Errorf("%s: got %v", field, err)
 		}
 	}
 }
@@ -153,11 +163,11 @@ func TestOutcomesLabelPaymentsInAnyOrder(t *testing.T) {
 	rows := []string{
 		"T0,,2026-03-05T00:00:00Z", "T0,Chargeback,2026-03-03T00:00:00Z", "T0,Settled,2026-03-09T00:00:00Z",
 		"T1,confirmed_fraud,2026-03-03T00:00:00Z", "T1,confirmed_good,2026-03-04T00:00:00Z",
-		"T2,Refused,", "T3,1,2026-03-01T10:00:00Z", "T6,0,", "T9,1,",
+		"T2,Refused,", "T3,1,", "T6,0,", "T9,1,",
 	}
 	for range 2 {
 		slices.Reverse(rows)
-		h, remarks := input{payments: payments, outcomes: "ref,result,time\n" + strings.Join(rows, "\n"), columns: "ref=transaction_id"}.mustRead(t)
+		h, remarks := input{payments: payments, outcomes: "ref,result,time\n" + strings.Join(rows, "\n"), columns: "ref=transaction_id time=reported"}.mustRead(t)
 		var labels []scorecard.Label
 		for _, p := range h.Payments {
 			labels = append(labels, p.Label)
@@ -167,7 +177,6 @@ func TestOutcomesLabelPaymentsInAnyOrder(t *testing.T) {
 			t.Errorf("got the labels %v, want %v", labels, want)
 		}
 		const delay = 100 * time.Hour
-		// The time of T3 repeats that of its payment, so it is not when the fraud became known.
 		for i, want := range map[int]time.Duration{0: 38 * time.Hour, 3: delay} {
 			if p := h.Payments[i]; p.KnownAt(delay)-p.At != want.Milliseconds() {
 				t.Errorf("T%d is known after %d ms, want %v", i, p.KnownAt(delay)-p.At, want)
@@ -176,6 +185,30 @@ func TestOutcomesLabelPaymentsInAnyOrder(t *testing.T) {
 		if remarks.UnmatchedOutcomes != 1 {
 			t.Errorf("%d outcomes have no payment, want 1", remarks.UnmatchedOutcomes)
 		}
+	}
+}
+
+func TestOnlyTheColumnReportedSaysWhenAFraudWasKnown(t *testing.T) {
+	h, _ := input{payments: "transaction_id,time,payer\nA,2026-03-01T10:00:00Z,a\n", outcomes: "transaction_id,time\nA,2026-03-01T10:00:02Z\n"}.mustRead(t)
+	if p := h.Payments[0]; !p.IsFraud() || p.ReportedAt != 0 {
+		t.Errorf("got %+v", p)
+	}
+}
+
+func TestRowsOfOnePaymentCountOnce(t *testing.T) {
+	h, remarks := input{payments: `transaction_id,time,payer,amount_decimal,fraud,phase
+A,2026-03-01T10:00:00Z,a,5,Refused,pre
+A,2026-03-01T10:01:00Z,a,5,Settled,in
+A,2026-04-01T00:00:00Z,a,5,Chargeback,
+B,2026-03-02T10:00:00Z,a,5,Settled,
+B,2026-04-02T10:00:00Z,a,5,Settled,
+B,2026-04-02T10:00:00Z,b,5,Settled,
+,2026-05-01T10:00:00Z,a,5,Settled,
+,2026-05-01T10:00:00Z,a,5,Settled,
+`}.mustRead(t)
+	first := h.Payments[0]
+	if len(h.Payments) != 6 || remarks.Repetitions != 2 || !first.IsFraud() || first.At != 1772359200000 || first.ReportedAt != 1775001600000 {
+		t.Errorf("got %d payments and %d repetitions; the first is %+v", len(h.Payments), remarks.Repetitions, first)
 	}
 }
 

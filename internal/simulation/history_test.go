@@ -149,7 +149,7 @@ func TestOwnRulesGetRowsAndSayWhatTheyLack(t *testing.T) {
 	if got, want := [3][3]int{counts(old.Both), counts(old.OnlyOld), counts(old.OnlyRisknet)}, [3][3]int{{0, 0, 1}, {0, 1, 0}, {2, 0, 0}}; got != want {
 		t.Errorf("both, only the old system and only risknet: got %v, want %v", got, want)
 	}
-	if want := map[string][]string{"own/device": {"device", "facts.vip"}, "own/later": {"phase"}}; !reflect.DeepEqual(result.CannotMatch, want) {
+	if want := map[string][]string{"own/device": {"device", "facts.vip"}, "own/later": {"phase"}, "listing": {"payee"}}; !reflect.DeepEqual(result.CannotMatch, want) {
 		t.Errorf("cannot match: got %v, want %v", result.CannotMatch, want)
 	}
 	if want := map[string]int{"score": 1, "vip": 5}; !reflect.DeepEqual(result.DefaultedFacts, want) {

@@ -1,12 +1,12 @@
 package simulation
 
 import (
-	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"time"
@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -41,9 +42,8 @@ type network struct {
 	id        risk.Hash
 	now       int64 // the simulated clock, in Unix milliseconds
 	lastIndex uint64
-	madeUpIDs int    // for payments without a transaction id
-	rebuiltAt uint64 // the index at which the filters were last rebuilt
-	alarm     error  // of a checker; it fails the replay
+	madeUpIDs int   // for payments without a transaction id
+	alarm     error // of a checker; it fails the replay
 }
 
 // day is one day in milliseconds.
@@ -54,7 +54,7 @@ const day = int64(24 * time.Hour / time.Millisecond)
 func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err error) {
 	n = &network{plan: p, now: startMs, members: map[uint32]*member{}}
 	if n.dir, err = os.MkdirTemp("", "risknet-replay-"); err != nil {
-		return nil, err
+		return nil, temporaryFolderError(err)
 	}
 	defer func() {
 		if err != nil {
@@ -64,16 +64,18 @@ func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err 
 	n.store, err = store.Open(n.dir, store.Options{Logger: slog.New(slog.DiscardHandler), MemTableBytes: 16 << 20,
 		OnCut: func(changes store.TransactionChanges) { // called after each commit
 			batch := n.batchOf(changes)
-			n.cache.forgetChanged(&batch)
+			n.cache.takeChangedKeys(&batch)
 			for _, m := range n.members {
 				m.checker.ApplyBatch(batch)
 			}
 		}})
 	if err != nil {
-		return n, err
+		return n, temporaryFolderError(err)
 	}
 	reader := n.store.Reader()
-	n.cache = listingCache{Source: node.SourceOf(reader), reader: reader, byKey: map[check.Key]cachedListings{}}
+	n.cache = listingCache{
+		Source: node.SourceOf(reader), reader: reader, wasListed: map[check.Key]bool{}, byKey: map[check.Key][]risk.ListingDetail{},
+	}
 	secret := sha256.Sum256([]byte("risknet replay"))
 	n.hub = newMember("hub", 0, 2) // the hub signs network-wide changes with two keys
 	err = n.send(&n.hub, &risk.FoundNetwork{Name: "replay", Origin: "replay.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
@@ -90,6 +92,16 @@ func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err 
 		joining[i] = &m
 	}
 	return n, n.startCheckers(joining)
+}
+
+// temporaryFolderError replaces an error of the store, whose remedies are for a node.
+func temporaryFolderError(err error) error {
+	if pathErr, isAboutFile := errors.AsType[*fs.PathError](err); isAboutFile {
+		err = pathErr
+	} else if errors.Is(err, store.ErrDamaged) {
+		err = problem.Errorf("a write has failed")
+	}
+	return problem.Errorf("the temporary folder %s cannot hold the simulated network (%w); free some space there, or set TMPDIR", os.TempDir(), err)
 }
 
 // batchOf converts the changes of one store transaction into an update for the checkers.
@@ -122,9 +134,7 @@ func (n *network) startCheckers(joining map[uint32]*member) error {
 		}
 		first := check.Batch{Version: n.store.Version(), Head: n.store.Head(), Time: n.now, Protocol: risk.ProtocolVersion,
 			Rules: []check.RuleSet{{Version: 1, Text: n.networkRules}}, Policy: risk.PolicyOf(risk.ProtocolVersion)}
-		if err := checker.Reset(context.Background(), &n.cache, first); err != nil {
-			return err
-		}
+		checker.Begin(&n.cache, first)
 		if n.alarm != nil {
 			return n.alarm
 		}
@@ -187,7 +197,7 @@ func (n *network) apply(m *member, params risk.Params, items []risk.Item, bodies
 	n.lastIndex++
 	applied := n.store.Apply([]store.Entry{{Index: n.lastIndex, Term: 1, Kind: store.Command, Data: entry.Encode()}})[0]
 	if applied.Err != nil {
-		return applied.Err
+		return temporaryFolderError(applied.Err)
 	}
 	if refusal := applied.Result.Refusal; refusal != nil {
 		return refusal
@@ -219,25 +229,7 @@ func (n *network) publish(m *member, payee history.ID, item risk.Item, body risk
 	sealed := risk.Body{Data: data}
 	binary.BigEndian.PutUint64(sealed.Salt[:], n.lastIndex) // a simulation needs no secret salt
 	item.Commitment = sealed.Commit()
-	if err := n.apply(m, &risk.Listings{}, []risk.Item{item}, []risk.Body{sealed}); err != nil {
-		return err
-	}
-	return n.rebuildFiltersIfDue()
-}
-
-// commandsPerRebuild bounds the changes that a filter copies for each report.
-const commandsPerRebuild = 8192
-
-// rebuildFiltersIfDue does what a node does in the background.
-func (n *network) rebuildFiltersIfDue() (err error) {
-	if n.lastIndex < n.rebuiltAt+commandsPerRebuild {
-		return nil
-	}
-	n.rebuiltAt = n.lastIndex
-	for _, m := range n.members {
-		err = errors.Join(err, m.checker.Rebuild(context.Background()))
-	}
-	return err
+	return n.apply(m, &risk.Listings{}, []risk.Item{item}, []risk.Body{sealed})
 }
 
 func (n *network) token(id history.ID) risk.TokenLookup { return n.history.Identifiers[id].Lookup }
@@ -245,6 +237,6 @@ func (n *network) token(id history.ID) risk.TokenLookup { return n.history.Ident
 // listingsOf returns the listings of an identifier, also those that have ended.
 func (n *network) listingsOf(id history.ID) ([]risk.ListingDetail, error) {
 	lookup := n.token(id)
-	listings, _, err := n.store.Reader().Standing(n.store.Version(), lookup.Kind, lookup.Token)
+	listings, _, err := n.cache.StandingAt(n.store.Version(), lookup.Kind, lookup.Token, n.now)
 	return listings, err
 }

@@ -124,13 +124,14 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 	if err != nil {
 		return err
 	}
-	s.tally.add(p, v.Advice > risk.Observe, earliestReportTime(v))
+	isCounted := p.At >= s.options.Since
+	s.tally.add(p, isCounted && v.Advice > risk.Observe, earliestReportTime(v))
 	if s.onVerdict != nil {
 		if err := s.onVerdict(n, p, v); err != nil {
 			return err
 		}
 	}
-	if s.scorer != nil {
+	if s.scorer != nil && isCounted {
 		if err := s.scorer.add(p, &m.query, v); err != nil {
 			return err
 		}

@@ -36,9 +36,11 @@ func (p *plan) tallyPlainLists() map[string]*Tally {
 				earliest = r.since
 			}
 		}
-		alone.add(payment, isOwn, earliest)
-		sharedOne.add(payment, reporters >= 1, earliest)
-		sharedTwo.add(payment, reporters >= 2, earliest)
+		if payment.At >= p.options.Since {
+			alone.add(payment, isOwn, earliest)
+			sharedOne.add(payment, reporters >= 1, earliest)
+			sharedTwo.add(payment, reporters >= 2, earliest)
+		}
 		if payment.IsFraud() {
 			unknown.add(checkedPayment{Payment: payment, knownAt: payment.KnownAt(p.options.Delay)})
 		}

@@ -11,6 +11,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
+// DefaultLife is the usual value of Options.Life.
+const DefaultLife = 28 * 24 * time.Hour
+
 // Options configure a replay.
 type Options struct {
 	// Institutions is how many are made up: payer number p belongs to institution p % Institutions. Zero
@@ -20,6 +23,9 @@ type Options struct {
 	Life          time.Duration // how long a report stays in force on a plain list
 	RestThreshold uint16        // a listing is paused once this many institutions find no fraud; 0 means never
 	Code          uint16        // the risk type of all reports; 0 lets the institutions choose
+	// Since is the time from which payments are counted and answered, in Unix milliseconds. Earlier ones
+	// still fill the counters and the lists.
+	Since int64
 
 	Rules        []byte // the network's set; nil for the starter rules
 	OwnRules     []byte // the own set of each institution; may be nil

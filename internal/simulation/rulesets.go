@@ -8,6 +8,7 @@ import (
 
 	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
@@ -34,7 +35,7 @@ func (p *plan) compileRules() (err error) {
 		source = industry.Source
 	}
 	p.hasAmountRule = p.history.IsSimulated && !p.options.NoAmountRule
-	if p.networkRules, err = editRules(source, p.runBothPhases, p.watchPayers, p.addAmountRule); err != nil {
+	if p.networkRules, err = editRules(source, runBothPhases, p.watchPayers, p.addAmountRule); err != nil {
 		return err
 	}
 	if p.network, err = rules.Compile(p.networkRules); err != nil {
@@ -44,7 +45,7 @@ func (p *plan) compileRules() (err error) {
 	if p.options.OwnRules == nil {
 		return nil
 	}
-	if source, err = editRules(p.options.OwnRules, p.runBothPhases); err != nil {
+	if source, err = editRules(p.options.OwnRules, runBothPhases); err != nil {
 		return err
 	}
 	if p.ownRules, err = rules.CompileOwn(source); err != nil {
@@ -81,12 +82,9 @@ func valueOf(mapping *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-// runBothPhases lets the rules of the phase pre run in the phase in too. A row without a phase is a
-// whole payment, which has passed both, and it is checked once.
-func (p *plan) runBothPhases(list *yaml.Node) error {
-	if p.history.HasField("phase") {
-		return nil
-	}
+// runBothPhases lets the rules of the phase pre run in the phase in too. A payment passes both,
+// and is checked once.
+func runBothPhases(list *yaml.Node) error {
 	for _, rule := range list.Content {
 		phase := valueOf(rule, "phase")
 		if phase == nil {
@@ -145,6 +143,9 @@ func (p *plan) findRulesThatCannotMatch() map[string][]string {
 	isAbsent := func(fact string) bool { return fieldOfFact(fact) != "" && !p.history.HasField(fieldOfFact(fact)) }
 	blank := risk.Payment{Currency: p.history.Currency(&p.history.Payments[0]), Purpose: risk.PurposeScreening}
 	lacking := map[string][]string{}
+	if payee := risk.RolePayee.String(); !p.history.HasField(payee) {
+		lacking[scorecard.Listings] = []string{payee}
+	}
 	for _, program := range p.programs() {
 		for id, facts := range program.RulesThatNeed(isAbsent, blank) {
 			for _, fact := range facts {

@@ -48,7 +48,7 @@ func Run(ctx context.Context, h *history.History, o Options) (*Result, error) {
 	for i, pass := range unshared {
 		group.Go(func() error { return pass.run(ctx, []uint32{uint32(i)}, progress) })
 	}
-	result := &Result{Institutions: int(p.institutions), Policies: p.tallyPlainLists(), Frauds: countFrauds(h)}
+	result := &Result{Institutions: int(p.institutions), Policies: p.tallyPlainLists(), Frauds: countFrauds(h.Since(o.Since))}
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
@@ -66,10 +66,10 @@ func Run(ctx context.Context, h *history.History, o Options) (*Result, error) {
 	return result, nil
 }
 
-func countFrauds(h *history.History) map[uint8]int {
+func countFrauds(payments []history.Payment) map[uint8]int {
 	byScenario := map[uint8]int{}
-	for i := range h.Payments {
-		if p := &h.Payments[i]; p.IsFraud() {
+	for i := range payments {
+		if p := &payments[i]; p.IsFraud() {
 			byScenario[p.Scenario]++
 		}
 	}

@@ -17,6 +17,9 @@ type Answer struct {
 	Payment *history.Payment
 	Advice  risk.Advice
 	Causes  []scorecard.Cause
+	// Facts and OwnFacts are what the rules have read.
+	Facts    *rules.Facts
+	OwnFacts []risk.Fact
 }
 
 // scorer fills the scorecard of a pass.
@@ -51,7 +54,7 @@ func modeOf(advice risk.Advice) scorecard.Mode {
 }
 
 func (s *scorer) add(p *history.Payment, q *check.Query, v *risk.Verdict) error {
-	s.answer = Answer{Payment: p, Advice: v.Advice, Causes: appendCauses(s.answer.Causes[:0], v)}
+	s.answer = Answer{Payment: p, Advice: v.Advice, Causes: appendCauses(s.answer.Causes[:0], v), Facts: q.Facts(), OwnFacts: q.OwnFacts}
 	s.card.Add(&scorecard.Payment{
 		Amount: p.Amount, Currency: s.history.Currency(p), Label: p.Label, Old: p.Old,
 		IsStopped: v.Advice > risk.Observe, Causes: s.answer.Causes,

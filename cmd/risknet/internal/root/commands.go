@@ -140,7 +140,7 @@ func commandMap() []commandGroup {
 			{
 				rulescmd.NewRulesCommand,
 				map[string]string{
-					allRoles:       "lint test show diff facts history",
+					allRoles:       "lint test show diff facts history suggest",
 					ownNodeRoles:   "try hits brake",
 					reportingRoles: "asked publish rollback off",
 					hub:            "add activate stage",

@@ -37,6 +37,7 @@ func NewRulesCommand() *cobra.Command {
 		withHereFlag(newRulesDiffCommand()),
 		newRulesFactsCommand(),
 		withHereFlag(newRulesTryCommand()),
+		newRulesSuggestCommand(),
 		withHereFlag(newRulesHitsCommand()),
 		newRulesAskedCommand(),
 	)

@@ -1,9 +1,10 @@
-package try
+package shared
 
 import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,22 +14,30 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// historyFlags are the flags of a command that reads past payments with their labels.
-type historyFlags struct {
-	table                       *cli.TableFlags
-	outcomes, currency, amounts string
+// HistoryFlags are the flags of a command that reads past payments with their labels.
+type HistoryFlags struct {
+	table             *cli.TableFlags
+	delay             *cli.DurationValue
+	Outcomes          string
+	currency, amounts string
 }
 
-func (f *historyFlags) add(cmd *cobra.Command) {
-	f.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
+// AddHistoryFlags adds them to a command.
+func AddHistoryFlags(cmd *cobra.Command) *HistoryFlags {
+	f := &HistoryFlags{table: cli.AddTableFlags(cmd, cli.TableFormatsHelp)}
+	f.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
 	flags := cmd.Flags()
 	flags.Lookup("zone").Usage = "time `zone` to assume if a time in the file has no zone, such as Asia/Shanghai or +08:00 (default: UTC for a column that you map, otherwise this machine's zone)"
-	flags.StringVar(&f.outcomes, "outcomes", "", "take the labels from this `file`, by transaction_id; a row without a result is a fraud")
+	flags.StringVar(&f.Outcomes, "outcomes", "", "take the labels from this `file`, by transaction_id; a row without a result is a fraud")
 	flags.StringVar(&f.currency, "currency", "", "currency of the payments that have none, as a `code` such as CNY")
 	flags.StringVar(&f.amounts, "amounts", "", "`unit` of the amounts: yuan for major units or fen for minor units, in any currency")
+	return f
 }
 
-func (f *historyFlags) options() (o history.Options, err error) {
+// Delay returns the time after which a fraud is known, unless the tables have that time.
+func (f *HistoryFlags) Delay() time.Duration { return time.Duration(*f.delay) }
+
+func (f *HistoryFlags) options() (o history.Options, err error) {
 	if o.Amounts, err = client.ParseAmountUnit(f.amounts); err != nil || f.currency == "" {
 		return o, err
 	}
@@ -36,8 +45,8 @@ func (f *historyFlags) options() (o history.Options, err error) {
 	return o, err
 }
 
-// read reads the tables of payments, and that of their outcomes.
-func (f *historyFlags) read(cmd *cobra.Command, paths []string) (*history.History, history.Remarks, error) {
+// Read reads the tables of payments, and that of their outcomes.
+func (f *HistoryFlags) Read(cmd *cobra.Command, paths []string) (*history.History, history.Remarks, error) {
 	options, err := f.options()
 	if err != nil {
 		return nil, history.Remarks{}, problem.Usage.Wrap(err)
@@ -49,7 +58,7 @@ func (f *historyFlags) read(cmd *cobra.Command, paths []string) (*history.Histor
 	return reader.Finish()
 }
 
-func (f *historyFlags) readTables(cmd *cobra.Command, reader *history.Reader, paths []string) error {
+func (f *HistoryFlags) readTables(cmd *cobra.Command, reader *history.Reader, paths []string) error {
 	readPayments := func() error {
 		for _, path := range paths {
 			read := func(rows *client.RowReader, progress func(int)) error {
@@ -61,27 +70,27 @@ func (f *historyFlags) readTables(cmd *cobra.Command, reader *history.Reader, pa
 		}
 		return nil
 	}
-	if f.outcomes == "" {
+	if f.Outcomes == "" {
 		return readPayments()
 	}
-	file, _, _, err := cli.OpenInput(cmd, f.outcomes)
+	file, _, _, err := cli.OpenInput(cmd, f.Outcomes)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	outcomes, err := f.table.Open(cmd, file, reader.OpenOutcomes)
 	if err != nil {
-		return inFile(f.outcomes, err)
+		return inFile(f.Outcomes, err)
 	}
 	if err := readPayments(); err != nil {
 		return err
 	}
 	defer cli.NoteSkippedRows(cmd, outcomes)
-	return inFile(f.outcomes, reader.ReadOutcomes(outcomes))
+	return inFile(f.Outcomes, reader.ReadOutcomes(outcomes))
 }
 
 // withTable opens a table, and shows the progress of read.
-func (f *historyFlags) withTable(
+func (f *HistoryFlags) withTable(
 	cmd *cobra.Command, path string, open cli.TableOpener, read func(rows *client.RowReader, progress func(int)) error,
 ) error {
 	file, size, _, err := cli.OpenInput(cmd, path)

@@ -3,10 +3,12 @@ package try
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/history"
@@ -19,10 +21,10 @@ import (
 
 type replayOptions struct {
 	simulation.Options
-	input                 historyFlags
+	input                 *shared.HistoryFlags
 	rules, ownRules, code string
-	plot, answers         string
-	delay, life           *cli.DurationValue
+	since, plot, answers  string
+	life                  *cli.DurationValue
 }
 
 const replayHelp = `Shows what rules and shared reports would have done to your past payments: the frauds and the good
@@ -48,6 +50,8 @@ compares these policies:
                     stricter than observe; the other tables are about this one
   default_unshared  like default, but each institution sees only its own reports
 
+"First stop after" is the median time from a payee's report to the first fraud that is stopped there.
+
 Columns that you map are read in major units and in UTC, and so are those of the Fraud Detection
 Handbook, such as tx_amount and tx_datetime. The output names the unit and the zone.`
 
@@ -63,15 +67,15 @@ func NewReplayCommand() *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: o.run,
 	}
-	o.input.add(cmd)
+	o.input = shared.AddHistoryFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&o.rules, "rules", shared.StarterName, "`file` with the network's rule set")
 	flags.StringVar(&o.ownRules, "own-rules", "", "`file` with an own rule set; the payments are then one institution's, unless you or the table say otherwise")
 	flags.StringVar(&o.code, "code", "", "report the payee of every fraud with this risk `type`, as \"risknet decision report --code\" does")
 	flags.StringVar(&o.answers, "answers", "", "write the answer to each payment to this CSV `file`")
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
-	o.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
-	o.life = cli.PeriodFlag(cmd, "life", 28*24*time.Hour,
+	flags.StringVar(&o.since, "since", "", "count only the payments from this `time` on, such as 2026-07-01; earlier ones still fill the counters and the lists")
+	o.life = cli.PeriodFlag(cmd, "life", simulation.DefaultLife,
 		"how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops amounts above 220, which runs only on simulated payments")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
@@ -86,13 +90,16 @@ func (o *replayOptions) run(cmd *cobra.Command, paths []string) error {
 	if err := o.readFlags(cmd); err != nil {
 		return err
 	}
-	answers, err := createAnswerFile(o.answers, append([]string{o.input.outcomes, o.rules, o.ownRules}, paths...))
+	answers, err := createAnswerFile(o.answers, append([]string{o.input.Outcomes, o.rules, o.ownRules}, paths...))
 	if err != nil {
 		return err
 	}
 	defer answers.discard()
-	h, remarks, err := o.input.read(cmd, paths)
+	h, remarks, err := o.input.Read(cmd, paths)
 	if err != nil {
+		return err
+	}
+	if o.Since, err = parseSince(o.since, h); err != nil {
 		return err
 	}
 	o.chooseInstitutions(cmd, h)
@@ -101,7 +108,7 @@ func (o *replayOptions) run(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	if err := o.writePlot(cmd, h, result); err != nil {
+	if err := o.writePlot(cmd, result); err != nil {
 		return err
 	}
 	if err := answers.finish(cmd); err != nil {
@@ -117,7 +124,7 @@ func (o *replayOptions) readFlags(cmd *cobra.Command) (err error) {
 	if _, err := cli.FormatOf(cmd); err != nil {
 		return err
 	}
-	o.Delay, o.Life = time.Duration(*o.delay), time.Duration(*o.life)
+	o.Delay, o.Life = o.input.Delay(), time.Duration(*o.life)
 	if o.Institutions == 0 {
 		return problem.Errorf("institutions: at least 1 institution is required")
 	}
@@ -128,12 +135,21 @@ func (o *replayOptions) readFlags(cmd *cobra.Command) (err error) {
 		}
 		o.Code = parsed.Code
 	}
-	compileForNetwork := func(source []byte) (*rules.Program, error) { return rules.CompileNew(source) }
+	if o.plot != "" && filepath.Clean(o.plot) == filepath.Clean(o.answers) {
+		return cli.Usagef("answers: %s is also the chart; name another file", o.answers)
+	}
 	if o.Rules, err = readRuleSet(cmd, o.rules, compileForNetwork); err != nil || o.ownRules == "" {
 		return err
 	}
 	o.OwnRules, err = readRuleSet(cmd, o.ownRules, rules.CompileOwn)
 	return err
+}
+
+func compileForNetwork(source []byte) (*rules.Program, error) {
+	if rules.DeclaresFacts(source) {
+		return nil, cli.Usagef("rules: only an own set can declare facts; give this file with --own-rules")
+	}
+	return rules.CompileNew(source)
 }
 
 func readRuleSet(cmd *cobra.Command, path string, compile func([]byte) (*rules.Program, error)) ([]byte, error) {
@@ -143,6 +159,18 @@ func readRuleSet(cmd *cobra.Command, path string, compile func([]byte) (*rules.P
 	}
 	_, err = compile(source)
 	return source, shared.NoteRuleProblems(cmd, err, path)
+}
+
+// parseSince reads a time without a zone like those of the payments.
+func parseSince(text string, h *history.History) (int64, error) {
+	span, err := listfile.ParseSpan(text, h.Zone)
+	if err != nil {
+		return 0, cli.TimeError("since", err)
+	}
+	if last := h.Payments[len(h.Payments)-1].At; span.First > last {
+		return 0, cli.Usagef("since: the last payment is of %s; give an earlier time", cli.TimeText(last))
+	}
+	return span.First, nil
 }
 
 // chooseInstitutions follows the flag, then the table. Own rules belong to one institution.
@@ -167,11 +195,11 @@ func (o *replayOptions) simulate(cmd *cobra.Command, h *history.History) (*simul
 	return result, err
 }
 
-func (o *replayOptions) writePlot(cmd *cobra.Command, h *history.History, result *simulation.Result) error {
+func (o *replayOptions) writePlot(cmd *cobra.Command, result *simulation.Result) error {
 	if o.plot == "" {
 		return nil
 	}
-	chart := replay.Result{Payments: len(h.Payments), Frauds: result.Frauds, Policies: result.Policies}
+	chart := replay.Result{Payments: result.Card.All.Payments(), Frauds: result.Frauds, Policies: result.Policies}
 	if err := chart.Plot(o.plot); err != nil {
 		return fmt.Errorf("plot: %w", err)
 	}

@@ -43,7 +43,7 @@ func createAnswerFile(path string, inputs []string) (*answerFile, error) {
 	if err != nil {
 		return nil, answerFileError(err)
 	}
-	f := &answerFile{path: path, file: file, rows: csv.NewWriter(file)}
+	f := &answerFile{path: path, file: file, rows: csv.NewWriter(&cli.EscapingWriter{Out: file})}
 	return f, f.rows.Write(answerColumns)
 }
 

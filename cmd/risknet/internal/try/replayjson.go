@@ -58,9 +58,10 @@ type youngPayments struct {
 }
 
 func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Options, r *simulation.Result) *replayJSON {
+	counted := h.Since(o.Since)
 	out := &replayJSON{
-		Payments: len(h.Payments), Frauds: r.Card.All.Frauds.Payments, Good: r.Card.All.Good.Payments, Neither: r.Card.All.Neither.Payments,
-		first: h.Payments[0].At, last: h.Payments[len(h.Payments)-1].At,
+		Payments: len(counted), Frauds: r.Card.All.Frauds.Payments, Good: r.Card.All.Good.Payments, Neither: r.Card.All.Neither.Payments,
+		first: counted[0].At, last: counted[len(counted)-1].At,
 		Institutions: r.Institutions, AreInstitutionsMadeUp: o.Institutions > 1, DelayHours: o.Delay.Hours(),
 		IsSimulated: h.IsSimulated, Scenarios: countsByScenarioName(r.Frauds), ByPolicy: map[string]policyTally{},
 		FraudsCaught: r.Card.Stopped.Frauds.Payments, GenuineStopped: r.Card.Stopped.Good.Payments,
@@ -73,8 +74,8 @@ func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Op
 			ProtectedAfterHours: float64(t.ProtectedAfter()) / float64(time.Hour.Milliseconds()),
 		}
 	}
-	for i := range h.Payments {
-		if p := &h.Payments[i]; p.IsFraud() && p.ReportedAt != 0 {
+	for i := range counted {
+		if p := &counted[i]; p.IsFraud() && p.ReportedAt != 0 {
 			out.FraudsWithReportTime++
 		}
 	}
@@ -82,6 +83,7 @@ func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Op
 		out.AddedRule = simulation.AmountRule
 	}
 	if young := h.YoungPayments(o.Delay); len(young) > 0 {
+		young = young[max(0, len(young)-len(counted)):]
 		out.Young = &youngPayments{From: cli.TimeText(young[0].At), Payments: len(young), first: young[0].At}
 	}
 	return out

@@ -12,7 +12,6 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/internal/simulation"
@@ -38,7 +37,9 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 		i18n.Count(out.Payments, "payment"), dayText(out.first), dayText(out.last), cli.FormatCount(out.Frauds))
 	switch {
 	case out.AreInstitutionsMadeUp:
-		cli.Printf(w, "institutions: %d, made up by dividing the payers among them\n", out.Institutions)
+		cli.Printf(w, "institutions: %d, made up by dividing the payers among them; each counts only its own payments\n", out.Institutions)
+	case out.Institutions > 1:
+		cli.Printf(w, "institutions: %d; each counts only its own payments\n", out.Institutions)
 	default:
 		cli.Printf(w, "institutions: %d\n", out.Institutions)
 	}
@@ -51,17 +52,7 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 		cli.Printf(w, "labels: a fraud is known when it was reported, and %s without that time after %v h\n",
 			cli.FormatCount(out.Frauds-out.FraudsWithReportTime), out.DelayHours)
 	}
-	if slices.Contains(out.Input.Units, history.MajorUnits) {
-		cli.Printf(w, "amounts: in major units, such as yuan\n")
-	}
-	if slices.Contains(out.Input.Units, history.MinorUnits) {
-		cli.Printf(w, "amounts: in minor units, such as fen\n")
-	}
-	if len(out.Input.Zones) == 0 {
-		cli.Printf(w, "times: in the zone that the file gives, or in UTC as Unix time\n")
-	} else {
-		cli.Printf(w, "times: in %s, unless they name their zone\n", strings.Join(out.Input.Zones, ", "))
-	}
+	shared.PrintHistoryRemarks(w, &out.Input)
 	if out.IsSimulated {
 		cli.Printf(w, "simulated payments: half of the stopped ones get their label at once\n")
 	}
@@ -70,42 +61,16 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	}
 }
 
-// printRemarks says what in the input may make the figures wrong.
+// printRemarks says what else may make the figures wrong.
 func (out *replayJSON) printRemarks(w io.Writer) {
-	input := &out.Input
-	rows := func(count int) i18n.Counted { return i18n.Count(count, "row") }
-	if !input.HasLabels {
-		cli.Printf(w, "warning: no payment has a label, so none counts as a fraud; add --column TITLE=fraud or --outcomes FILE\n")
+	if !out.Input.HasLabels {
+		cli.Printf(w, "warning: no payment has a label, so none counts as a fraud; add --column TITLE=fraud, or --outcomes with the same transaction ids\n")
 	} else if out.Young != nil {
 		cli.Printf(w, "too young to have all their labels: %s from %s on; frauds among them may count as good\n",
 			i18n.Count(out.Young.Payments, "payment"), dayText(out.Young.first))
 	}
-	if input.AssumedCurrency != "" {
-		cli.Printf(w, "payments without a currency count as %s; name theirs with --currency\n", input.AssumedCurrency)
-	}
-	if input.Rounded > 0 {
-		cli.Printf(w, "rounded to the decimals of the currency: %s\n", rows(input.Rounded))
-	}
-	if input.Refunds > 0 {
-		cli.Printf(w, "left out as refunds, for their negative amounts: %s\n", rows(input.Refunds))
-	}
-	if input.WithoutAmount > 0 {
-		cli.Printf(w, "without an amount, so rules read 0: %s\n", rows(input.WithoutAmount))
-	}
-	for _, field := range slices.Sorted(maps.Keys(input.NotOfKind)) {
-		cli.Printf(w, "%s: not of this kind, and taken as any text: %s\n", field, rows(input.NotOfKind[field]))
-	}
-	for _, field := range slices.Sorted(maps.Keys(input.Unreadable)) {
-		cli.Printf(w, "%s: not a valid code, and taken as empty: %s\n", field, rows(input.Unreadable[field]))
-	}
 	for _, name := range slices.Sorted(maps.Keys(out.DefaultedFacts)) {
-		cli.Printf(w, "facts.%s: missing or not of the declared type, so its default applies: %s\n", name, rows(out.DefaultedFacts[name]))
-	}
-	if input.UnmatchedOutcomes > 0 {
-		cli.Printf(w, "warning: outcomes that belong to a refund, or to no payment: %s\n", cli.FormatCount(input.UnmatchedOutcomes))
-	}
-	if input.SharedOutcomes > 0 {
-		cli.Printf(w, "warning: outcomes that label several payments, which share a transaction id: %s\n", cli.FormatCount(input.SharedOutcomes))
+		cli.Printf(w, "facts.%s: missing or not of the declared type, so its default applies: %s\n", name, i18n.Count(out.DefaultedFacts[name], "row"))
 	}
 	if out.HasLostCounts {
 		cli.Printf(w, "warning: the counters were full, so rules on counters may have missed payments; replay fewer payers at a time\n")
@@ -133,13 +98,17 @@ func (out *replayJSON) printPolicies(w io.Writer) {
 		for _, s := range scenarios {
 			line = append(line, cli.FormatCount(t.Scenarios[s]))
 		}
-		lines = append(lines, append(line, cli.Tr("%.0f h", t.ProtectedAfterHours)))
+		firstStop := ""
+		if t.ProtectedAfterHours > 0 {
+			firstStop = cli.Tr("%.0f h", t.ProtectedAfterHours)
+		}
+		lines = append(lines, append(line, firstStop))
 	}
 	cli.PrintColumns(w, 1, header, lines)
 }
 
 func isIdleRule(row *scorecard.Row) bool {
-	return row.Matched.Payments() == 0 && row.Rule != scorecard.Listings
+	return row.Matched.Payments() == 0
 }
 
 // printIdleRules names the rules that the table leaves out, and the columns that they lack.

@@ -1,0 +1,58 @@
+package shared
+
+import (
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/i18n"
+)
+
+// PrintHistoryRemarks says how past payments were read, and what in them was not as expected.
+func PrintHistoryRemarks(w io.Writer, input *history.Remarks) {
+	if slices.Contains(input.Units, history.MajorUnits) {
+		cli.Printf(w, "amounts: in major units, such as yuan\n")
+	}
+	if slices.Contains(input.Units, history.MinorUnits) {
+		cli.Printf(w, "amounts: in minor units, such as fen\n")
+	}
+	if len(input.Zones) == 0 {
+		cli.Printf(w, "times: in the zone that the file gives, or in UTC as Unix time\n")
+	} else {
+		cli.Printf(w, "times: in %s, unless they name their zone\n", strings.Join(input.Zones, ", "))
+	}
+	rows := func(count int) i18n.Counted { return i18n.Count(count, "row") }
+	if input.AssumedCurrency != "" {
+		cli.Printf(w, "payments without a currency count as %s; name theirs with --currency\n", input.AssumedCurrency)
+	}
+	if input.Rounded > 0 {
+		cli.Printf(w, "rounded to the decimals of the currency: %s\n", rows(input.Rounded))
+	}
+	if input.Refunds > 0 {
+		cli.Printf(w, "left out as refunds, for their negative amounts: %s\n", rows(input.Refunds))
+	}
+	if input.Repetitions > 0 {
+		cli.Printf(w, "merged into an earlier row with the same transaction id, parties and amount: %s\n", rows(input.Repetitions))
+	}
+	if input.ReportedTooEarly > 0 {
+		cli.Printf(w, "warning: reported before their payment, so known at once, which flatters the figures: %s\n", rows(input.ReportedTooEarly))
+	}
+	if input.WithoutAmount > 0 {
+		cli.Printf(w, "without an amount, so rules read 0: %s\n", rows(input.WithoutAmount))
+	}
+	for _, field := range slices.Sorted(maps.Keys(input.NotOfKind)) {
+		cli.Printf(w, "%s: not of this kind, and taken as any text: %s\n", field, rows(input.NotOfKind[field]))
+	}
+	for _, field := range slices.Sorted(maps.Keys(input.Unreadable)) {
+		cli.Printf(w, "%s: not a valid code, and taken as empty: %s\n", field, rows(input.Unreadable[field]))
+	}
+	if input.UnmatchedOutcomes > 0 {
+		cli.Printf(w, "warning: outcomes that belong to a refund, or to no payment: %s\n", cli.FormatCount(input.UnmatchedOutcomes))
+	}
+	if input.SharedOutcomes > 0 {
+		cli.Printf(w, "warning: outcomes that label several payments, which share a transaction id: %s\n", cli.FormatCount(input.SharedOutcomes))
+	}
+}
