@@ -43,10 +43,10 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	default:
 		cli.Printf(w, "institutions: %d\n", out.Institutions)
 	}
-	switch {
-	case out.FraudsWithReportTime == 0:
+	switch out.FraudsWithReportTime {
+	case 0:
 		cli.Printf(w, "labels: a fraud is known after %v h\n", out.DelayHours)
-	case out.FraudsWithReportTime == out.Frauds:
+	case out.Frauds:
 		cli.Printf(w, "labels: a fraud is known when it was reported\n")
 	default:
 		cli.Printf(w, "labels: a fraud is known when it was reported, and %s without that time after %v h\n",
