@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/simulation"
 )
 
 // Fields of a payment, and the columns where the Fraud Detection Handbook has them.
@@ -176,17 +177,4 @@ func moment(text string) (int64, error) {
 }
 
 // Write writes payments as a file that [ReadFiles] reads.
-func Write(out io.Writer, payments []Payment) error {
-	w := bufio.NewWriter(out)
-	fmt.Fprintln(w, "transaction_id,tx_datetime,customer_id,terminal_id,tx_amount,tx_fraud,tx_fraud_scenario")
-	for i := range payments {
-		p := &payments[i]
-		fraud := 0
-		if p.Fraud {
-			fraud = 1
-		}
-		fmt.Fprintf(w, "%d,%s,%d,%d,%d.%02d,%d,%d\n", i, time.UnixMilli(p.At).UTC().Format(layouts[0]), p.Customer, p.Terminal,
-			p.Amount/100, p.Amount%100, fraud, p.Scenario)
-	}
-	return w.Flush()
-}
+func Write(out io.Writer, payments []Payment) error { return simulation.WriteCSV(out, payments) }

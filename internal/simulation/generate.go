@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -43,9 +44,10 @@ type customer struct {
 
 // Generate makes the payments of a world, in the order of their times. The same world
 // gives the same payments.
-func (w World) Generate() []Payment {
-	r := rand.New(rand.NewPCG(w.Seed, 0x7269736b6e6574))
-	customers := w.settle(r)
+func (w World) Generate() []Payment { return Generator{World: w}.Generate() }
+
+// drawPayments returns the customers' payments at terminals near them, in the order of time.
+func (w World) drawPayments(r *rand.Rand, customers []customer) []Payment {
 	var all []Payment
 	for d := range w.Days {
 		for i, c := range customers {
@@ -60,9 +62,12 @@ func (w World) Generate() []Payment {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Payment) int { return int(a.At - b.At) })
-	w.defraud(r, all)
+	sortByTime(all)
 	return all
+}
+
+func sortByTime(payments []Payment) {
+	slices.SortStableFunc(payments, func(a, b Payment) int { return cmp.Compare(a.At, b.At) })
 }
 
 // Check says what is wrong with a world.
@@ -115,7 +120,7 @@ func (w World) defraud(r *rand.Rand, all []Payment) {
 	mark := func(p *Payment, scenario uint8) { p.Fraud, p.Scenario = true, scenario }
 	for i := range all {
 		if float64(all[i].Amount) > w.LargeAmount*100 {
-			mark(&all[i], 1)
+			mark(&all[i], scenarioLargeAmount)
 		}
 	}
 	terminals := w.spells(r, w.Terminals, w.TerminalsPerDay)
@@ -124,11 +129,11 @@ func (w World) defraud(r *rand.Rand, all []Payment) {
 		p := &all[i]
 		d := int((p.At - w.Start.UnixMilli()) / day)
 		if within(terminals[p.Terminal], d, w.TerminalDays) {
-			mark(p, 2)
+			mark(p, scenarioTerminal)
 		}
 		if within(customers[p.Customer], d, w.CustomerDays) && r.IntN(3) == 0 {
 			p.Amount = int64(float64(p.Amount) * w.CustomerFraudTime)
-			mark(p, 3)
+			mark(p, scenarioStolenCard)
 		}
 	}
 }
