@@ -118,8 +118,8 @@ func (c *Checker) VelocityRetention() time.Duration {
 	return c.config.Dynamics.Retention(c.config.Now())
 }
 
-// PassedPayment is a payment that was not stopped, and whose amount was therefore added to the
-// payer's usual amounts.
+// PassedPayment is a payment whose amount counts among the payer's usual amounts, because it was not
+// stopped or has proved to be good.
 type PassedPayment struct {
 	At       int64 // Unix milliseconds
 	Amount   int64 // minor units
@@ -127,9 +127,10 @@ type PassedPayment struct {
 }
 
 // SetFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each successful
-// fraud would make the next one look more normal. If isFraud is false, SetFraud reverts an earlier
-// call and adds the amount back. Call it only when a payment's status changes, because every call
-// adjusts the habit. It does nothing if subject is not a payer.
+// fraud would make the next one look more normal. If isFraud is false, SetFraud adds the amount. That
+// reverts an earlier call, or teaches the habit a stopped payment that has proved to be good. Call it
+// only when a payment's status changes, because every call adjusts the habit. It does nothing if
+// subject is not a payer.
 func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud bool) {
 	correction := NotFraud
 	if isFraud {
@@ -164,8 +165,8 @@ type Correction uint8
 const (
 	Declined      = Correction(counters.Declined) // the payment no longer counts as paid
 	NotDeclined   = Correction(counters.NotDeclined)
-	Fraud         = Correction(counters.Fraud) // its amount leaves the payer's usual amounts
-	NotFraud      = Correction(counters.NotFraud)
+	Fraud         = Correction(counters.Fraud)      // its amount leaves the payer's usual amounts
+	NotFraud      = Correction(counters.NotFraud)   // its amount returns, or enters if it was stopped
 	Suspicious    = Correction(counters.Suspicious) // it is a sign that the payer's card is stolen
 	NotSuspicious = Correction(counters.NotSuspicious)
 )

@@ -76,26 +76,40 @@ func NewPast(ctx context.Context, st *store.Store, keys []TokenKey, at time.Time
 // decision about the payment and the new finding.
 //
 // The rule variable payer.signs_7d counts a payer's payments that suggest a stolen card. A finding
-// can add a payment to that count or remove it. The amount of a confirmed fraud is also removed from
-// the payer's usual amounts.
+// can add a payment to that count or remove it.
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
 		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.LastFinding().GetResult()), parseFinding(result)
-		suggestsTheft, isFraud := blame.SuggestsStolenCard(stop, newFinding), newFinding == blame.OutcomeFraud
-		wasAllowed := !stopsPayment(d.Answer.GetAdvice()) && d.Payment.GetPhase() != risk.PhasePost.String()
+		suggestsTheft := blame.SuggestsStolenCard(stop, newFinding)
 		switch suggestedTheft := blame.SuggestsStolenCard(stop, oldFinding); {
 		case suggestsTheft && !suggestedTheft:
 			correctCounters(checker, d, check.Suspicious)
 		case !suggestsTheft && suggestedTheft:
 			correctCounters(checker, d, check.NotSuspicious)
 		}
-		switch wasFraud := oldFinding == blame.OutcomeFraud; {
-		case wasAllowed && isFraud && !wasFraud:
-			correctCounters(checker, d, check.Fraud)
-		case wasAllowed && !isFraud && wasFraud:
-			correctCounters(checker, d, check.NotFraud)
+	}
+}
+
+// newHabitRecorder returns a callback that adds a payment's amount to the payer's habit, or removes it,
+// when the finding about the payment changes. The callback receives the payment's last answer.
+func newHabitRecorder(checker *check.Checker) func(last *apiv1.Decision, oldResult, newResult string) {
+	return func(last *apiv1.Decision, oldResult, newResult string) {
+		switch wasUsual, isUsual := belongsToHabit(last, oldResult), belongsToHabit(last, newResult); {
+		case wasUsual && !isUsual:
+			correctCounters(checker, last, check.Fraud)
+		case !wasUsual && isUsual:
+			correctCounters(checker, last, check.NotFraud)
 		}
 	}
+}
+
+// belongsToHabit reports whether the amount of a payment with this last answer and finding is usual for
+// the payer. A stopped payment must be confirmed as good, and any other must not be a confirmed fraud.
+func belongsToHabit(last *apiv1.Decision, finding string) bool {
+	if stopsPayment(last.Answer.GetAdvice()) {
+		return parseFinding(finding) == blame.OutcomeGood
+	}
+	return parseFinding(finding) != blame.OutcomeFraud
 }
 
 // newAuthorizationRecorder returns a callback that takes a declined payment out of paid_count_today and

@@ -149,6 +149,7 @@ func (n *Node) openFeatures() (err error) {
 	}
 	if f.answers.Archive != nil {
 		f.answers.Archive.OnFinding = newFindingRecorder(n.checker)
+		f.answers.Archive.OnPaymentFinding = newHabitRecorder(n.checker)
 		f.answers.Archive.OnAuthorization = newAuthorizationRecorder(n.checker)
 	}
 	recordPayer := func(q *check.Query) { n.rules.brake.RecordPayer(q) } // the brake opens later

@@ -27,7 +27,8 @@ type Velocity struct {
 	Parties [Windows]int64 // number of different counterparties; estimated above 16
 
 	// The next four fields describe the subject's usual amounts, called its habit. They are
-	// computed from earlier payments in the same currency. Stopped payments are left out.
+	// computed from earlier payments in the same currency. Stopped payments are left out,
+	// unless they were confirmed as good.
 	Payments int64 // number of these payments
 	Mean     int64 // mean amount, in minor units
 	Spread   int64 // standard deviation, in minor units
@@ -58,7 +59,7 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
-	num("habit_payments", i18n.Textf("{fact}number of earlier payments (same currency, not stopped) used to compute the usual amount of %s", who), func(m *Velocity) int64 { return m.Payments })
+	num("habit_payments", i18n.Textf("{fact}number of earlier payments (same currency; not stopped, or confirmed as good) used to compute the usual amount of %s", who), func(m *Velocity) int64 { return m.Payments })
 	num("habit_mean", i18n.Textf("{fact}usual amount, in minor units: the mean of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Mean })
 	num("habit_spread", i18n.Textf("{fact}standard deviation, in minor units, of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Spread })
 	num("excess", i18n.Textf("{fact}how unusual this amount is: 300 means 3 standard deviations above the usual amount of %s", who), func(m *Velocity) int64 { return m.Excess })

@@ -1234,7 +1234,7 @@ func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
 
 type FoundPayments struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// With id, time, payment and subjects alone.
+	// With id, time, payment and subjects. After v0.4.0 also with the advice and the latest finding.
 	Answers []*Decision `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
 	// Why not all answers are here.
 	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`

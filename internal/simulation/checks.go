@@ -40,7 +40,7 @@ func (n *network) queryOf(m *member, p *history.Payment) *check.Query {
 }
 
 // recordOutcome updates the payer's counters at m's node, once m knows whether the payment was a
-// fraud.
+// fraud. A fraud that has passed leaves the payer's habit, and a good payment that was stopped enters it.
 func (n *network) recordOutcome(m *member, payment checkedPayment) {
 	outcome := blame.OutcomeGood
 	if payment.IsFraud() {
@@ -56,8 +56,11 @@ func (n *network) recordOutcome(m *member, payment checkedPayment) {
 		if changesSign {
 			counters.SetStolenCardSign(subject, payment.At, looksStolen)
 		}
-		if payment.IsFraud() && payment.hasPassed {
+		switch {
+		case payment.IsFraud() && payment.hasPassed:
 			counters.SetFraud(subject, passed, true)
+		case !payment.IsFraud() && !payment.hasPassed:
+			counters.SetFraud(subject, passed, false)
 		}
 	})
 }

@@ -57,6 +57,9 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	if err != nil {
 		return nil, err
 	}
+	if err := s.addAnswersOfFindings(ctx, req.Outcomes, caller.Institution, &otherAnswers); err != nil {
+		return nil, err
+	}
 	localResults, err := s.recordLocally(ctx, req.Outcomes, caller.Institution, otherAnswers)
 	if err != nil {
 		return nil, err
@@ -162,6 +165,31 @@ func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord,
 		}
 	}
 	return peerAnswers, unreachable, err
+}
+
+// addAnswersOfFindings adds the other nodes' answers for each finding that names an answer of this node
+// by its id. They show whether the payment is in the payer's habit already. A node that cannot be reached
+// is left out, because the finding can be recorded without it.
+func (s *Service) addAnswersOfFindings(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers *decisions.PeerAnswers) error {
+	siblings, err := s.Siblings()
+	if err != nil || len(siblings) == 0 || s.Archive == nil {
+		return err
+	}
+	byTransaction := make([]*apiv1.PaymentOutcome, len(outcomes))
+	for i, o := range outcomes {
+		byTransaction[i] = &apiv1.PaymentOutcome{TransactionId: s.Archive.TransactionOfFinding(ctx, o, institution)}
+	}
+	found, _, err := s.findPayments(ctx, siblings, byTransaction, institution)
+	if err != nil {
+		return err
+	}
+	for i := range found.Answers {
+		found.Answers[i] = append(found.Answers[i], otherAnswers.Of(i)...)
+	}
+	if found.Answers != nil {
+		otherAnswers.Answers = found.Answers
+	}
+	return nil
 }
 
 // findPaymentsOneByOne emulates FindPayments for a node of the previous release, which lacks that

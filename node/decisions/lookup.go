@@ -34,6 +34,10 @@ type Archive struct {
 	// the payment's last answer. Its Outcomes do not include the new finding yet. OnFinding is not
 	// called if d already has a more recent finding.
 	OnFinding func(d *apiv1.Decision, result string)
+	// OnPaymentFinding, if not nil, is called like OnFinding, but for the payment as a whole. last is the
+	// payment's last answer at any of the institution's nodes. oldResult is the latest finding of any
+	// of its answers before this one, or "".
+	OnPaymentFinding func(last *apiv1.Decision, oldResult, newResult string)
 	// OnAuthorization, if not nil, is called like OnFinding for approved and declined, but with each
 	// answer about the payment.
 	OnAuthorization func(d *apiv1.Decision, result string)

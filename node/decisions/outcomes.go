@@ -136,6 +136,9 @@ func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.Payment
 		if localAnswers, results[i].PeerAnswers, results[i].Err = a.findAnswers(ctx, gaps, o, institution, peerAnswers.Of(i)); results[i].Err == nil {
 			results[i].Decisions, results[i].Err = a.recordForAnswers(ctx, localAnswers, o)
 		}
+		if results[i].Err == nil {
+			a.reportPaymentFinding(ctx, localAnswers, peerAnswers.Of(i), o)
+		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
@@ -167,7 +170,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int {
 		return cmp.Compare(answerTimeIfBeforePayment(a), answerTimeIfBeforePayment(b))
 	})
-	if latestFinding := last.LastFinding(); latestFinding == nil || o.AtMs == 0 || o.AtMs >= latestFinding.AtMs {
+	if latest := last.LastFinding(); latest == nil || o.AtMs == 0 || o.AtMs >= latest.AtMs {
 		a.OnFinding(last, o.Result)
 	}
 	return count, nil

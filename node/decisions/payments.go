@@ -71,12 +71,12 @@ func newTimeFilter(o *apiv1.PaymentOutcome) func(*apiv1.Decision) bool {
 const maxFoundAnswers = 20_000
 
 // FindPayments returns this node's answers for the given transaction ids. Other nodes use them to
-// detect payments that share an id.
+// detect payments that share an id, and to find a payment's last advice and finding.
 func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, institution string) ([]*apiv1.FoundPayments, error) {
 	results, answerCount := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
 	for i, transactionID := range transactionIDs {
 		results[i] = &apiv1.FoundPayments{}
-		answers, err := a.findByTransaction(ctx, transactionID, institution)
+		answers, err := a.findWithOutcomes(ctx, transactionID, institution)
 		switch answerCount += len(answers); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -88,7 +88,7 @@ func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, ins
 			continue
 		}
 		for _, d := range answers {
-			results[i].Answers = append(results[i].Answers, &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Node: d.Node, Payment: d.Payment, Subjects: d.Subjects})
+			results[i].Answers = append(results[i].Answers, summaryForPeer(d))
 		}
 	}
 	return results, nil

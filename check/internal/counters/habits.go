@@ -91,7 +91,7 @@ func (h *habit) deviations() float64 { return max(0, h.squares-float64(h.sum*h.m
 func (h *habit) mayContain(amount int64) bool {
 	const tolerance = 1.001 // earlier releases saved rounded values
 	count, difference := float64(h.count), float64(amount)-h.mean()
-	return float64(amount) < h.sum && float64(difference*difference)*count <= float64(h.deviations()*(count-1))*tolerance
+	return float64(amount) <= h.sum && float64(difference*difference)*count <= float64(h.deviations()*(count-1))*tolerance
 }
 
 // setFacts stores the statistics in facts, along with how far amount exceeds the mean.

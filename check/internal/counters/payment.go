@@ -104,6 +104,7 @@ const (
 	markDeclined                   // it was reported as declined after that answer
 	markSign                       // it is a sign of a stolen card
 	markPast                       // it was counted at its own time
+	markGood                       // it was stopped, and then confirmed as good
 )
 
 func (m marks) has(mark marks) bool { return m&mark != 0 }

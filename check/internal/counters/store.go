@@ -172,7 +172,10 @@ func (s *Store) withUniqueKey(p Payment) Payment {
 // the check may be a new attempt that succeeds.
 func (m marks) afterAnswer(p *Payment) marks {
 	newest := p.marks()
-	next := m&(markSign|markPast) | newest&(markUsual|markDenied)
+	next := m&(markSign|markPast|markGood) | newest&(markUsual|markDenied)
+	if m.has(markGood) { // another stop does not outweigh the finding
+		next |= markUsual
+	}
 	if p.HasUnusualAmount && m.has(markUsual) != next.has(markUsual) {
 		next = next.with(markSign, !next.has(markUsual))
 	}
@@ -240,7 +243,7 @@ const (
 	Declined      Correction = iota // the payment does not count as paid
 	NotDeclined                     // it was approved after all
 	Fraud                           // its amount leaves the habit
-	NotFraud                        // its amount returns
+	NotFraud                        // its amount returns, or enters if it was stopped
 	Suspicious                      // it is a sign of a stolen card
 	NotSuspicious                   // it is no sign
 	corrections
@@ -288,10 +291,28 @@ func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 	}
 	if c >= Suspicious {
 		s.setSign(sh, p, p.At, isSet)
-	} else if h := sh.habits.find(p.Subject, p.Currency); h != nil && p.Amount > 0 && (!isSet || h.mayContain(p.Amount)) {
-		s.setUsual(sh, p, !isSet)
+	} else if p.Amount > 0 {
+		s.correctHabit(sh, p, !isSet)
 	}
 	return true
+}
+
+// correctHabit adds the amount of a payment to the habit, or removes it, because of a finding.
+func (s *Store) correctHabit(sh *shard, p *Payment, isUsual bool) {
+	// For a day, another check can repeat a stopped payment and let it pass. The marks keep that
+	// check from adding the amount again.
+	if earlier := s.payments.find(p); !p.IsUsual && earlier.isCounted && p.Now-p.At <= day {
+		if m := earlier.marks(); isUsual || m.has(markGood) {
+			s.setMarks(sh, p, &earlier, m.with(markUsual|markGood, isUsual))
+			return
+		}
+	}
+	switch h := sh.habits.find(p.Subject, p.Currency); {
+	case isUsual && (h != nil || !p.IsUsual): // a payer who was always stopped has no habit yet
+		s.setUsual(sh, p, true)
+	case !isUsual && h != nil && h.mayContain(p.Amount):
+		s.setUsual(sh, p, false)
+	}
 }
 
 // inherit copies a subject's counters from its former hash, if it has none under the new one.
