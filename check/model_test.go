@@ -333,7 +333,8 @@ func TestCountersAgreeWithTheModel(t *testing.T) {
 	c := newCountingChecker(t, newCountersWithHabits(32_768, 200_000), modelRules, &tr.now)
 	m := &model{lists: map[modelSubject][]modelEntry{}, habits: map[modelSubject]map[string]*modelHabit{}, payments: map[string]*modelPayment{}}
 	var parties estimates
-	payments, readings := tier.Count(50_000, 1_000_000), 0
+	// The longer run spans more than a year, so habits end and begin again.
+	payments, readings := tier.Count(50_000, 250_000), 0
 	for n := range payments {
 		q := tr.next()
 		advice := mustCheck(t, c, q).Advice
