@@ -171,13 +171,21 @@ func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord,
 // by its id. They show whether the payment is in the payer's habit already. A node that cannot be reached
 // is left out, because the finding can be recorded without it.
 func (s *Service) addAnswersOfFindings(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers *decisions.PeerAnswers) error {
-	siblings, err := s.Siblings()
-	if err != nil || len(siblings) == 0 || s.Archive == nil {
-		return err
+	if s.Archive == nil {
+		return nil
 	}
+	hasFinding := false
 	byTransaction := make([]*apiv1.PaymentOutcome, len(outcomes))
 	for i, o := range outcomes {
 		byTransaction[i] = &apiv1.PaymentOutcome{TransactionId: s.Archive.TransactionOfFinding(ctx, o, institution)}
+		hasFinding = hasFinding || byTransaction[i].TransactionId != ""
+	}
+	if !hasFinding {
+		return nil
+	}
+	siblings, err := s.Siblings()
+	if err != nil || len(siblings) == 0 {
+		return err
 	}
 	found, _, err := s.findPayments(ctx, siblings, byTransaction, institution)
 	if err != nil {
