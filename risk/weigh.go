@@ -26,20 +26,22 @@ type Weight struct {
 
 // reportWeight is the contribution of one report.
 type reportWeight struct {
-	reporter   ID
-	origin     Origin
-	weight     int64
-	isByHub    bool
-	isNameOnly bool
-	isLink     bool
-	isPlace    bool // about a skimming point or a place where stolen cards are used
+	reporter    ID
+	origin      Origin
+	weight      int64
+	isByHub     bool
+	isNameOnly  bool
+	isLink      bool
+	isPlace     bool // about a skimming point or a place where stolen cards are used
+	isSuspicion bool
 }
 
 // Weigh computes the confidence in a subject's listings at time now. The slice all must contain
 // every listing of the subject, whatever its state, because expired listings still show when a case
 // began. Each institution counts once, with its strongest report, and each origin counts once.
 // Copied lists count only if there are no other reports, because they may merely repeat those
-// reports. All copies together count as one origin.
+// reports. All copies together count as one origin. Only the strongest suspicion counts, because stolen
+// cards make every institution suspect a large merchant.
 //
 // One origin can advise step_up at most. Stricter advice needs a second, independent origin, or an
 // authority. An authority counts as such only if the hub reported the listing, because any member
@@ -71,7 +73,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 		}
 		isLink := s.Listing.IsMerchantLink()
 		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weighReport(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
-			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse}
+			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse, report.isSuspicion()}
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
 		}
@@ -84,6 +86,11 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
 	return w
+}
+
+// isSuspicion reports whether a report has the lowest tier. An authority's report has the highest, whatever it states.
+func (s *ListingDetail) isSuspicion() bool {
+	return s.Body.Tier == 0 && (!s.ByHub || s.Listing.Item.Origin.Kind != OriginAuthority)
 }
 
 // weighReport returns the weight of one report, per mille.
@@ -207,13 +214,13 @@ func (p *Policy) combine(w *Weight, weights []reportWeight) {
 	})
 	var counted []ID
 	var origins []Origin
-	doubt, hasLink := int64(1000), false
+	doubt, hasLink, hasSuspicion := int64(1000), false, false
 	w.Named = len(weights) > 0
 	onlyCopies := !slices.ContainsFunc(weights, func(v reportWeight) bool { return v.origin.Kind != OriginCopy })
 	for _, v := range weights {
 		w.Named = w.Named && v.isNameOnly
 		w.Authority = w.Authority || v.isByHub && v.origin.Kind == OriginAuthority
-		if slices.Contains(counted, v.reporter) || v.isLink && hasLink {
+		if slices.Contains(counted, v.reporter) || v.isLink && hasLink || v.isSuspicion && hasSuspicion {
 			continue
 		}
 		counted = append(counted, v.reporter)
@@ -225,6 +232,7 @@ func (p *Policy) combine(w *Weight, weights []reportWeight) {
 		}
 		if !slices.Contains(origins, v.origin) {
 			origins, hasLink = append(origins, v.origin), hasLink || v.isLink
+			hasSuspicion = hasSuspicion || v.isSuspicion
 			doubt = doubt * (1000 - v.weight) / 1000
 		}
 	}

@@ -62,6 +62,8 @@ func TestWeightOfReports(t *testing.T) {
 		{"one established case", []testReport{{by: "a", tier: 2}}, 1, 500, StepUp},
 		{"one confession", []testReport{{by: "a", tier: 3}}, 1, 800, StepUp},
 		{"a report and a suspicion", []testReport{{by: "a", tier: 1}, {by: "b"}}, 2, 335, Observe},
+		{"many suspicions", []testReport{{by: "a"}, {by: "b"}, {by: "c"}, {by: "d"}, {by: "e"}, {by: "f"}, {by: "g"}, {by: "h"}, {by: "i"}, {by: "j"}}, 1, 50, Observe},
+		{"a case and several suspicions", []testReport{{by: "a", tier: 2}, {by: "b"}, {by: "c"}, {by: "d"}}, 2, 525, HoldFunds},
 		{"two reports", []testReport{{by: "a", tier: 1}, {by: "b", tier: 1}}, 2, 510, HoldFunds},
 		{"three reports", []testReport{{by: "a", tier: 1}, {by: "b", tier: 1}, {by: "c", tier: 1}}, 3, 657, Deny},
 		{"two established cases", []testReport{{by: "a", tier: 2}, {by: "b", tier: 2}}, 2, 750, Deny},

@@ -172,7 +172,7 @@ var guards = map[string]bug{
 	"weighing: a copied report adds no weight to an original": {"risk/weigh.go",
 		"if v.origin.Kind == OriginCopy && !onlyCopies {", "if v.origin.Kind == OriginCopy && !onlyCopies && false {", "risk", "TestWeightOfReports"},
 	"weighing: each institution counts once": {"risk/weigh.go",
-		"if slices.Contains(counted, v.reporter) || v.isLink && hasLink {", "if v.isLink && hasLink {", "risk", "TestWeightOfReports"},
+		"if slices.Contains(counted, v.reporter) || v.isLink && hasLink ||", "if v.isLink && hasLink ||", "risk", "TestWeightOfReports"},
 	"weighing: only the hub can report for an authority": {"risk/weigh.go",
 		"w.Authority || v.isByHub && v.origin.Kind == OriginAuthority", "w.Authority || v.origin.Kind == OriginAuthority", "risk", "TestWeightOfReports"},
 	"weighing: a mostly wrong reporter cannot confirm a report": {"risk/weigh.go",
