@@ -3,6 +3,7 @@
 package check
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -30,7 +31,9 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	// A habit is the statistics of a customer's usual amounts.
 	d.SetMaxHabits(d.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
 	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
-	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})
+	const amountRule = "payer.excess > 400\n    advice: step_up\n"
+	enforced := bytes.Replace(industry.Source, []byte(amountRule+"    mode: shadow\n"), []byte(amountRule), 1)
+	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: enforced}}})
 
 	// Some customers pay often, others about once a week. weights is their cumulative distribution.
 	var weights [customers]float64

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payers"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -43,6 +45,7 @@ type FraudFinder struct {
 	frauds      map[string][]*apiv1.Decision // by transaction id
 	foundInFile map[string]bool              // transaction IDs seen in the file
 	reported    map[risk.Token]bool
+	payers      map[risk.Token]*blame.Payers // by payee; nil if they cannot be counted
 	keys        *Keyring
 	rows        bytes.Buffer
 	blamer      *blamer // created at the first card-present payment
@@ -59,7 +62,7 @@ type Fraud struct {
 	// LeftInChinese is the translation of Left.
 	LeftInChinese string
 	// Blame explains which is at fault: the card, or the place (terminal or shop). It is set only for
-	// card-present fraud.
+	// a terminal, store or merchant, and ends with the number of its payers who had a fraud.
 	Blame, BlameInChinese string
 }
 
@@ -69,6 +72,7 @@ func (f *FraudFinder) Find(ctx context.Context, from, to time.Time) (count int, 
 	f.frauds = map[string][]*apiv1.Decision{}
 	f.foundInFile = map[string]bool{}
 	f.reported = map[risk.Token]bool{}
+	f.payers = map[risk.Token]*blame.Payers{}
 	if f.keys, err = f.Client.Keyring(ctx); err != nil {
 		return 0, nil, err
 	}
@@ -181,20 +185,18 @@ func (f *FraudFinder) chooseFromFraud(
 		if err != nil {
 			err = asFieldError(err)
 			fraud.leaveOut(i18n.Pair(err.Error(), problem.Chinese(err)))
-		} else if err := f.leaveOutIfNeeded(ctx, field, subject, decisions, &fraud); err != nil {
+		} else if err := f.handleSuspect(ctx, field, subject, row.Cells[i], decisions, &fraud); err != nil {
 			return err
-		}
-		if fraud.Left == "" {
-			f.add(field.kind, row.Cells[i], paidAt(decisions[0]), confirmation.AtMs)
 		}
 		visit(fraud)
 	}
 	return nil
 }
 
-// leaveOutIfNeeded leaves the subject out if there is a reason not to report it.
-func (f *FraudFinder) leaveOutIfNeeded(
-	ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, fraud *Fraud,
+// handleSuspect reports a subject that may be the fraudster, or leaves it out. A merchant is only
+// suspected unless many of its payers had a fraud.
+func (f *FraudFinder) handleSuspect(
+	ctx context.Context, field subjectField, s token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud,
 ) error {
 	if reason := f.localSkipReason(field, s, decisions); reason != "" {
 		fraud.leaveOut(i18n.Textf(reason))
@@ -204,13 +206,57 @@ func (f *FraudFinder) leaveOutIfNeeded(
 	if err != nil {
 		return err
 	}
-	if earlier := f.findEarlierReport(listings, fraud.Confirmed, nil); earlier != nil {
+	hasPayers := blame.HasPayers(field.kind) && field.role != risk.RolePayer.String()
+	settled := listings
+	if hasPayers && (f.holdsBack() || f.UserFields["code"]) { // a suspicion can still be raised
+		settled = slices.DeleteFunc(slices.Clone(listings), isOpenSuspicion)
+	}
+	if earlier := f.findEarlierReport(settled, fraud.Confirmed, nil); earlier != nil {
 		fraud.leaveOut(alreadyReported(earlier))
 		return nil
 	}
+	paidAt := payers.PaidAt(decisions[0])
+	record := map[string]string{"occurred_from": recordTime(paidAt), "found": recordTime(max(paidAt, fraud.Confirmed))}
+	if hasPayers {
+		count, err := f.countPayers(ctx, s, fraud.Field, value)
+		if err != nil {
+			return err
+		}
+		if f.judgeByPayers(count, listings, record, fraud); fraud.Left != "" {
+			return nil
+		}
+	}
 	f.reported[f.keys.ring.ListSubject(s).Token] = true
+	f.addRecord(field.kind, value, record)
 	return nil
 }
+
+// isOpenSuspicion reports whether a listing is in force, and has neither evidence nor a risk type.
+func isOpenSuspicion(l *apiv1.Listing) bool {
+	const otherRisk = 99
+	return l.Tier == 0 && l.Code == otherRisk && InForce(l, wallclock.Now())
+}
+
+// judgeByPayers sets the tier of a record and explains it, or leaves the payee out. count may be nil.
+func (f *FraudFinder) judgeByPayers(count *blame.Payers, listings []*apiv1.Listing, record map[string]string, fraud *Fraud) {
+	switch {
+	case count == nil && f.holdsBack():
+		fraud.leaveOut(i18n.Textf(skippedUncounted))
+	case f.holdsBack():
+		finding := &blame.Finding{}
+		finding.Reason, finding.EvidenceTier = blame.JudgeOnlineMerchant(*count)
+		if earlier := f.findEarlierReport(listings, fraud.Confirmed, nil); earlier != nil && finding.EvidenceTier == 0 {
+			fraud.leaveOut(alreadyReported(earlier))
+			return
+		}
+		record["tier"] = strconv.Itoa(int(finding.EvidenceTier))
+		fraud.setBlame(f.explain(finding, count))
+	case count != nil:
+		fraud.setBlame(count.Text())
+	}
+}
+
+func (f *Fraud) setBlame(text i18n.Text) { f.Blame, f.BlameInChinese = text.String(), text.Chinese() }
 
 func (f *Fraud) leaveOut(reason i18n.Text) {
 	f.Left, f.LeftInChinese = reason.String(), reason.Chinese()
@@ -260,10 +306,13 @@ func (f *FraudFinder) differsFromCheck(field subjectField, s token.Subject, deci
 	return hasOther
 }
 
-// add appends an import record to f.rows.
-func (f *FraudFinder) add(kind risk.Kind, value string, paidAt, confirmedAt int64) {
-	formatTime := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-	record := map[string]string{"occurred_from": formatTime(paidAt), "found": formatTime(max(paidAt, confirmedAt))}
+// holdsBack reports whether a payee with few defrauded payers is only suspected. A user who names the
+// risk type or the tier has judged the payee.
+func (f *FraudFinder) holdsBack() bool { return !f.UserFields["code"] && !f.UserFields["tier"] }
+
+func recordTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+
+func (f *FraudFinder) addRecord(kind risk.Kind, value string, record map[string]string) {
 	maps.DeleteFunc(record, func(name, _ string) bool { return f.UserFields[name] })
 	record[kind.String()] = value
 	line, _ := json.Marshal(record) // cannot fail for a map of strings
@@ -294,40 +343,6 @@ func (c *Client) listingsOf(ctx context.Context, keys *Keyring, s token.Subject)
 		all = append(all, list...)
 	}
 	return all, nil
-}
-
-// blamer decides whether a card-present fraud is the fault of the card or of the place (a terminal
-// or shop). A stolen card is used at many places, whereas a dishonest place misuses many cards. The
-// evidence comes from the decisions and outcomes recorded by our nodes.
-type blamer struct {
-	client       *Client
-	frauds       map[string][]*apiv1.Decision // by transaction id
-	reporter     string
-	caseLifetime int64 // see [blame.CaseLifetime]
-
-	amountRules map[uint32][]string // IDs of amount rules, by rule set version
-	histories   map[string]*payerHistory
-}
-
-// payerHistory holds a payer's decisions within [blame.Window] of a fraud.
-type payerHistory struct {
-	unusual      []*apiv1.Decision // payments with unusual amounts that were not confirmed as good
-	isIncomplete bool
-}
-
-func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
-	policy, err := f.Client.Policy(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("read the policy: %w", err)
-	}
-	return &blamer{
-		client:       f.Client,
-		frauds:       f.frauds,
-		reporter:     f.Reporter.String(),
-		caseLifetime: blame.CaseLifetime(policy),
-		amountRules:  map[uint32][]string{},
-		histories:    map[string]*payerHistory{},
-	}, nil
 }
 
 // skippedRepeated is the skip reason for a subject that was already reported from this file.
@@ -366,6 +381,11 @@ func (f *FraudFinder) handleCardPresent(
 	if err != nil {
 		return true, err
 	}
+	// A listing that has ended needs no correction, so no search is made for it.
+	if earlier := f.findEarlierReport(listings, fraud.Confirmed, nil); earlier != nil && !slices.ContainsFunc(listings, f.isOursAndInForce) {
+		fraud.leaveOut(alreadyReported(earlier))
+		return true, nil
+	}
 	if f.blamer == nil {
 		if f.blamer, err = f.newBlamer(ctx); err != nil {
 			return true, err
@@ -375,15 +395,49 @@ func (f *FraudFinder) handleCardPresent(
 	if err != nil || finding == nil {
 		return false, err
 	}
+	count, err := f.countPayers(ctx, subject, fraud.Field, value)
+	if err != nil {
+		return true, err
+	}
+	if f.holdsBack() {
+		if count == nil {
+			fraud.leaveOut(i18n.Textf(skippedUncounted))
+			return true, nil
+		}
+		*finding = finding.HoldBack(*count)
+	}
 	if earlier := f.findEarlierReport(listings, fraud.Confirmed, finding); earlier != nil {
 		fraud.leaveOut(alreadyReported(earlier))
 	} else {
 		f.reported[f.keys.ring.ListSubject(subject).Token] = true
-		fraud.Blame, fraud.BlameInChinese = f.explain(finding)
+		fraud.setBlame(f.explain(finding, count))
 		f.addPlace(field.kind, value, fraud.Confirmed, finding)
 	}
 	return true, nil
 }
+
+func (f *FraudFinder) isOursAndInForce(l *apiv1.Listing) bool {
+	return l.Reporter == f.Reporter.String() && InForce(l, wallclock.Now())
+}
+
+// countPayers searches once for all frauds at a payee. It returns nil if a node cannot be reached.
+func (f *FraudFinder) countPayers(ctx context.Context, payee token.Subject, field, value string) (*blame.Payers, error) {
+	key := f.keys.ring.ListSubject(payee).Token
+	if _, isKnown := f.payers[key]; !isKnown {
+		switch count, err := payers.Count(ctx, f.Client, field, value); {
+		case errors.Is(err, payers.ErrUnreachable):
+			f.payers[key] = nil
+		case err != nil:
+			return nil, err
+		default:
+			f.payers[key] = &count
+		}
+	}
+	return f.payers[key], nil
+}
+
+// skippedUncounted is the skip reason for a payee whose payers cannot be counted.
+const skippedUncounted = "the payers cannot be counted while one of your nodes cannot be reached; run the command again later, or give --code"
 
 // findEarlierReport returns the listing with which we reported the subject after the fraud was
 // confirmed, or nil. finding is non-nil only for a place. A place is not skipped if its
@@ -403,9 +457,8 @@ func (f *FraudFinder) findEarlierReport(listings []*apiv1.Listing, confirmedAt i
 	return nil
 }
 
-// explain describes a finding in English and Chinese, with the risk code and evidence tier that it
-// implies.
-func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) {
+// explain describes a finding, with the risk code and evidence tier that it implies.
+func (f *FraudFinder) explain(finding *blame.Finding, count *blame.Payers) i18n.Text {
 	text := i18n.Pair(finding.Reason.String(), finding.Reason.Chinese())
 	if finding.Code != 0 && !f.UserFields["code"] {
 		text = i18n.Textf("{fraud cause}%s; code %d", text, finding.Code)
@@ -413,25 +466,58 @@ func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) 
 	if !f.UserFields["tier"] {
 		text = i18n.Textf("{fraud cause}%s; proof %d", text, finding.EvidenceTier)
 	}
-	return text.String(), text.Chinese()
+	if count == nil {
+		return text
+	}
+	return i18n.Textf("{fraud cause}%s; %s", text, count.Text())
 }
 
 // addPlace appends an import record for a place to f.rows.
 func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, finding *blame.Finding) {
-	timeText := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	record := map[string]string{
 		"tier":          strconv.Itoa(int(finding.EvidenceTier)),
-		"occurred_from": timeText(finding.From),
-		"occurred_to":   timeText(finding.To),
-		"found":         timeText(max(finding.To, confirmedAt)),
+		"occurred_from": recordTime(finding.From),
+		"occurred_to":   recordTime(finding.To),
+		"found":         recordTime(max(finding.To, confirmedAt)),
 	}
 	if finding.Code != 0 {
 		record["code"] = strconv.Itoa(int(finding.Code))
 	}
-	maps.DeleteFunc(record, func(name, _ string) bool { return f.UserFields[name] })
-	record[kind.String()] = value
-	line, _ := json.Marshal(record) // cannot fail for a map of strings
-	f.rows.Write(append(line, '\n'))
+	f.addRecord(kind, value, record)
+}
+
+// blamer decides whether a card-present fraud is the fault of the card or of the place (a terminal
+// or shop). A stolen card is used at many places, whereas a dishonest place misuses many cards. The
+// evidence comes from the decisions and outcomes recorded by our nodes.
+type blamer struct {
+	client       *Client
+	frauds       map[string][]*apiv1.Decision // by transaction id
+	reporter     string
+	caseLifetime int64 // see [blame.CaseLifetime]
+
+	amountRules map[uint32][]string // IDs of amount rules, by rule set version
+	histories   map[string]*payerHistory
+}
+
+// payerHistory holds a payer's decisions within [blame.Window] of a fraud.
+type payerHistory struct {
+	unusual      []*apiv1.Decision // payments with unusual amounts that were not confirmed as good
+	isIncomplete bool
+}
+
+func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
+	policy, err := f.Client.Policy(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the policy: %w", err)
+	}
+	return &blamer{
+		client:       f.Client,
+		frauds:       f.frauds,
+		reporter:     f.Reporter.String(),
+		caseLifetime: blame.CaseLifetime(policy),
+		amountRules:  map[uint32][]string{},
+		histories:    map[string]*payerHistory{},
+	}, nil
 }
 
 // isCardPresent reports whether a payment was made at a terminal or in a shop.
@@ -484,12 +570,12 @@ func (b *blamer) findBlame(
 
 // describeFraud collects the recorded facts about a fraud and its payer.
 func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.Fraud, error) {
-	fraud := &blame.Fraud{At: paidAt(d)}
+	fraud := &blame.Fraud{At: payers.PaidAt(d)}
 	var err error
 	if fraud.HasUnusualAmount, err = b.isUnusual(ctx, d); err != nil || fraud.HasUnusualAmount {
 		return fraud, err
 	}
-	payer := payerOf(d)
+	payer := payers.Of(d)
 	if payer == nil {
 		fraud.HasIncompleteHistory = true // the payer's history is unknown
 		return fraud, nil
@@ -501,7 +587,7 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	fraud.HasIncompleteHistory = history.isIncomplete
 	addIfElsewhere := func(other *apiv1.Decision) {
 		if samePayer(payer, other) && !samePayee(d, other) {
-			fraud.OtherFrauds = append(fraud.OtherFrauds, paidAt(other))
+			fraud.OtherFrauds = append(fraud.OtherFrauds, payers.PaidAt(other))
 		}
 	}
 	for _, other := range history.unusual {
@@ -516,8 +602,7 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 }
 
 // loadHistory finds payments near paidAtMs whose amount was unusual for the payer. Such a
-// payment never gets the advice "allow", so the search starts at the next level, "observe". This
-// skips most decisions.
+// payment may have been allowed, because the starter rule about it runs in shadow.
 func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerHistory, error) {
 	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
 	if history := b.histories[key]; history != nil {
@@ -527,13 +612,12 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 	from := paidAtMs - blame.Window
 	request := &apiv1.ListDecisionsRequest{
 		Subject: payer,
-		Advice:  risk.Observe.String(),
 		FromMs:  from,
 		ToMs:    paidAtMs + blame.Window,
 	}
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		// Decisions from before AdvisedFromMs have been deleted.
-		history.isIncomplete = history.isIncomplete || max(page.AdvisedFromMs, page.SearchedFromMs) > from || len(page.Unreachable) > 0
+		// Decisions from before KeptFromMs may have been deleted.
+		history.isIncomplete = history.isIncomplete || max(page.KeptFromMs, page.SearchedFromMs) > from || len(page.Unreachable) > 0
 		for _, d := range page.Decisions {
 			isUnusual, err := b.isUnusual(ctx, d)
 			if err != nil {
@@ -588,22 +672,6 @@ func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, e
 		}
 	}
 	return b.amountRules[version], nil
-}
-
-// paidAt returns the time of a payment, falling back to the time of the decision.
-func paidAt(d *apiv1.Decision) int64 { return cmp.Or(d.Payment.GetTimeMs(), d.AtMs) }
-
-// payerOf returns the payer's card, or else another identifier of the payer, or nil.
-func payerOf(d *apiv1.Decision) (payer *apiv1.Subject) {
-	for _, s := range d.Subjects {
-		if s.Role != risk.RolePayer.String() || len(s.Tokens) == 0 {
-			continue
-		}
-		if payer == nil || s.Kind == risk.KindCard.String() {
-			payer = s
-		}
-	}
-	return payer
 }
 
 func samePayer(payer *apiv1.Subject, d *apiv1.Decision) bool {
@@ -795,7 +863,7 @@ func (c *Client) estimateDisputeDelay(ctx context.Context, now time.Time) (time.
 	}
 	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-paidAt(d)))*time.Millisecond)
+			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-payers.PaidAt(d)))*time.Millisecond)
 		}
 		return nil
 	})
@@ -849,7 +917,7 @@ func (c *Client) outcomeFromIdentityCheck(
 		return blame.OutcomeUnknown, nil
 	}
 	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(decision), d) }) {
+		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payers.Of(decision), d) }) {
 			outcome = blame.OutcomeGood
 		}
 		return nil
@@ -875,8 +943,8 @@ func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 // good once it has gone undisputed for undisputedAfter. If undisputedAfter is zero, a payment
 // counts as good only if it was confirmed as good.
 func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Duration) blame.StoppedPayment {
-	p := blame.StoppedPayment{At: paidAt(d)}
-	if payer := payerOf(d); payer != nil {
+	p := blame.StoppedPayment{At: payers.PaidAt(d)}
+	if payer := payers.Of(d); payer != nil {
 		p.Payer = payer.Kind + string(payer.Tokens[0].Token)
 	}
 	for _, f := range d.Facts {

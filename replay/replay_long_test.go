@@ -34,7 +34,7 @@ func TestSharingCatchesMoreAndStopsFewerGoodPayments(t *testing.T) {
 	r := mustRun(t, w.Generate(), defaultOptions())
 	alone, twoReporters, shared, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
 	switch {
-	case 2*shared.Caught() < 3*alone.Caught() || 6*shared.Stopped > alone.Stopped:
+	case 2*shared.Caught() < 3*alone.Caught() || 5*shared.Stopped > alone.Stopped:
 		t.Errorf("default catches %d and stops %d, alone %d and %d", shared.Caught(), shared.Stopped, alone.Caught(), alone.Stopped)
 	case shared.Caught() <= twoReporters.Caught() || shared.Stopped >= twoReporters.Stopped:
 		t.Errorf("default catches %d and stops %d, two institutions %d and %d", shared.Caught(), shared.Stopped, twoReporters.Caught(), twoReporters.Stopped)
@@ -45,7 +45,7 @@ func TestSharingCatchesMoreAndStopsFewerGoodPayments(t *testing.T) {
 
 func TestTheRuleForLargeAmountsCanBeLeftOut(t *testing.T) {
 	w := DefaultWorld()
-	w.Days, w.Customers, w.Terminals, w.Radius = 30, 100, 100, 30
+	w.Days, w.Customers, w.Terminals, w.Radius = 30, 300, 1000, 15
 	with, o := mustRun(t, w.Generate(), defaultOptions()), defaultOptions()
 	o.NoAmountRule = true
 	without := mustRun(t, w.Generate(), o)

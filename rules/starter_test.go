@@ -1,9 +1,11 @@
 package rules_test
 
 import (
+	"regexp"
 	"slices"
 	"testing"
 
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
 )
@@ -54,6 +56,17 @@ func TestStarterSetAllocatesNothing(t *testing.T) {
 		p.Decide(facts, &d) // gives the lists their room
 		if n := testing.AllocsPerRun(100, func() { p.Decide(facts, &d) }); n != 0 {
 			t.Errorf("%s facts: %v allocations in a decision", name, n)
+		}
+	}
+}
+
+// Thresholds on counters and habits that suit one institution stop many good payments at another.
+func TestNoStarterRuleStopsOnCountersAlone(t *testing.T) {
+	counter := regexp.MustCompile(`\.(count_|amount_|parties_|paid_|habit_|excess|signs_)`)
+	listing := regexp.MustCompile(`\.(black|hint)\b`)
+	for _, r := range compileStarterRules(t).Rules() {
+		if r.Mode == rules.On && r.Advice > risk.Observe && counter.MatchString(r.When) && !listing.MatchString(r.When) {
+			t.Errorf("rule %s stops payments on counters alone; put it in shadow", r.ID)
 		}
 	}
 }

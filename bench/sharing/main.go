@@ -1,8 +1,9 @@
 // Command sharing measures the benefit of sharing, and writes docs/results/sharing.md with its plot:
 //
-//	go build ./cmd/risknet && go run ./bench/sharing ./risknet APRIL MAY JUNE JULY
+//	go build ./cmd/risknet && go run ./bench/sharing ./risknet SETS APRIL MAY JUNE JULY
 //
-// The four files have the payments of the Fraud Detection Handbook; the page says how to get them.
+// The folder SETS has the public payments, and the four files those of the Fraud Detection Handbook.
+// The page says how to get them.
 // The raw results go to bench/sharing/results.json.
 package main
 
@@ -14,7 +15,6 @@ import (
 	"log"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -24,24 +24,22 @@ const (
 	pageFile    = "docs/results/sharing.md"
 	plotFile    = "docs/results/worth.svg"
 	resultsFile = "bench/sharing/results.json"
-
-	generatorFlags = "--customers 5000 --terminals 10000 --radius 5 --terminals-per-day 2 --cards-per-day 3"
 )
 
 type results struct {
 	Machine string `json:"machine"`
-	Runs    []run  `json:"runs"` // the first has the headline figures
+	Runs    []run  `json:"runs"`
 }
 
 // run is one replay. Its last fields are read from the program's output.
 type run struct {
-	Name      string `json:"name"`
-	Flags     string `json:"flags,omitempty"`
-	Generated string `json:"generated,omitempty"` // further flags of the generator
-	files     []string
+	Name  string   `json:"name"`
+	Flags string   `json:"flags,omitempty"`
+	input []string // the arguments that name the files and their columns
 
 	Payments int              `json:"payments"`
 	Frauds   int              `json:"frauds"`
+	Good     int              `json:"good"`
 	ByPolicy map[string]tally `json:"by_policy"`
 }
 
@@ -51,19 +49,17 @@ type tally struct {
 	ByScenario map[string]int `json:"scenarios"`
 }
 
-func plannedRuns(months []string) []run {
-	return []run{
-		{Name: "April to July", files: months, Flags: "--plot " + plotFile},
-		{Name: "April and May", files: months[:2]},
-		{Name: "June and July", files: months[2:]},
-		{Name: "no rule for large amounts", files: months, Flags: "--without-amount-rule"},
-		{Name: "a place rests once three institutions find it clean", files: months, Flags: "--rest 3"},
-		{Name: "the same, and payers are watched after a sign", files: months, Flags: "--rest 3 --watch-payers"},
-		{Name: "made up", Generated: "--seed 1 --days 61"},
-		{Name: "made up", Generated: "--seed 2 --days 61"},
-		{Name: "made up, short cases", Generated: "--seed 3 --days 91 --terminal-days 14"},
-		{Name: "made up, long cases", Generated: "--seed 3 --days 91 --terminal-days 45"},
+func plannedRuns(sets string, months []string) []run {
+	var runs []run
+	for _, set := range publicSets {
+		for _, flags := range set.Variants {
+			runs = append(runs, run{Name: set.Name, Flags: flags, input: set.arguments(sets)})
+		}
 	}
+	return append(runs,
+		run{Name: handbook, input: slices.Concat(months, []string{"--plot", plotFile})},
+		run{Name: handbook, Flags: "--without-amount-rule", input: months},
+		run{Name: handbook, Flags: "--watch-payers", input: months})
 }
 
 func main() {
@@ -73,17 +69,12 @@ func main() {
 }
 
 func measure(ctx context.Context, args []string) error {
-	if len(args) != 5 {
-		return errors.New("give the risknet program, and the files of April, May, June and July")
+	if len(args) != 6 {
+		return errors.New("give the risknet program, the folder of the public sets, and the files of April, May, June and July")
 	}
-	dir, err := os.MkdirTemp("", "sharing")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	all := results{Machine: runtime.GOOS + "/" + runtime.GOARCH, Runs: plannedRuns(args[1:])}
+	all := results{Machine: runtime.GOOS + "/" + runtime.GOARCH, Runs: plannedRuns(args[1], args[2:])}
 	for i := range all.Runs {
-		if err := all.Runs[i].replay(ctx, args[0], dir); err != nil {
+		if err := all.Runs[i].replay(ctx, args[0]); err != nil {
 			return fmt.Errorf("%s: %w", all.Runs[i].Name, err)
 		}
 	}
@@ -98,23 +89,10 @@ func measure(ctx context.Context, args []string) error {
 	return errors.Join(os.WriteFile(resultsFile, append(raw, '\n'), 0o600), os.WriteFile(pageFile, page, 0o600))
 }
 
-func (r *run) replay(ctx context.Context, program, dir string) error {
-	output := func(words string, files ...string) ([]byte, error) {
-		cmd := exec.CommandContext(ctx, program, slices.Concat(strings.Fields(words), files)...)
-		cmd.Stderr = os.Stderr
-		return cmd.Output()
-	}
-	if r.Generated != "" {
-		payments, err := output("replay generate " + generatorFlags + " " + r.Generated)
-		if err != nil {
-			return err
-		}
-		r.files = []string{filepath.Join(dir, "payments.csv")}
-		if err := os.WriteFile(r.files[0], payments, 0o600); err != nil {
-			return err
-		}
-	}
-	text, err := output("replay -o json "+r.Flags, r.files...)
+func (r *run) replay(ctx context.Context, program string) error {
+	cmd := exec.CommandContext(ctx, program, slices.Concat(strings.Fields("replay -o json "+r.Flags), r.input)...)
+	cmd.Stderr = os.Stderr
+	text, err := cmd.Output()
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	_ "embed"
+	"fmt"
+	"slices"
 	"text/template"
 
 	"github.com/risknet/risknet/explain"
@@ -12,25 +14,25 @@ import (
 var pageTemplate string
 
 func (r results) page() ([]byte, error) {
-	functions := template.FuncMap{"n": explain.FormatNumber[int], "generatorFlags": func() string { return generatorFlags }}
+	functions := template.FuncMap{
+		"n":       explain.FormatNumber[int],
+		"sets":    func() []publicSet { return publicSets },
+		"percent": func(part, all int) string { return fmt.Sprintf("%.1f%%", 100*float64(part)/float64(all)) },
+	}
 	var page bytes.Buffer
 	err := template.Must(template.New("page").Funcs(functions).Parse(pageTemplate)).Execute(&page, r)
 	return page.Bytes(), err
 }
 
-// Good returns the number of payments that were no fraud.
-func (r run) Good() int { return r.Payments - r.Frauds }
+// Public returns the runs on the public sets.
+func (r results) Public() []run {
+	return slices.DeleteFunc(slices.Clone(r.Runs), func(r run) bool { return r.Name == handbook })
+}
 
-// Comparison counts the runs in which sharing has stopped more frauds, and more good payments.
-func (r results) Comparison() (more tally) {
-	for _, run := range r.Runs {
-		shared, alone := run.ByPolicy["default"], run.ByPolicy["default_unshared"]
-		if shared.Caught > alone.Caught {
-			more.Caught++
-		}
-		if shared.Stopped > alone.Stopped {
-			more.Stopped++
-		}
-	}
-	return more
+// Simulated returns the runs on the Handbook's payments.
+func (r results) Simulated() []run { return r.Runs[len(r.Public()):] }
+
+// Run returns the run on a set with certain flags.
+func (r results) Run(name, flags string) run {
+	return r.Runs[slices.IndexFunc(r.Runs, func(r run) bool { return r.Name == name && r.Flags == flags })]
 }

@@ -1,6 +1,6 @@
-// Package blame decides what an institution should report about a place (a terminal or shop) where
-// its customers' cards were misused. Either the place is to blame, or the cards were stolen
-// elsewhere.
+// Package blame decides what an institution should report about a place (a terminal or shop) or an
+// online merchant where its customers' cards were misused. Either the payee is to blame, or the cards
+// were stolen elsewhere.
 //
 // The decision uses only the institution's own payment records and the existing reports about the
 // place.

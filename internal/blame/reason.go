@@ -22,13 +22,19 @@ const (
 	MisusedOnlyHere
 	// ReportedByOthers blames the place, because another institution reports it too.
 	ReportedByOthers
+	// FewVictims blames nobody: less than a tenth of the payers had a fraud.
+	FewVictims
+	// OneVictim blames nobody: only one payer of an online merchant had a fraud.
+	OneVictim
+	// ManyVictims blames an online merchant: a tenth of its payers had a fraud, and at least two.
+	ManyVictims
 )
 
 // tier returns the strength of the evidence for a report with this reason, from 0 (suspicion) to 2
 // (established).
 func (r Reason) tier() risk.Tier {
 	switch r {
-	case MisusedOnlyHere, ReportedByOthers:
+	case MisusedOnlyHere, ReportedByOthers, ManyVictims:
 		return 2
 	case RecordsDeleted:
 		return 1
@@ -42,6 +48,9 @@ var reasons = [...]i18n.Text{
 	RecordsDeleted:   i18n.Textf("the place is probably to blame: no other misuse of the card is known, but some of its payment records were deleted"),
 	MisusedOnlyHere:  i18n.Textf("the place is to blame: no other misuse of the card is known"),
 	ReportedByOthers: i18n.Textf("the place is to blame: another institution has also reported it"),
+	FewVictims:       i18n.Textf("only a suspicion: less than a tenth of the payers had a fraud"),
+	OneVictim:        i18n.Textf("only a suspicion: a single payer had a fraud"),
+	ManyVictims:      i18n.Textf("the merchant is to blame: at least a tenth of its payers had a fraud"),
 }
 
 // String returns the reason in English.

@@ -12,16 +12,17 @@ import (
 // checkedPayment is a payment with what its check has found.
 type checkedPayment struct {
 	*history.Payment
-	knownAt   int64 // when its institution learns the outcome
-	unusual   bool  // the amount was unusual for the customer
-	stop      blame.Stop
-	hasPassed bool // the payment was not stopped
+	knownAt    int64 // when its institution learns the outcome
+	unusual    bool  // the amount was unusual for the customer
+	stop       blame.Stop
+	hasPassed  bool // the payment was not stopped
+	makesPayer bool // see [fraudReporter.addPayer]
 
 	isRenewal bool // the fraud is known already, and knownAt is when its report must be renewed
 	order     int  // in the queue
 }
 
-// fraudQueue holds the frauds that their institutions do not know of yet.
+// fraudQueue holds the frauds and stopped payments whose outcome their institutions do not know yet.
 type fraudQueue struct {
 	frauds fraudHeap
 	added  int

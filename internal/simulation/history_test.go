@@ -81,7 +81,9 @@ func TestALabelActsOnlyOnceItIsKnown(t *testing.T) {
 		"c-early,2026-03-20 23:00,8,c,1,0,",
 		"c-late,2026-03-21 00:00,9,c,1,0,",
 	)
-	result, stopped := mustRun(t, h, oneInstitution())
+	o := oneInstitution()
+	o.Code = 12 // one fraud is enough to list its payee
+	result, stopped := mustRun(t, h, o)
 	if want := []string{"a-stopped", "b-after", "a-late", "c-late"}; !slices.Equal(stopped, want) {
 		t.Errorf("stopped %q, want %q", stopped, want)
 	}

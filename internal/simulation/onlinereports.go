@@ -3,17 +3,19 @@ package simulation
 import (
 	"cmp"
 
+	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/risk"
 )
 
-// A payee that is no place may be the fraudster, and is reported for each fraud. A further report only
-// extends the listing. So one renewal before the listing ends stands for all of them, and checks see the same.
+// A payee that is no place may be the fraudster, and is reported for each fraud. A further report with
+// the same tier only extends the listing. So one renewal before the listing ends stands for all of them, and checks see the same.
 
 // onlineReport is one institution's listing of such a payee.
 type onlineReport struct {
 	publishedUntil int64
 	until          int64 // after the renewal
+	tier           risk.Tier
 }
 
 func (d *fraudReporter) reportOnlinePayee(n *network, m *member, p *history.Payment) error {
@@ -22,8 +24,12 @@ func (d *fraudReporter) reportOnlinePayee(n *network, m *member, p *history.Paym
 	}
 	payee := reportedPlace{m.reporter, p.Payee}
 	earlier := d.online[payee]
-	d.online[payee] = onlineReport{earlier.publishedUntil, n.now + listingLife}
-	if earlier.publishedUntil <= n.now {
+	tier := risk.Tier(defaultTier)
+	if d.countsPayers(p.Payee) {
+		_, tier = blame.JudgeOnlineMerchant(d.countPayers(payee, n.now))
+	}
+	d.online[payee] = onlineReport{earlier.publishedUntil, n.now + listingLife, tier}
+	if earlier.publishedUntil <= n.now || tier != earlier.tier {
 		return d.publishOnlinePayee(n, m, p)
 	}
 	if isRenewalDue := earlier.until > earlier.publishedUntil; !isRenewalDue && n.now+listingLife > earlier.until {
@@ -34,11 +40,11 @@ func (d *fraudReporter) reportOnlinePayee(n *network, m *member, p *history.Paym
 
 func (d *fraudReporter) publishOnlinePayee(n *network, m *member, p *history.Payment) error {
 	payee := reportedPlace{m.reporter, p.Payee}
-	until := d.online[payee].until
+	until, tier := d.online[payee].until, d.online[payee].tier
 	if !d.timetable.isChecked(p.Payee, n.now, until) {
 		return nil
 	}
-	d.online[payee] = onlineReport{until, until}
+	d.online[payee] = onlineReport{until, until, tier}
 	item := risk.Item{Code: cmp.Or(d.options.Code, defaultCode), Expiry: until, SourceDate: n.now}
-	return n.publish(m, p.Payee, item, risk.ListingBody{Tier: defaultTier, OccurredFrom: p.At})
+	return n.publish(m, p.Payee, item, risk.ListingBody{Tier: tier, OccurredFrom: p.At})
 }

@@ -107,6 +107,9 @@ func (s *pass) actOn(n *network, fraud checkedPayment) error {
 		return s.reporter.publishOnlinePayee(n, m, fraud.Payment)
 	}
 	n.recordOutcome(m, fraud)
+	if !fraud.IsFraud() {
+		return nil
+	}
 	return s.reportFraud(n, m, fraud)
 }
 
@@ -139,13 +142,14 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 	return s.awaitOutcome(n, m, p, v)
 }
 
-// awaitOutcome keeps a fraud until its institution learns of it. Only in simulated payments is the
+// awaitOutcome keeps a fraud or a stopped payment until its institution learns the outcome. Only in simulated payments is the
 // outcome of some stopped payments known at once.
 func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.Verdict) error {
 	checked := checkedPayment{
 		Payment: p, knownAt: p.KnownAt(s.options.Delay),
 		hasPassed: v.Advice <= risk.Observe, stop: stopReasons(m.checker, v), unusual: s.reporter.isUnusual(m, v),
 	}
+	checked.makesPayer = s.reporter.addPayer(m, p, v)
 	isKnown := s.history.IsSimulated && !checked.hasPassed && identifiesPayer(p)
 	if isKnown {
 		checked.knownAt = p.At
@@ -163,6 +167,8 @@ func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.V
 		}
 	}
 	switch {
+	case p.Label == scorecard.Good && !checked.hasPassed && !s.history.IsSimulated: // its label teaches the habit
+		s.reporter.due.add(checked)
 	case !p.IsFraud():
 	case isKnown:
 		return s.reportFraud(n, m, checked)

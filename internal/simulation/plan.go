@@ -30,7 +30,7 @@ type Options struct {
 	Rules        []byte // the network's set; nil for the starter rules
 	OwnRules     []byte // the own set of each institution; may be nil
 	NoAmountRule bool   // leave out [AmountRule]
-	WatchPayers  bool   // enforce the rule that watches a payer after a suspicious payment
+	WatchPayers  bool   // enforce the starter rules on a payer's unusual amounts
 
 	// Progress, if set, is called with a number of payments that grows with the work of all policies.
 	Progress func(payments int)

@@ -22,6 +22,7 @@ type fraudReporter struct {
 	reported    map[reportedPlace]blame.Finding
 	stopped     map[reportedPlace][]stoppedAtTerminal
 	online      map[reportedPlace]onlineReport
+	customers   map[reportedPlace]*customers
 	due         fraudQueue // the frauds that are not known yet, and the renewals
 
 	// liars is the number of institutions that find each place clean every night.
@@ -66,7 +67,7 @@ func newFraudReporter(p *plan) *fraudReporter {
 		plan: p, caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)),
 		suspicious: map[payerAt][]suspiciousPayment{}, frauds: map[reportedPlace][]knownFraud{},
 		reported: map[reportedPlace]blame.Finding{}, stopped: map[reportedPlace][]stoppedAtTerminal{},
-		online: map[reportedPlace]onlineReport{},
+		online: map[reportedPlace]onlineReport{}, customers: map[reportedPlace]*customers{},
 	}
 	for _, r := range p.network.Rules() {
 		if blame.IsAmountRule(r.When) {
@@ -122,6 +123,7 @@ func (d *fraudReporter) suspicionsAround(payer payerAt, at int64) []suspiciousPa
 
 // reportFraud reports a fraud when its institution learns of it.
 func (d *fraudReporter) reportFraud(n *network, m *member, l checkedPayment) error {
+	d.addVictim(m, l)
 	if l.IsAtPlace {
 		place := reportedPlace{m.reporter, l.Payee}
 		fraud := blame.Fraud{At: l.At, HasUnusualAmount: l.unusual, HasIncompleteHistory: l.Payer == history.None}
@@ -147,6 +149,9 @@ func (d *fraudReporter) reportTerminal(n *network, m *member, terminal history.I
 	}
 	place := reportedPlace{m.reporter, terminal}
 	f := blame.Find(d.fraudsAt(place), others, d.caseLife)
+	if d.options.Code == 0 && f.EvidenceTier > 0 {
+		f = f.HoldBack(d.countPayers(place, n.now))
+	}
 	f.Code = cmp.Or(d.options.Code, f.Code, defaultCode)
 	if d.applyFlags != nil {
 		d.applyFlags(&f)

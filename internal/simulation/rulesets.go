@@ -26,8 +26,8 @@ advice: step_up
 reason: {en: An amount that customers here do not pay in one go., zh: 单笔金额异常偏大。}
 `
 
-// watchPayersRule is the starter rule that Options.WatchPayers takes out of shadow.
-const watchPayersRule = "unusual-amount-after-sign"
+// watchPayersRules are the starter rules that Options.WatchPayers takes out of shadow.
+var watchPayersRules = []string{"unusual-amount", "unusual-amount-after-sign"}
 
 func (p *plan) compileRules() (err error) {
 	source := p.options.Rules
@@ -107,15 +107,20 @@ func (p *plan) watchPayers(list *yaml.Node) error {
 	if !p.options.WatchPayers {
 		return nil
 	}
+	isFound := false
 	for _, rule := range list.Content {
-		if id := valueOf(rule, "id"); id != nil && id.Value == watchPayersRule {
-			if mode := valueOf(rule, "mode"); mode != nil {
-				mode.SetString(rules.On.String())
-			}
-			return nil
+		if id := valueOf(rule, "id"); id == nil || !slices.Contains(watchPayersRules, id.Value) {
+			continue
+		}
+		isFound = true
+		if mode := valueOf(rule, "mode"); mode != nil {
+			mode.SetString(rules.On.String())
 		}
 	}
-	return problem.Usage.Wrap(problem.Errorf("watch-payers: the rule set has no rule %s; add it, or omit this flag", watchPayersRule))
+	if !isFound {
+		return problem.Usage.Wrap(problem.Errorf("watch-payers: the rule set has no rule %s; add it, or omit this flag", watchPayersRules[0]))
+	}
+	return nil
 }
 
 func (p *plan) addAmountRule(list *yaml.Node) error {

@@ -4,6 +4,8 @@
 # the network's policy lets the listings bear: see risknet policy show.
 # All rules run in phase pre: many institutions ask only then, before the authorization.
 # Also advice that is for later, such as delay_settlement, has to reach them with that answer.
+# No rule stops a payment on counters or habits alone: such thresholds differ between institutions.
+# risknet rules suggest finds them in an institution's own history.
 # A watch listing only observes. The facts listed, level and codes include watch listings,
 # so a rule that can stop a payment because of a listing also asks for black or hint.
 name: industry-starter
@@ -180,6 +182,7 @@ rules:
     phase: [pre, in]
     when: payer.habit_payments >= 10 && payer.excess > 400
     advice: step_up
+    mode: shadow
     reason:
       en: More than four times the usual spread above what the payer pays at this institution.
       zh: 付款金额明显超出其在本机构的交易习惯。

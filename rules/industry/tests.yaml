@@ -316,10 +316,10 @@
     advice: deny
     rules: [payee-black-grave, payee-corroborated, payee-gambling, quasi-cash-large, night-large, night-listed, cross-border-large]
 
-- name: unusual-amount fires far above the habit
+- name: unusual-amount speaks in the shadow far above the habit
   phase: in
   seen: {payer: {habit_payments: 10, excess: 401}}
-  want: {advice: step_up, rules: [unusual-amount]}
+  want: {advice: allow, shadow: [unusual-amount]}
 - name: unusual-amount keeps still within the habit
   phase: in
   seen: {payer: {habit_payments: 10, excess: 400}}
@@ -356,10 +356,10 @@
   phase: pre
   payment: {amount: 50001, currency: CNY, channel: qr_static}
   want: {advice: limit, rules: [static-code-limit]}
-- name: unusual-amount fires beforehand
+- name: unusual-amount speaks in the shadow beforehand
   phase: pre
   seen: {payer: {habit_payments: 10, excess: 401}}
-  want: {advice: step_up, rules: [unusual-amount]}
+  want: {advice: allow, shadow: [unusual-amount]}
 - name: night-large fires beforehand
   phase: pre
   payment: {amount: 2000000, currency: CNY, time: "2026-03-01T02:30:00+08:00"}

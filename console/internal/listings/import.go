@@ -13,7 +13,9 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payers"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -33,8 +35,9 @@ type importResult struct {
 	Tier            risk.Tier       // default strength of evidence
 	Columns         []client.Column // mapping of the file's columns to fields
 	SkippedSheets   []string
-	UnknownStates   []string // unrecognized values in the state column
-	Preview         []string // the first parsed rows, in the user's language
+	UnknownStates   []string     // unrecognized values in the state column
+	Preview         []string     // the first parsed rows, in the user's language
+	Payers          blame.Payers // of a single terminal, store or merchant
 }
 
 // previewRowCount is the number of rows that a dry run shows.
@@ -78,6 +81,9 @@ func (h *Handlers) importTask(r *report, l web.Locale, isDryRun bool) func(conte
 		result.Item = importer.Template.Item
 		result.Tier = importer.Template.Body.Tier
 		result.recordFormat(rows)
+		if isDryRun && err == nil && r.file == nil {
+			result.Payers, _ = payers.CountForPerson(ctx, h.Node, importer.Template.Kind, r.values.Get("value"))
+		}
 		if !isDryRun && err == nil && r.file == nil {
 			h.rememberTypedIdentifier(ctx, importer.Template.Kind, r.values.Get("value"))
 		}
@@ -204,6 +210,11 @@ func importNotes(l web.Locale, result *importResult) (notes []string) {
 		notes = append(notes,
 			l.Translate("The file has states that were not recognised: %s. Rows with these states are not left out.",
 				strings.Join(result.UnknownStates, ", ")))
+	}
+	if p := result.Payers; p.AreMore {
+		notes = append(notes, l.Translate("Of at least %d payers that you have seen there in 28 days, %d had a fraud.", p.All, p.Defrauded))
+	} else if p.All > 0 {
+		notes = append(notes, l.Translate("Of %d payers that you have seen there in 28 days, %d had a fraud.", p.All, p.Defrauded))
 	}
 	if len(result.Preview) > 0 {
 		notes = append(notes, l.Translate("The first rows are understood as: %s.", strings.Join(result.Preview, l.Translate("; "))))

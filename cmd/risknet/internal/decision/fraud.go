@@ -68,6 +68,10 @@ there) and evidence tier 2 (established). If the card was stolen elsewhere, it r
 with tier 0 (suspicion). Use --code and --tier to set other values. The payer in such a fraud is
 presumed to be the victim, and is skipped unless you also pass --role.
 
+Stolen cards are used at honest merchants too. So without --code and --tier, a terminal, store or
+merchant is only a suspicion while less than a tenth of its payers of 28 days had a fraud. An online
+merchant also needs two such payers. Refused attempts and amounts up to 1.00 make no payers.
+
 The command shows what it will report before it sends anything. It skips subjects that you have
 already reported since the fraud was confirmed, so you can run it every night. Flags that describe
 the listing, such as --level and --expires, work as in "risknet list import".`,

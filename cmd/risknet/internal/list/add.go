@@ -11,6 +11,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payers"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -73,6 +75,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 	if len(rows.Peek()) != 1 || strings.ContainsAny(strings.TrimSpace(value), "\r\n") {
 		return cli.Usagef("value: must be exactly one identifier; for several, use risknet list import")
 	}
+	notePayers(cmd, importer.Template.Kind, value)
 	if err := confirmAdd(cmd, o, value, importer.Template.Item.List); err != nil {
 		return err
 	}
@@ -117,6 +120,20 @@ func newSingleImporter(cmd *cobra.Command, o *importOptions) (*client.Importer, 
 		Strict:   o.rejectsPersonalNumbers,
 		Own:      ownExceptions,
 	}, nil
+}
+
+// notePayers says how many payers of a terminal, store or merchant had a fraud. If no node answers, the
+// report itself says so.
+func notePayers(cmd *cobra.Command, kind risk.Kind, value string) {
+	if !blame.HasPayers(kind) {
+		return
+	}
+	_ = cli.WithNode(cmd, func(c *client.Client) error {
+		if count, ok := payers.CountForPerson(cmd.Context(), c, kind, value); ok {
+			cli.Note(cmd, "%s", count.Text())
+		}
+		return nil
+	})
 }
 
 // confirmAdd asks only at a terminal, as an import does.

@@ -79,7 +79,7 @@ func NewReplayCommand() *cobra.Command {
 		"how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops amounts above 220, which runs only on simulated payments")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
-	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
+	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rules unusual-amount and unusual-amount-after-sign, which stop amounts far above a payer's habit")
 	flags.StringVar(&o.plot, "plot", "", "write a chart of the results to `FILE`, which must end in .svg or .png")
 	cmd.AddCommand(newGenerateCommand())
 	return cmd
