@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -86,7 +84,7 @@ func HubTodoRows(pc *web.Page, todos *HubTodos) (rows []TodoRow) {
 	}
 	for _, d := range todos.drafts {
 		row := draftTodo
-		row.Text = cmp.Or(capitalize(d.Summary), pc.Translate("Unreadable command"))
+		row.Text = cmp.Or(web.Capitalize(d.Summary), pc.Translate("Unreadable command"))
 		row.DueMS = d.ExpiresMS
 		row.Link = pc.AbsoluteURL("drafts/" + d.ID)
 		if d.Author != "" {
@@ -101,15 +99,6 @@ func HubTodoRows(pc *web.Page, todos *HubTodos) (rows []TodoRow) {
 		rows = append(rows, TodoRow{draftTodo, draftTodo.DueMS, 1})
 	}
 	return rows
-}
-
-// capitalize upper-cases the first letter of text.
-func capitalize(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	if size == 0 {
-		return text
-	}
-	return string(unicode.ToUpper(first)) + text[size:]
 }
 
 // AddMissedDeadlines fills in the deadline of inbox entries about overdue complaints. The inbox

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/language"
 
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -91,6 +93,24 @@ func (l Locale) FormatAll(texts []explain.Text) (out []string) {
 		out = append(out, l.Format(t))
 	}
 	return out
+}
+
+// WarningLines returns the warnings of a job as sentences.
+func (l Locale) WarningLines(warnings usecase.Warnings) (lines []string) {
+	for _, warning := range warnings {
+		clause := l.Format(warning.ForConsole())
+		lines = append(lines, l.Translate("{sentence}%s.", Capitalize(clause)))
+	}
+	return lines
+}
+
+// Capitalize upper-cases the first letter of text.
+func Capitalize(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if size == 0 {
+		return text
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
 }
 
 // Phrase is an English text that the catalogue translates.
