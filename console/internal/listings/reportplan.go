@@ -1,0 +1,112 @@
+package listings
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/risk"
+)
+
+// planReport lets one person report one subject. A report that makes an exception needs two, and so does
+// one about a subject that we list already, because it could weaken that listing.
+func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
+	r, err := h.triedReport(pc)
+	if err != nil {
+		return nil, err
+	}
+	if _, isSent := r.newestTask(); isSent {
+		return nil, nil // the button was pressed twice
+	}
+	tried, plan := r.dryRun.Result.(*importResult), &web.Plan{}
+	if r.file == nil {
+		if plan.Subject, err = pc.TypedSubject(r.values.Get("kind"), r.values.Get("value")); err != nil {
+			return nil, err
+		}
+		found, err := h.Node.ListingsOf(pc.Context(), plan.Subject.Kind, plan.Subject.Tokens)
+		isPlain := tried.Read == 1 && r.values.Get("here") == "" && !slices.ContainsFunc(found, h.isOursAndCurrent)
+		if err != nil || isPlain && pc.Proposal == nil {
+			return nil, err
+		}
+	} else {
+		plan.Add(pc.Translate("{field}A file"), r.file.Name)
+	}
+	describeImport(pc.Locale, plan, tried)
+	describeReportForm(pc, plan, r)
+	if pc.Proposal == nil {
+		plan.Upload, err = r.copyForProposal()
+		return plan, err
+	}
+	network, err := h.Node.Network(pc.Context())
+	plan.IfInterrupted = trail.Details{"range": fmt.Sprint(network.GetHead().GetSize(), "-")}
+	return plan, err
+}
+
+func describeImport(l web.Locale, plan *web.Plan, tried *importResult) {
+	plan.Add(l.Translate("Lines read"), strconv.Itoa(tried.Read))
+	plan.Add(l.Translate("Would be listed"), strconv.Itoa(tried.Accepted))
+	plan.Add(l.Translate("Left out because of errors"), strconv.Itoa(tried.Rejected))
+	plan.Lines = importNotes(l, tried)
+}
+
+func describeReportForm(pc *web.Page, plan *web.Plan, r *report) {
+	mainFields, otherFields := reportForm(pc.Locale, r.triedAt)
+	columns := r.dryRun.Result.(*importResult).Columns
+	for _, field := range slices.Concat(mainFields, otherFields) {
+		text := pc.ValueText(field, r.values.Get(field.Name))
+		if slices.ContainsFunc(columns, func(c client.Column) bool { return c.Field == field.Name }) {
+			text = strings.TrimSpace(text + " " + pc.Translate("(unless the file says otherwise)"))
+		}
+		plan.Add(pc.Translate(field.Label), text)
+	}
+}
+
+// copyForProposal copies the file too, because the session closes its own when it has too many.
+func (r *report) copyForProposal() (upload *team.Upload, err error) {
+	proposed := &report{submittedReport: r.submittedReport, dryRun: r.dryRun, triedAt: r.triedAt}
+	upload = &team.Upload{Form: r.values, Prepared: proposed}
+	if r.file != nil {
+		proposed.file, err = newUpload(r.file.Name, r.file.open())
+		upload.Name, upload.Open = r.file.Name, proposed.file.open
+	}
+	return upload, err
+}
+
+func importDetails(result any) trail.Details {
+	r := result.(*importResult)
+	return trail.Details{
+		"listed": strconv.Itoa(r.Accepted), "unchanged": strconv.Itoa(r.Unchanged), "changed": strconv.Itoa(r.Changed()),
+		"rejected": strconv.Itoa(r.Rejected), "range": r.LedgerRange(),
+	}
+}
+
+func (h *Handlers) planInspections(pc *web.Page) (plan *web.Plan, err error) {
+	page := submittedInspection(pc)
+	plan = &web.Plan{Upload: pc.WholeForm()}
+	if len(pc.File.Content) > 0 {
+		plan.Add(pc.Translate("{field}A file"), pc.File.Name)
+		err = pc.CountUpload()
+	} else if page.Merchant != "" {
+		plan.Add(pc.Translate("Result"), pc.TermLabel(page.Result))
+		plan.Add(pc.Translate("Next inspection, if the merchant failed"), page.Next)
+		plan.Subject, err = pc.TypedSubject(risk.KindMerchant.String(), page.Merchant)
+	}
+	plan.Add(pc.Translate("Note"), page.Note)
+	if err == nil {
+		err = h.importInspections(pc, page, true)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if tried := page.Imported; tried.Rejected > 0 && tried.Rejected == tried.Read {
+		return nil, errors.New(pc.RejectReason(&tried.Rejects[0]))
+	}
+	describeImport(pc.Locale, plan, page.Imported)
+	return plan, nil
+}
