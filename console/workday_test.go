@@ -210,6 +210,20 @@ func TestADayIsClosedAndCorrected(t *testing.T) {
 	wantInOrder(t, plan, "54,321", "This corrects the day", "12,345", "Replace the earlier totals")
 	web.confirm(200, plan)
 	wantTexts(t, send(200, "54321.00"), "already closed with these totals")
+
+	dollars := []byte("time,金额(USD)\n" + yesterday() + " 12:00,5.00\n")
+	wantTexts(t, web.postFile(200, "month/close", "p.csv", dollars, "amounts", "yuan"), "5.00 USD")
+	wantTexts(t, web.postFile(400, "month/close", "p.csv", dollars, "amounts", "yuan", "currency", "人民币"), "says USD")
+
+	hourly := "time,amount\n"
+	for hour := range 24 {
+		hourly += fmt.Sprintf("2026-01-05T%02d:00:00Z,100\n", hour)
+	}
+	plan = web.postFile(200, "month/close", "p.csv", []byte(hourly), "none", "2026-01-09")
+	wantTexts(t, plan, "2026-01-05", "2026-01-09", "begin at midnight in")
+	if _, offset := time.Date(2026, 1, 5, 0, 0, 0, 0, time.Local).Zone(); offset != 8*60*60 { // that of the rules
+		wantTexts(t, plan, "would be on another day")
+	}
 }
 
 var largeAppRule = []string{

@@ -1,17 +1,15 @@
 package month
 
 import (
-	"cmp"
 	"errors"
 	"io"
 	"net/url"
-	"slices"
-	"time"
+	"strings"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 // An institution closes a day by sending that day's totals to the hub.
@@ -32,7 +30,7 @@ func closeForm(l web.Locale) []web.Field {
 	return []web.Field{
 		{Name: "amounts", Label: "Unit of the amounts", Options: units},
 		{Name: "rail", Label: "Clearing network, if the file has none", Options: rails},
-		{Name: "currency", Label: "Currency", Value: "CNY"},
+		{Name: "currency", Label: "Currency", Example: "CNY"},
 		{Name: "none", Label: "A day without payments", Type: "date"},
 		web.ColumnsField,
 		web.SheetField,
@@ -51,136 +49,84 @@ func (h *Handlers) showClose(pc *web.Page, formErr error) error {
 	return pc.Render(web.StatusOf(formErr), "close.html", "Close a day", "month/close", page)
 }
 
-// closing is a valid form.
-type closing struct {
-	node   *client.Client
-	author *client.Author // nil if the ledger cannot take the hashes yet
-	days   []figures.Day
-	notes  []string
-}
-
-func (h *Handlers) submittedClosing(pc *web.Page) (c *closing, err error) {
-	c = &closing{}
-	if c.node, err = h.Client(); err != nil {
-		return nil, err
-	}
-	emptyDay := pc.PostForm.Get("none")
-	switch _, dateErr := time.Parse(time.DateOnly, emptyDay); {
-	case emptyDay == "":
-		err = c.readFile(pc)
-	case dateErr != nil || len(pc.File.Content) > 0:
-		err = web.Errorf("none: must be a date, and takes no file; close such a day by itself")
-	default:
-		c.days = []figures.Day{{Date: emptyDay}}
-	}
+// planDays plans the submitted form. It also returns notes on how the file was read.
+func (h *Handlers) planDays(pc *web.Page, isCorrection bool) (plan *usecase.DaysPlan, notes []string, err error) {
+	node, err := h.Client()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return c, c.findAuthor(pc)
-}
-
-func newSettlementReader(form url.Values) (reader *client.SettlementReader, err error) {
-	reader = &client.SettlementReader{}
-	if reader.Currency, err = client.CurrencyCode(cmp.Or(form.Get("currency"), "CNY")); err != nil {
-		return nil, err
+	form := pc.PostForm
+	request := usecase.CloseDays{EmptyDays: strings.Fields(form.Get("none")), Correct: isCorrection, Now: pc.Now()}
+	files := usecase.DayFiles{Currency: form.Get("currency"), Amounts: form.Get("amounts"), Rail: form.Get("rail")}
+	if request.Totals, err = usecase.NewDayTotals(files); err != nil {
+		return nil, nil, err
 	}
-	if rail := form.Get("rail"); rail != "" {
-		if reader.Rail, err = figures.ParseRail(rail); err != nil {
-			return nil, err
+	if len(pc.File.Content) > 0 || len(request.EmptyDays) == 0 {
+		if notes, err = addFile(pc, request.Totals); err != nil {
+			return nil, nil, err
 		}
 	}
-	reader.Amounts, err = client.ParseAmountUnit(form.Get("amounts"))
-	return reader, err
+	h.KeysMu.RLock()
+	defer h.KeysMu.RUnlock()
+	plan, err = request.Plan(pc.Context(), node)
+	return plan, notes, withFaults(err, request.Totals.Faults)
 }
 
-func (c *closing) readFile(pc *web.Page) error {
-	reader, err := newSettlementReader(pc.PostForm)
-	if err != nil {
-		return err
-	}
+func addFile(pc *web.Page, totals *usecase.DayTotals) (notes []string, err error) {
 	rows, err := pc.OpenTable(func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		return client.NewRowReader(in, client.SettlementRowOptions(options))
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var faults []error
-	reader.Reject = func(line int, err error) {
-		if len(faults) < maxShownFaults {
-			faults = append(faults, web.Errorf("{console}line %d: %w", line, err))
-		}
+	if err := totals.AddPayments(pc.File.Name, rows); err != nil {
+		return nil, err
 	}
-	if err := cmp.Or(reader.ReadPayments(rows), errors.Join(faults...)); err != nil {
-		return err
+	notes = append(notes, pc.Translate("Rows read: %d. Left out: %d duplicates, %d declined, %d refunds.",
+		totals.Read, totals.Book.Twice, totals.Declined, totals.Refunds))
+	if zone := rows.AssumedZone(); zone != nil {
+		notes = append(notes, pc.Translate("times without a zone are assumed to be in %s", client.ZoneName(zone)))
 	}
-	if c.days = reader.Book.Days(); len(c.days) == 0 {
-		return web.Errorf("file: has no settled payment; choose another file")
-	}
-	c.notes = slices.Concat([]string{
-		pc.Translate("Rows read: %d. Left out: %d duplicates, %d declined, %d refunds.", reader.Read, reader.Book.Twice, reader.Declined, reader.Refunds),
-		pc.Translate("days begin at midnight in %s", client.ZoneName(time.Local)),
-	}, pc.TableNotes(rows), pc.FormatAll(reader.WarningTexts()))
-	return c.renameWallets(pc)
+	return append(notes, pc.TableNotes(rows)...), nil
 }
 
-func (c *closing) renameWallets(pc *web.Page) error {
-	if !slices.ContainsFunc(c.days, func(d figures.Day) bool { return d.HasWallets() }) {
-		return nil
-	}
-	namer, err := client.NewWalletNamer(pc.Context(), c.node)
-	if err != nil {
-		return err
-	}
-	for i := range c.days {
-		c.days[i].Figures = namer.Rename(c.days[i].Figures)
-	}
-	if warning := pc.Format(namer.WarningText()); warning != "" {
-		c.notes = append(c.notes, warning)
-	}
-	return nil
-}
-
-// findAuthor fails before a day is closed whose hash the ledger would refuse.
-func (c *closing) findAuthor(pc *web.Page) error {
-	network, err := c.node.Network(pc.Context())
-	if err != nil || network.Protocol < risk.KindCloseDays.Protocol() {
-		return err
-	}
-	if c.author, err = pc.Author(); err != nil {
-		return err
-	}
-	institution, err := c.node.FindInstitution(pc.Context(), c.author.Reporter.String())
-	if err == nil && institution.Stage != risk.StageLive.String() {
-		return web.Errorf("profile: your institution is %s, but it must be live to close days", institution.Stage)
+// withFaults adds the first unreadable rows to an error.
+func withFaults(err error, faults []usecase.DayFault) error {
+	for _, fault := range faults[:min(len(faults), maxShownFaults)] {
+		err = errors.Join(err, web.Errorf("{console}line %d: %w", fault.Line, fault.Err))
 	}
 	return err
 }
 
+// planClosing marks the form as a correction if it changes a closed day. The user confirms that.
 func (h *Handlers) planClosing(pc *web.Page) (*web.Plan, error) {
-	c, err := h.submittedClosing(pc)
+	closing, notes, err := h.planDays(pc, false)
 	if err != nil {
 		return nil, err
 	}
-	h.KeysMu.RLock()
-	defer h.KeysMu.RUnlock()
-	days, err := client.CompareDays(pc.Context(), c.node, c.days, false, pc.Now())
-	if err != nil {
-		return nil, err
-	}
-	plan := &web.Plan{Lines: c.notes}
-	for _, day := range days {
-		text := describeTotals(pc, day.Payments, day.Amounts)
-		switch day.State {
-		case "differs":
-			text += pc.Translate(". This corrects the day, which was closed with %s", describeTotals(pc, day.Before, day.AmountsBefore))
+	plan := &web.Plan{Lines: append(notes, pc.WarningLines(closing.Warnings)...)}
+	for _, day := range closing.Days {
+		plan.Add(day.Date, describeDay(pc, day))
+		if day.State == "differs" || day.StoredWithoutWalletNames {
 			pc.PostForm.Set("correct", "yes")
-		case "unchanged":
-			text += pc.Translate(". The day is already closed with these totals")
 		}
-		plan.Add(day.Date, text)
 	}
 	plan.Upload = pc.WholeForm()
 	return plan, nil
+}
+
+func describeDay(pc *web.Page, day client.CloseDayResult) string {
+	totals := describeTotals(pc, day.Payments, day.Amounts)
+	switch {
+	case day.State == "differs":
+		before := describeTotals(pc, day.Before, day.AmountsBefore)
+		return pc.Translate("%s. This corrects the day, which was closed with %s", totals, before)
+	case day.StoredWithoutWalletNames:
+		return pc.Translate("%s. This corrects the day, which was closed without wallet names", totals)
+	case day.State == "unchanged":
+		return pc.Translate("%s. The day is already closed with these totals", totals)
+	}
+	return totals
 }
 
 func describeTotals(pc *web.Page, payments int64, sums []figures.Sum) string {
@@ -204,24 +150,16 @@ func (h *Handlers) previewClosing(pc *web.Page) error {
 }
 
 func (h *Handlers) closeDays(pc *web.Page) error {
-	c, err := h.submittedClosing(pc)
+	plan, _, err := h.planDays(pc, pc.PostForm.Has("correct"))
 	if err != nil {
 		return err
 	}
-	first, last := c.days[0].Date, c.days[len(c.days)-1].Date
 	h.KeysMu.RLock()
 	defer h.KeysMu.RUnlock()
-	days, err := client.CloseDays(pc.Context(), c.node, c.days, pc.PostForm.Has("correct"), pc.Now())
+	days, err := plan.Apply(pc.Context(), pc.Author)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(days, func(day client.CloseDayResult) bool { return day.State == "differs" }) {
-		return web.Errorf("file: one of its days was closed meanwhile with other totals, so nothing was sent; choose the file again")
-	}
-	if c.author != nil {
-		if _, err := client.CommitDays(pc.Context(), c.node, c.author, first, last); err != nil {
-			return web.Errorf("the days are closed, but their hashes are not in the ledger: %w; send the file again", err)
-		}
-	}
-	return pc.Redirect(web.URL("month", url.Values{"month": {last[:len("2006-01")]}, "closed": {"yes"}}))
+	month := days[len(days)-1].Date[:len("2006-01")]
+	return pc.Redirect(web.URL("month", url.Values{"month": {month}, "closed": {"yes"}}))
 }

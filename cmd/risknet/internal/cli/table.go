@@ -218,28 +218,6 @@ func NoteZone(cmd *cobra.Command, c *client.Client, zone *time.Location) {
 		client.ZoneName(zone), offsetText, offsetText)
 }
 
-// NoteDayZone names the zone in which the days of payments begin, if any time has its own zone. It
-// warns if payments would be on another day in the zone of the active rules. c may be nil.
-func NoteDayZone(cmd *cobra.Command, c *client.Client, settlement *client.SettlementReader, flags *TableFlags) {
-	options, _ := flags.options() // the flags were validated when the files were opened
-	zone := cmp.Or(options.Zone, time.Local)
-	if total, _ := settlement.CountZonedPayments(zone); total == 0 {
-		return
-	}
-	text := i18n.Textf("days begin at midnight in %s", client.ZoneName(zone))
-	offset, ok := activeUTCOffset(cmd, c)
-	rulesZone := time.FixedZone("", int(offset.Seconds()))
-	_, moved := settlement.CountZonedPayments(rulesZone)
-	if !ok || moved == 0 {
-		Note(cmd, "%s", text)
-		return
-	}
-	offsetText := time.Now().In(rulesZone).Format("-07:00")
-	Note(cmd, "warning: %s, but the active rules use UTC%s, where %s would be on another day; "+
-		"to close the days in that zone, add --zone %s, or set TZ if the file names its zone",
-		text, offsetText, i18n.Count(moved, "payment"), offsetText)
-}
-
 // activeUTCOffset returns the utc_offset of the active rule set. It returns false if the set cannot
 // be read.
 func activeUTCOffset(cmd *cobra.Command, c *client.Client) (time.Duration, bool) {

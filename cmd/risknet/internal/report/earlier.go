@@ -75,12 +75,10 @@ func NewEarlierTotalsReader(in io.Reader, options client.RowOptions) (*client.Ro
 
 // readTotals reads the file into o.totals, and returns the rows that cannot be read.
 func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, error) {
-	settlement, err := o.newSettlement()
+	totals, err := o.newTotals(cmd)
 	if err != nil {
 		return nil, err
 	}
-	rowErrs := []rowFaultJSON{}
-	settlement.Reject = func(line int, err error) { rowErrs = append(rowErrs, newRowFault(o.file, line, err)) }
 	file, _, _, err := cli.OpenInput(cmd, o.file)
 	if err != nil {
 		return nil, err
@@ -90,10 +88,10 @@ func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, e
 	if err != nil {
 		return nil, err
 	}
-	o.totals.Figures, err = settlement.ReadTotals(rows)
+	o.totals.Figures, err = totals.SumEarlierTotals(o.file, rows)
 	cli.NoteSkippedRows(cmd, rows)
-	cli.NoteTableWarnings(cmd, settlement.WarningTexts())
-	return rowErrs, err
+	cli.NoteTableWarnings(cmd, totals.WarningTexts())
+	return newRowFaults(totals.Faults), err
 }
 
 func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
@@ -127,7 +125,9 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		noteWalletWarning(cmd, namer)
+		if warning := namer.WarningText(); warning.String() != "" {
+			cli.Note(cmd, "warning: %s", warning)
+		}
 		sums := figures.Day{Figures: change.Totals.Figures}
 		out.State = change.State
 		out.Version = change.Totals.Version
@@ -156,9 +156,9 @@ func (j *earlierTotalsJSON) print(w io.Writer) {
 		return cli.Tr("%s of %s, from %s to %s",
 			i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
 	}
-	state := cli.ClosedDayStates.PlainLabel(j.State)
-	if j.Version > 1 && j.State != "differs" {
-		state += cli.Tr(", version %d", j.Version)
+	state := versionedState(j.State, j.Version)
+	if j.State == "differs" {
+		state = cli.ClosedDayStates.PlainLabel(j.State)
 	}
 	fmt.Fprintf(w, "%s: %s\n", state, describe(j.Launched, j.Until, j.Figures))
 	if b := j.before; b != nil && (b.Version != j.Version || j.State == "differs") {

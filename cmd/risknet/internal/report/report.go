@@ -4,26 +4,27 @@ package report
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/figures/workbook"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
-	"github.com/risknet/risknet/risk"
 )
 
 func NewReportCommand() *cobra.Command {
@@ -110,179 +111,75 @@ as a refund or a reversal. Days begin at midnight in this machine's time zone (T
 }
 
 func (o *reportCloseOptions) run(cmd *cobra.Command) error {
-	settlement, err := o.newSettlement()
+	totals, err := o.newTotals(cmd)
 	if err != nil {
 		return err
 	}
-	out := &closedDaysJSON{Days: []client.CloseDayResult{}, Faults: []rowFaultJSON{}}
 	for _, path := range o.files {
-		settlement.Reject = func(line int, err error) { out.Faults = append(out.Faults, newRowFault(path, line, err)) }
-		if err := o.addFile(cmd, settlement, path); err != nil {
+		if err := o.addFile(cmd, totals, path); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	out.Read = settlement.Read
-	out.Duplicates = settlement.Book.Twice
-	out.Declined = settlement.Declined
-	out.Refunds = settlement.Refunds
-	if len(out.Faults) > 0 {
-		_ = cli.Emit(cmd, out, out.print)
-		return problem.Errorf("file: %s cannot be read, so no day was closed; correct the file",
-			i18n.Count(len(out.Faults), "row"))
+	out := &closedDaysJSON{
+		Read:       totals.Read,
+		Duplicates: totals.Book.Twice,
+		Declined:   totals.Declined,
+		Refunds:    totals.Refunds,
+		Days:       []client.CloseDayResult{},
+		Faults:     newRowFaults(totals.Faults),
 	}
-	cli.NoteTableWarnings(cmd, settlement.WarningTexts())
-	days, err := o.addEmptyDays(settlement.Book.Days())
+	request := usecase.CloseDays{Totals: totals, EmptyDays: o.emptyDays, Correct: o.correct, Now: wallclock.Now()}
+	plan, err := request.PlanWithoutNode()
 	if err != nil {
+		if len(out.Faults) > 0 {
+			_ = cli.Emit(cmd, out, out.print)
+		}
 		return err
 	}
-	if o.dryRun {
-		out.Days = o.compareWithClosed(cmd, settlement, days)
-		return cli.Emit(cmd, out, out.print)
+	if !o.dryRun {
+		return cli.WithNode(cmd, func(c *client.Client) error { return closeDays(cmd, c, request, out) })
 	}
-	return cli.WithNode(cmd, func(c *client.Client) error {
-		cli.NoteDayZone(cmd, c, settlement, o.table)
-		signer, err := o.newSigner(cmd, c) // fail before any day is closed
-		if err != nil {
-			return err
-		}
-		if err := canonicalizeWalletNames(cmd, c, days); err != nil {
-			return err
-		}
-		if out.Days, err = client.CloseDays(cmd.Context(), c, days, o.correct, wallclock.Now()); err != nil {
-			return err
-		}
-		if signer != nil {
-			_, err = client.CommitDays(cmd.Context(), c, signer, days[0].Date, days[len(days)-1].Date)
-		}
-		if err != nil {
-			return problem.Errorf("the days are closed, but their hashes are not in the ledger: %w; run the command again", err)
-		}
-		if err := cli.Emit(cmd, out, out.print); err != nil {
-			return err
-		}
-		for _, day := range out.Days {
-			if day.State == "differs" {
-				return problem.Errorf("the files would change days that were closed earlier, so nothing was submitted; if the files contain all payments for those days, add --correct")
-			}
-		}
-		return nil
+	err = cli.WithNode(cmd, func(c *client.Client) error {
+		compared, err := request.Plan(cmd.Context(), c)
+		plan = cmp.Or(compared, plan)
+		return err
 	})
+	shared.NoteWarnings(cmd, plan.Warnings)
+	if err != nil {
+		cli.Note(cmd, "failed to compare the totals with previously closed days: %v", err)
+	}
+	out.Days = plan.Days
+	return cli.Emit(cmd, out, out.print)
 }
 
-// canonicalizeWalletNames replaces the wallet names in days with the standard names used in
-// reports.
-func canonicalizeWalletNames(cmd *cobra.Command, c *client.Client, days []figures.Day) error {
-	if !slices.ContainsFunc(days, func(d figures.Day) bool { return d.HasWallets() }) {
-		return nil
-	}
-	namer, err := client.NewWalletNamer(cmd.Context(), c)
+func closeDays(cmd *cobra.Command, c *client.Client, request usecase.CloseDays, out *closedDaysJSON) error {
+	plan, err := request.Plan(cmd.Context(), c)
 	if err != nil {
 		return err
 	}
-	for i := range days {
-		days[i].Figures = namer.Rename(days[i].Figures)
+	shared.NoteWarnings(cmd, plan.Warnings)
+	out.Days, err = plan.Apply(cmd.Context(), func() (*client.Author, error) { return c.Author(cmd.Context()) })
+	if err != nil && !errors.Is(err, usecase.ErrDaysDiffer) {
+		return err
 	}
-	noteWalletWarning(cmd, namer)
-	return nil
+	if err := cli.Emit(cmd, out, out.print); err != nil {
+		return err
+	}
+	return err
 }
 
-func noteWalletWarning(cmd *cobra.Command, namer *client.WalletNamer) {
-	if warning := namer.WarningText(); warning.String() != "" {
-		cli.Note(cmd, "warning: %s", warning)
-	}
-}
-
-// compareWithClosed returns what closing each day would change. If no node answers, it returns only
-// the totals from the files.
-func (o *reportCloseOptions) compareWithClosed(
-	cmd *cobra.Command, settlement *client.SettlementReader, days []figures.Day,
-) []client.CloseDayResult {
-	c, err := cli.Dial(cmd)
-	cli.NoteDayZone(cmd, c, settlement, o.table)
-	if err == nil {
-		defer c.Close()
-		err = canonicalizeWalletNames(cmd, c, days)
-	}
-	if err == nil {
-		var closings []client.CloseDayResult
-		closings, err = client.CompareDays(cmd.Context(), c, days, o.correct, wallclock.Now())
-		if err == nil {
-			return closings
-		}
-	}
-	cli.Note(cmd, "failed to compare the totals with previously closed days: %v", err)
-	out := []client.CloseDayResult{}
-	for i := range days {
-		out = append(out, client.CloseDayResult{
-			Date:          days[i].Date,
-			Payments:      days[i].Payments(),
-			Amounts:       days[i].Amounts(),
-			AmountsBefore: []figures.Sum{},
-			State:         "not compared",
-		})
-	}
-	return out
-}
-
-// newSigner returns the signer needed to record the hashes of closed days in the ledger. It returns
-// nil if the network's protocol is too old to record them.
-func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.Author, error) {
-	network, err := c.Network(cmd.Context())
-	if err != nil {
-		return nil, err
-	}
-	if minProtocol := risk.KindCloseDays.Protocol(); network.Protocol < minProtocol {
-		cli.Note(cmd, "the hashes of closed days will not be recorded in the ledger: that requires protocol %d, but the network uses protocol %d",
-			minProtocol, network.Protocol)
-		return nil, nil
-	}
-	signer, err := client.NewAuthor(cmd.Context(), c)
-	if err != nil {
-		return nil, err
-	}
-	institution, err := c.FindInstitution(cmd.Context(), signer.Reporter.String())
-	if err == nil && institution.Stage != risk.StageLive.String() {
-		err = problem.Errorf("profile: your institution is %s, but it must be live to close days", institution.Stage)
-	}
-	return signer, err
-}
-
-// addEmptyDays adds the days without payments that were given with --none.
-func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
-	for _, date := range o.emptyDays {
-		if _, err := time.Parse(time.DateOnly, date); err != nil {
-			return nil, cli.Usagef("none: %q is not a date like 2026-10-01", date)
-		}
-		index, exists := slices.BinarySearchFunc(days,
-			date, func(d figures.Day, date string) int { return strings.Compare(d.Date, date) })
-		if exists {
-			return nil, cli.Usagef("none: the files contain payments for %s; remove that date from --none", date)
-		}
-		days = slices.Insert(days, index, figures.Day{Date: date})
-	}
-	return days, nil
-}
-
-func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
-	settlement := &client.SettlementReader{Several: len(o.files) > 1}
-	var ok bool
-	settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency)))
-	if !ok {
+func (o *reportCloseOptions) newTotals(cmd *cobra.Command) (*usecase.DayTotals, error) {
+	files := usecase.DayFiles{Amounts: o.amounts, Rail: o.rail, AreSeveral: len(o.files) > 1}
+	if o.currency == "" {
 		return nil, cli.Usagef("currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
 	}
-	var err error
-	if settlement.Amounts, err = client.ParseAmountUnit(o.amounts); err != nil {
-		return nil, problem.Usage.Wrap(err)
+	if cmd.Flags().Changed("currency") {
+		files.Currency = o.currency
 	}
-	if o.rail != "" {
-		if settlement.Rail, err = figures.ParseRail(o.rail); err != nil {
-			return nil, problem.Usage.Wrap(err)
-		}
-	}
-	return settlement, nil
+	return usecase.NewDayTotals(files)
 }
 
-func (o *reportCloseOptions) addFile(cmd *cobra.Command, settlement *client.SettlementReader, path string) error {
+func (o *reportCloseOptions) addFile(cmd *cobra.Command, totals *usecase.DayTotals, path string) error {
 	file, _, _, err := cli.OpenInput(cmd, path)
 	if err != nil {
 		return err
@@ -294,7 +191,7 @@ func (o *reportCloseOptions) addFile(cmd *cobra.Command, settlement *client.Sett
 	if err != nil {
 		return err
 	}
-	err = settlement.ReadPayments(rows)
+	err = totals.AddPayments(path, rows)
 	cli.NoteSkippedRows(cmd, rows)
 	cli.NoteZone(cmd, nil, rows.AssumedZone())
 	return err
@@ -314,32 +211,41 @@ func (j *closedDaysJSON) print(w io.Writer) {
 	printRowFaults(w, j.Faults)
 	var rows []table.Row
 	for _, day := range j.Days {
-		state := cli.ClosedDayStates.PlainLabel(day.State)
-		if day.Version > 1 {
-			state += cli.Tr(", version %d", day.Version)
-		}
-		if day.State == "differs" || strings.HasSuffix(day.State, "corrected") {
-			state += cli.Tr(" (before: count %s, amount %s)", cli.FormatCount(int(day.Before)), sumsText(day.AmountsBefore))
-		}
-		if day.StoredWithoutWalletNames {
-			state += cli.Tr(" (closed without wallet names; --correct adds them)")
-		}
-		rows = append(rows, table.Row{day.Date, cli.FormatCount(int(day.Payments)), sumsText(day.Amounts), state})
+		rows = append(rows, table.Row{day.Date, cli.FormatCount(int(day.Payments)), sumsText(day.Amounts), dayStateText(day)})
 	}
 	if len(rows) > 0 {
 		cli.PrintTable(w, append(cli.Columns("day", "payments", "amount"), ""), rows)
 	}
-	cli.Printf(w, "{day totals}%s read", i18n.Count(j.Read, "row"))
+	counts := i18n.List{i18n.Textf("{day totals}%s read", i18n.Count(j.Read, "row"))}
 	if j.Duplicates > 0 {
-		cli.Printf(w, "{day totals}, %s left out", i18n.Count(j.Duplicates, "duplicate"))
+		counts = append(counts, i18n.Textf("{day totals}%s left out", i18n.Count(j.Duplicates, "duplicate")))
 	}
 	if j.Declined > 0 {
-		cli.Printf(w, "{day totals}, %s declined", cli.FormatCount(j.Declined))
+		counts = append(counts, i18n.Textf("{day totals}%s declined", cli.FormatCount(j.Declined)))
 	}
 	if j.Refunds > 0 {
-		cli.Printf(w, "{day totals}, %s left out", i18n.Count(j.Refunds, "refund"))
+		counts = append(counts, i18n.Textf("{day totals}%s left out", i18n.Count(j.Refunds, "refund")))
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintln(w, cli.Tr("%s", counts))
+}
+
+func dayStateText(day client.CloseDayResult) string {
+	state := versionedState(day.State, day.Version)
+	switch {
+	case slices.Contains([]string{"differs", "corrected", "would be corrected"}, day.State):
+		return cli.Tr("%s (before: count %s, amount %s)", state, cli.FormatCount(int(day.Before)), sumsText(day.AmountsBefore))
+	case day.StoredWithoutWalletNames:
+		return cli.Tr("%s (closed without wallet names; --correct adds them)", state)
+	}
+	return state
+}
+
+func versionedState(state string, version int) string {
+	label := cli.ClosedDayStates.PlainLabel(state)
+	if version > 1 {
+		return cli.Tr("{day totals}%s, version %d", label, version)
+	}
+	return label
 }
 
 func sumsText(sums []figures.Sum) string {
@@ -477,6 +383,10 @@ func newTableRow(cells []string) (row table.Row) {
 	return row
 }
 
-func newRowFault(file string, line int, err error) rowFaultJSON {
-	return rowFaultJSON{file, line, err.Error(), problem.ChineseAlone(err)}
+func newRowFaults(faults []usecase.DayFault) []rowFaultJSON {
+	out := []rowFaultJSON{}
+	for _, fault := range faults {
+		out = append(out, rowFaultJSON{fault.File, fault.Line, fault.Err.Error(), problem.ChineseAlone(fault.Err)})
+	}
+	return out
 }
