@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -180,6 +181,20 @@ func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
 	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier” is missing")
 }
 
+// withdrawingNode has a listing that the next command withdraws.
+type withdrawingNode struct {
+	*reportAcceptingNode
+	earlierCommands int
+}
+
+func (node *withdrawingNode) ListingsOf(context.Context, string, []*apiv1.AskedToken) ([]*apiv1.Listing, error) {
+	listing := currentListing()
+	if len(node.sentCommands) > node.earlierCommands {
+		listing.State = "withdrawn"
+	}
+	return []*apiv1.Listing{listing}, nil
+}
+
 func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{listings: []*apiv1.Listing{currentListing()}}}}
 	node.profile.Reporter = "0b"
@@ -199,7 +214,14 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	}
 	node.network = &apiv1.NetworkResponse{Protocol: client.UndoProtocol}
 	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
+	wantTexts(t, web.post(400, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn", "note", strings.Repeat("x", 513)), "at most 512 bytes")
+	node.listings[0].State = "disputed"
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "the lift concedes it", "That cannot be undone")
 	node.listings[0].State = "withdrawn"
+	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "has ended, or is another")
+	node.listings[0].State, node.listings[0].Reporter = "active", "0c"
+	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "has ended, or is another")
+	web = openConsole(t, &withdrawingNode{node, len(node.sentCommands)}, "")
 	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "/undo?range=")
 	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "this listing no longer exists")
 	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: the URL contains an invalid subject")

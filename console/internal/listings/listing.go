@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -93,7 +94,7 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	}
 	if leaf, err := strconv.ParseUint(pc.URL.Query().Get("lifted"), 10, 64); err == nil {
 		page.Confirmation = h.withdrawalMessage(pc, listing)
-		if listing.State == risk.Withdrawn.String() && h.canUndo(pc) {
+		if listing.State == risk.Withdrawn.String() && pc.URL.Query().Has("undo") {
 			page.UndoURL = web.UndoURL(leaf, leaf+1, "")
 		}
 	}
@@ -134,41 +135,12 @@ func (h *Handlers) withdrawalMessage(pc *web.Page, listing *apiv1.Listing) strin
 	case risk.Withdrawn.String():
 		return pc.Translate("Taken back: the listing is no longer in force at any institution.")
 	case risk.LiftedError.String():
-		text := pc.Translate("Taken back as an error: the listing is no longer in force at any institution.")
-		if weight, _ := h.ownReportWeight(pc); weight != "" {
-			text += pc.Translate(" The weight of your reports is now %s.", weight)
+		if weight, _ := usecase.ReportWeights(pc.Context(), h.Node, 0); weight != "" {
+			return pc.Translate("Taken back as an error: the listing is no longer in force at any institution. The weight of your reports is now %s.", weight)
 		}
-		return text
+		return pc.Translate("Taken back as an error: the listing is no longer in force at any institution.")
 	}
 	return ""
-}
-
-// ownReportWeight returns the weight that the network gives to this institution's reports, such as
-// "83.3%". It also returns what the weight would be after one more false report. Unknown values are
-// empty.
-func (h *Handlers) ownReportWeight(pc *web.Page) (current, afterFalseReport string) {
-	institutions, err := h.Node.Institutions(pc.Context())
-	ownReporter := h.Node.Profile().Reporter
-	index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == ownReporter })
-	if err != nil || index < 0 || institutions[index].Precision == 0 {
-		return "", ""
-	}
-	percent := func(perMille uint32) string { return strconv.FormatFloat(float64(perMille)/10, 'f', -1, 64) + "%" }
-	current = percent(institutions[index].Precision)
-	policy, err := h.Node.Policy(pc.Context())
-	if err != nil || policy.Trust == 0 {
-		return current, ""
-	}
-	precision := func(confirmedReports, falseReports uint64) uint32 {
-		return uint32(policy.Precision(risk.Reputation{Reported: confirmedReports + falseReports, Errors: falseReports}))
-	}
-	confirmedReports := institutions[index].Good
-	falseReports := institutions[index].Errors
-	// Older nodes omit the count of confirmed reports.
-	if precision(confirmedReports, falseReports) != institutions[index].Precision {
-		return current, ""
-	}
-	return current, percent(precision(confirmedReports-min(confirmedReports, 1), falseReports+1))
 }
 
 // OtherIdentifiers lists the kinds of the other identifiers that were reported together with this
@@ -203,15 +175,30 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 		ButtonText: pc.Translate("Extend it"), BackURL: h.NewListingRow(pc, listing, nil).URL}, formErr)
 }
 
-func (h *Handlers) extendListing(pc *web.Page) error {
-	err := h.actOnListing(pc, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
-		until, err := web.EndOfDay(pc.PostForm.Get("until"))
-		if err == nil {
-			_, err = client.Extend(ctx, sender, listing, until)
-		}
-		return err
-	})
+// readExtension plans the extension that the form asks for.
+func (h *Handlers) readExtension(pc *web.Page) (*usecase.ExtendListingPlan, *apiv1.Listing, error) {
+	listing, err := h.listingFromURL(pc)
 	if err != nil {
+		return nil, nil, err
+	}
+	until, err := web.EndOfDay(pc.PostForm.Get("until"))
+	if err != nil {
+		return nil, nil, err
+	}
+	extension, err := usecase.ExtendListing{Listing: listing, Until: until}.Plan(pc.Context(), h.Node)
+	return extension, listing, err
+}
+
+func (h *Handlers) extendListing(pc *web.Page) error {
+	extension, _, err := h.readExtension(pc)
+	if err != nil {
+		return err
+	}
+	author, err := pc.Author()
+	if err != nil {
+		return err
+	}
+	if err := extension.Apply(pc.Context(), author); err != nil {
 		return err
 	}
 	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pc.URL.Query()))
@@ -226,25 +213,25 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
+	withdrawal, err := usecase.Lift{Listing: listing, Reason: risk.LiftWithdrawn}.Plan(pc.Context(), h.Node)
+	if err != nil {
+		return err
+	}
+	mistake, err := usecase.Lift{Listing: listing, Reason: risk.LiftWrongReport}.Plan(pc.Context(), h.Node)
+	if err != nil {
+		return err
+	}
 	row := h.NewListingRow(pc, listing, nil)
 	texts := []string{pc.Translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+
 		row.Identifier), listing.Id, row.RiskType)}
-	if h.canUndo(pc) {
+	if withdrawal.CanUndo {
 		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. If you choose “the case is over”, you can restore the listing within 7 days; the next page says how. If you choose “it was a mistake”, you cannot restore it."))
 	} else {
 		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. That cannot be undone, but the subject can be reported again."))
 	}
-	weightText := pc.Translate("the weight of your reports falls")
-	if currentWeight, reducedWeight := h.ownReportWeight(pc); reducedWeight != "" {
-		weightText = pc.Translate("the weight of your reports falls from %s to about %s", currentWeight, reducedWeight)
-	} else if currentWeight != "" {
-		weightText = pc.Translate("the weight of your reports falls (currently %s)", currentWeight)
-	}
-	texts = append(texts, pc.Translate("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence. In addition, %s.", weightText),
+	texts = append(texts, pc.WarningLines(mistake.Warnings)...) // they include those of a withdrawal
+	texts = append(texts, pc.Translate("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence."),
 		pc.Translate("If you choose “the case is over” and later import a file that still names the subject, the subject is listed again."))
-	if otherIdentifiers := OtherIdentifiers(pc.Locale, listing); otherIdentifiers != "" {
-		texts = append(texts, pc.Translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
-	}
 	return pc.ShowConfirm(&web.ConfirmView{
 		Title:         "Take back a listing",
 		Texts:         texts,
@@ -254,46 +241,33 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 	}, formErr)
 }
 
-func liftReasons(l web.Locale) []web.Option {
-	return []web.Option{
-		{Value: "error", Text: l.Translate("Take it back: it was a mistake")},
-		{Value: "withdrawn", Text: l.Translate("Take it back: the case is over")},
+func liftReasons(l web.Locale) (options []web.Option) {
+	for _, reason := range []risk.LiftReason{risk.LiftWrongReport, risk.LiftWithdrawn} {
+		options = append(options, web.Option{Value: reason.String(), Text: liftReasonText(l, reason)})
 	}
+	return options
 }
 
-// canUndo reports whether the network's protocol supports undoing a withdrawal.
-func (h *Handlers) canUndo(pc *web.Page) bool {
-	network, err := h.Node.Network(pc.Context())
-	return err == nil && network.Protocol >= client.UndoProtocol
+func liftReasonText(l web.Locale, reason risk.LiftReason) string {
+	if reason == risk.LiftWrongReport {
+		return l.Translate("Take it back: it was a mistake")
+	}
+	return l.Translate("Take it back: the case is over")
+}
+
+// readLift plans the lift that the form asks for.
+func (h *Handlers) readLift(pc *web.Page) (*usecase.LiftPlan, error) {
+	listing, err := h.listingFromURL(pc)
+	if err != nil {
+		return nil, err
+	}
+	request := usecase.Lift{Listing: listing, Note: pc.PostForm.Get("note")}
+	request.Reason, _ = risk.ParseLiftReason(pc.PostForm.Get("reason")) // the plan refuses a missing one
+	return request.Plan(pc.Context(), h.Node)
 }
 
 func (h *Handlers) withdrawListing(pc *web.Page) error {
-	pageQuery := pc.URL.Query()
-	err := h.actOnListing(pc, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
-		reason, err := risk.ParseLiftReason(pc.PostForm.Get("reason"))
-		if err != nil {
-			return err
-		}
-		receipt, err := client.Lift(ctx, sender, reason, pc.PostForm.Get("note"), id)
-		pageQuery.Set("lifted", strconv.FormatUint(receipt.GetLeaf(), 10))
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pageQuery))
-}
-
-// actOnListing calls action with the listing identified by the request URL and a sender that signs
-// with the user's profile.
-func (h *Handlers) actOnListing(
-	pc *web.Page, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error,
-) error {
-	listing, err := h.listingFromURL(pc)
-	if err != nil {
-		return err
-	}
-	id, err := risk.ParseItemID(listing.Id)
+	lift, err := h.readLift(pc)
 	if err != nil {
 		return err
 	}
@@ -301,7 +275,16 @@ func (h *Handlers) actOnListing(
 	if err != nil {
 		return err
 	}
-	return action(pc.Context(), author, listing, id)
+	result, err := lift.Apply(pc.Context(), author, nil)
+	if err != nil {
+		return err
+	}
+	query := pc.URL.Query()
+	query.Set("lifted", strconv.FormatUint(result.FirstLeaf, 10))
+	if lift.CanUndo {
+		query.Set("undo", "yes")
+	}
+	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), query))
 }
 
 // ObjectionLink returns the URL of the form for objecting to the listings. It skips a listing if

@@ -2,12 +2,10 @@ package listings
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk"
 )
@@ -90,62 +88,41 @@ func (h *Handlers) planExceptionEnd(pc *web.Page) (*web.Plan, error) {
 	return plan, nil
 }
 
-// planOfListing begins a plan about the listing in the URL.
-func (h *Handlers) planOfListing(pc *web.Page) (*web.Plan, *apiv1.Listing, error) {
-	listing, err := h.listingFromURL(pc)
-	if err != nil {
-		return nil, nil, err
-	}
-	if !h.isOursAndCurrent(listing) {
-		return nil, nil, web.Errorf("listing: has ended, or is another institution's; choose one of your current listings")
-	}
-	plan := &web.Plan{}
+// planOfListing begins a plan about a listing.
+func planOfListing(pc *web.Page, listing *apiv1.Listing) (plan *web.Plan, err error) {
+	plan = &web.Plan{}
 	plan.Add(pc.Translate("Listing"), listing.Id+" · "+pc.RiskTypeName(listing.Code))
 	plan.Add(pc.Translate("Number of the case"), listing.Reference)
 	plan.Add(pc.Translate("Other identifiers of the same case"), OtherIdentifiers(pc.Locale, listing))
 	plan.Subject, err = web.ParseSubject(listingSubject(listing))
-	return plan, listing, err
+	return plan, err
 }
 
 func (h *Handlers) isOursAndCurrent(listing *apiv1.Listing) bool {
 	return listing.Reporter == h.Node.Profile().Reporter && !ListingHasEnded(listing)
 }
 
-// unsent is a [client.Sender] that lets a command be built, and so validated.
-type unsent struct{}
-
-func (unsent) Do(context.Context, risk.Params, []risk.Item, []risk.Body) (*apiv1.Receipt, error) {
-	return &apiv1.Receipt{}, nil
-}
-
 func (h *Handlers) planExtension(pc *web.Page) (*web.Plan, error) {
-	plan, listing, err := h.planOfListing(pc)
+	_, listing, err := h.readExtension(pc)
 	if err != nil {
 		return nil, err
 	}
-	until, err := web.EndOfDay(pc.PostForm.Get("until"))
-	if err != nil {
-		return nil, err
-	}
+	plan, err := planOfListing(pc, listing)
 	plan.Fields = []string{"until"}
 	plan.Add(pc.Translate("Listed until the end of"), pc.PostForm.Get("until"))
-	_, err = client.Extend(pc.Context(), unsent{}, listing, until)
 	return plan, err
 }
 
 func (h *Handlers) planLift(pc *web.Page) (*web.Plan, error) {
-	plan, _, err := h.planOfListing(pc)
+	lift, err := h.readLift(pc)
 	if err != nil {
 		return nil, err
 	}
-	reasons := liftReasons(pc.Locale)
-	chosen := slices.IndexFunc(reasons, func(o web.Option) bool { return o.Value == pc.PostForm.Get("reason") })
-	if chosen < 0 {
-		return nil, web.Errorf("reason: is missing; choose one")
-	}
+	plan, err := planOfListing(pc, lift.Listings[0])
 	plan.Fields, plan.Notes = []string{"reason"}, []string{"note"}
-	plan.Add(pc.Translate("The reason"), reasons[chosen].Text)
+	plan.Add(pc.Translate("The reason"), liftReasonText(pc.Locale, lift.Reason))
 	plan.Add(pc.Translate("Note"), pc.PostForm.Get("note"))
 	plan.Lines = []string{pc.Translate("The listing ends at all institutions.")}
-	return plan, nil
+	plan.Lines = append(plan.Lines, pc.WarningLines(slices.Concat(lift.Warnings, lift.Afterwards))...)
+	return plan, err
 }

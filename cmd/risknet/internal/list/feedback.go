@@ -80,7 +80,7 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 			resultCommand := &bulkListingChange{cmd, c, "result", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
 				return client.SendFinding(cmd.Context(), signer, result, part...)
 			}}
-			if changes, err = resultCommand.run(ids, false); err != nil {
+			if changes, err = resultCommand.run(ids); err != nil {
 				return err
 			}
 		}
@@ -88,7 +88,7 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 			actionCommand := &bulkListingChange{cmd, c, "action", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
 				return client.SendFeedback(cmd.Context(), signer, action, part...)
 			}}
-			if changes, err = actionCommand.run(ids, false); err != nil {
+			if changes, err = actionCommand.run(ids); err != nil {
 				return err
 			}
 		}

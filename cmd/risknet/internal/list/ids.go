@@ -10,7 +10,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,7 +20,7 @@ type changedListings struct {
 	changed, ended []string
 }
 
-// bulkListingChange applies a change, such as a lift or a suspension, to any number of listings.
+// bulkListingChange applies a change, such as a suspension, to any number of listings.
 // It calls send once per batch.
 type bulkListingChange struct {
 	cmd  *cobra.Command
@@ -31,21 +30,30 @@ type bulkListingChange struct {
 }
 
 // run applies the change to all ids. If there are several, it first verifies that they all exist.
-// With ownOnly, they must also belong to the caller, unless the caller is the hub (the network's
-// administrator). A listing that has already ended is an error only if it is the sole id.
-func (l *bulkListingChange) run(ids []risk.ListingID, ownOnly bool) (result changedListings, err error) {
+// A listing that has already ended is an error only if it is the sole id.
+func (l *bulkListingChange) run(ids []risk.ListingID) (changedListings, error) {
 	if len(ids) > 1 {
-		if err := l.verifyListings(ids, ownOnly); err != nil {
-			return result, err
+		_, err := l.c.LookupReporters(l.cmd.Context(), ids...)
+		if err != nil && !errors.Is(err, errors.ErrUnsupported) { // at an older node, sending reveals unknown listings
+			return changedListings{}, err
 		}
 	}
-	showProgress, stop := cli.StartProgress(l.cmd, l.verb, len(ids))
+	send := func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }
+	return trackListingChange(l.cmd, l.verb, ids, func(progress func(int)) (*client.ListingOutcomes, error) {
+		return client.SendInCommands(ids, risk.MaxItems, send, progress)
+	})
+}
+
+// trackListingChange shows the progress of a change to ids, and notes what it has left out.
+func trackListingChange(
+	cmd *cobra.Command, verb string, ids []risk.ListingID, apply func(progress func(int)) (*client.ListingOutcomes, error),
+) (result changedListings, err error) {
+	showProgress, stop := cli.StartProgress(cmd, verb, len(ids))
 	defer stop()
-	result.ListingOutcomes, err = client.SendInCommands(ids,
-		risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }, showProgress)
+	result.ListingOutcomes, err = apply(showProgress)
 	if err != nil {
 		if n := len(result.Outcomes); len(ids) > risk.MaxItems && n > 0 {
-			cli.Note(l.cmd, "%s of %s were sent before the interruption; run the command again to continue",
+			cli.Note(cmd, "%s of %s were sent before the interruption; run the command again to continue",
 				cli.FormatCount(n), i18n.Count(len(ids), "listing"))
 		}
 		return result, err
@@ -59,27 +67,9 @@ func (l *bulkListingChange) run(ids []risk.ListingID, ownOnly bool) (result chan
 		}
 	}
 	if len(result.ended) > 0 {
-		cli.Note(l.cmd, "already ended (%s): %s", cli.FormatCount(len(result.ended)), abbreviateIDList(result.ended))
+		cli.Note(cmd, "already ended (%s): %s", cli.FormatCount(len(result.ended)), abbreviateIDList(result.ended))
 	}
 	return result, nil
-}
-
-func (l *bulkListingChange) verifyListings(ids []risk.ListingID, ownOnly bool) error {
-	reporters, err := l.c.LookupReporters(l.cmd.Context(), ids...)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil // older node; sending will reveal unknown listings
-	}
-	if err != nil {
-		return err
-	}
-	ownReporter := l.c.Profile().Reporter
-	for i, reporter := range reporters {
-		if ownOnly && reporter != ownReporter && l.c.Profile().Role() != "hub" {
-			return problem.Errorf("listing %s: %s: the listing belongs to another institution, so only the hub may do this; nothing was sent",
-				ids[i], risk.NotPermitted)
-		}
-	}
-	return nil
 }
 
 const maxShownIDs = 20

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -67,129 +67,82 @@ cannot be restored, and the network refuses the same report from then on.
 	return cmd
 }
 
+func (o *liftOptions) readRequest(cmd *cobra.Command, args []string) (request usecase.Lift, err error) {
+	request = usecase.Lift{Alone: o.keepRestOfCase, Note: o.note}
+	if request.Reason, err = risk.ParseLiftReason(o.reason); err != nil {
+		return request, problem.Usage.Wrap(err)
+	}
+	if err := request.Validate(); err != nil {
+		return request, err
+	}
+	switch {
+	case o.kind == "":
+		request.IDs, err = o.listings.Read(cmd, args)
+	case len(args) != 1 || o.listings.File != "":
+		err = cli.Usagef("kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
+	default:
+		request.Identifier = args[0]
+		request.Kind, err = cli.ParseKind(o.kind)
+	}
+	return request, err
+}
+
 func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
-	reason, err := risk.ParseLiftReason(o.reason)
+	request, err := o.readRequest(cmd, args)
 	if err != nil {
-		return problem.Usage.Wrap(err)
-	}
-	if o.keepRestOfCase {
-		if reason == risk.LiftWrongReport {
-			return cli.Usagef("alone: --reason error always applies to the whole case; leave out --alone or --reason error")
-		}
-		reason = risk.LiftKeepingCase
-	}
-	var ids []risk.ListingID
-	if o.kind == "" {
-		if ids, err = o.listings.Read(cmd, args); err != nil {
-			return err
-		}
-	} else if len(args) != 1 || o.listings.File != "" {
-		return cli.Usagef("kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
+		return err
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		var listings []*apiv1.Listing
-		if o.kind != "" {
-			if listings, ids, err = findOwnListings(cmd, c, o.kind, args[0], signer.Reporter.String()); err != nil {
-				return err
-			}
-		}
-		if err := o.confirmLift(cmd, listings, ids, reason); err != nil {
-			return err
-		}
-		bulkLift := &bulkListingChange{cmd, c, "lift", func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
-			return client.Lift(cmd.Context(), signer, reason, o.note, batch...)
-		}}
-		result, err := bulkLift.run(ids, true)
+		plan, err := request.Plan(cmd.Context(), c)
 		if err != nil {
 			return err
 		}
-		out := liftedListingsJSON{Lifted: result.changed, Size: result.LedgerSize, Ended: result.ended}
-		if reason != risk.LiftWrongReport && len(out.Lifted) > 0 {
-			out.Undo = o.undoArgument(cmd, c, result.ListingOutcomes)
-			if reason == risk.LiftWithdrawn {
-				cli.Note(cmd, "if the subject is still in a list that you import, the next import will report it again; remove the subject from that list too")
-			}
+		shared.NoteWarnings(cmd, plan.Warnings)
+		if err := o.confirm(cmd, plan); err != nil {
+			return err
 		}
-		return cli.Emit(cmd, out, func(w io.Writer) {
-			if len(out.Lifted) > 0 {
-				cli.Printf(w, "{ids}lifted %s\n", abbreviateIDList(out.Lifted))
-			}
-			if out.Undo != "" {
-				cli.Printf(w, "to take this back: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
-			}
+		result, err := trackListingChange(cmd, "lift", plan.IDs, func(progress func(int)) (*client.ListingOutcomes, error) {
+			return plan.Apply(cmd.Context(), signer, progress)
 		})
+		if err != nil {
+			return err
+		}
+		return emitLift(cmd, plan, result)
 	})
 }
 
-// undoArgument returns the argument for `risknet list undo` that restores the listings. It returns
-// "" if the network's protocol lacks undo. It also returns "" if the hub (the network's
-// administrator) lifted listings by id, because those listings may belong to another institution.
-func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result *client.ListingOutcomes) string {
-	if o.kind == "" && c.Profile().Role() == "hub" {
-		return ""
+func emitLift(cmd *cobra.Command, plan *usecase.LiftPlan, result changedListings) error {
+	out := liftedListingsJSON{Lifted: result.changed, Size: result.LedgerSize, Ended: result.ended}
+	if len(out.Lifted) == 0 {
+		return cli.Emit(cmd, out, func(io.Writer) {})
 	}
-	if network, err := c.Network(cmd.Context()); err != nil || network.Protocol < client.UndoProtocol {
-		return ""
+	shared.NoteWarnings(cmd, plan.Afterwards)
+	if plan.CanUndo {
+		out.Undo = fmt.Sprintf("%d-%d", result.FirstLeaf, result.LedgerSize)
 	}
-	return fmt.Sprintf("%d-%d", result.FirstLeaf, result.LedgerSize)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "{ids}lifted %s\n", abbreviateIDList(out.Lifted))
+		if plan.CanUndo {
+			cli.Printf(w, "to take this back: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
+		}
+	})
 }
 
-// findOwnListings returns reporter's current listings for an identifier.
-func findOwnListings(
-	cmd *cobra.Command, c *client.Client, kindName, identifier, reporter string,
-) (ownListings []*apiv1.Listing, ids []risk.ListingID, err error) {
-	kind, err := cli.ParseKind(kindName)
-	if err != nil {
-		return nil, nil, err
-	}
-	listings, err := c.Listings(cmd.Context(), kind, identifier, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, l := range listings {
-		if l.Reporter != reporter || l.EndedAtMs != 0 || l.ExpiresAtMs <= wallclock.Now().UnixMilli() {
-			continue
-		}
-		id, err := risk.ParseItemID(l.Id)
-		if err != nil {
-			return nil, nil, err
-		}
-		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			cli.Note(cmd, "%s is a case with these identifiers: %s; all its listings will end, unless you add --alone",
-				l.Id, kindList(identifierKinds(shared.IdentifiersOf(l.Identifiers))))
-		}
-		ownListings = append(ownListings, l)
-		ids = append(ids, id)
-	}
-	if len(ids) == 0 {
-		return nil, nil, problem.Errorf("%s: your institution has no listing in force for this identifier; see list get", kind)
-	}
-	return ownListings, ids, nil
-}
-
-// maxUnconfirmedLifts is how many listings may be lifted (ended early) without confirmation.
-const maxUnconfirmedLifts = 20
-
-// confirmLift asks for confirmation if the command might end more listings than the user expects.
-// It asks only at a terminal. The listings argument is set only if the user specified an
-// identifier, such as a phone number, instead of listing ids.
-func (o *liftOptions) confirmLift(
-	cmd *cobra.Command, listings []*apiv1.Listing, ids []risk.ListingID, reason risk.LiftReason,
-) error {
-	if o.yes || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) ||
-		len(ids) <= maxUnconfirmedLifts && !areFromSeveralImports(listings) {
+// confirm asks only a person at a terminal.
+func (o *liftOptions) confirm(cmd *cobra.Command, plan *usecase.LiftPlan) error {
+	if o.yes || !plan.NeedsConfirmation || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) {
 		return nil
 	}
-	if w := cmd.ErrOrStderr(); len(listings) > 0 {
-		printListingsToLift(w, listings)
+	if w := cmd.ErrOrStderr(); len(plan.Listings) > 0 {
+		printListingsToLift(w, plan.Listings)
 	} else {
-		fmt.Fprintln(w, abbreviateIDList(listingIDTexts(ids)))
+		fmt.Fprintln(w, abbreviateIDList(listingIDTexts(plan.IDs)))
 	}
-	question := cli.Tr("End all %s?", cli.FormatCount(len(ids)))
-	if reason == risk.LiftWrongReport {
-		question = cli.Tr("End all %s as false reports? This cannot be undone.", cli.FormatCount(len(ids)))
+	count := cli.FormatCount(len(plan.IDs))
+	if plan.Reason == risk.LiftWrongReport {
+		return cli.Confirm(cmd, false, "End all %s as false reports? This cannot be undone.", count)
 	}
-	return cli.Confirm(cmd, false, "%s", question)
+	return cli.Confirm(cmd, false, "End all %s?", count)
 }
 
 func listingIDTexts(ids []risk.ListingID) (texts []string) {
@@ -199,23 +152,6 @@ func listingIDTexts(ids []risk.ListingID) (texts []string) {
 	return texts
 }
 
-// areFromSeveralImports reports whether the listings come from different lists, or were reported
-// more than risk.ImportPause apart. A long import that contains an identifier twice can cause a
-// false positive, which merely costs a prompt.
-func areFromSeveralImports(listings []*apiv1.Listing) bool {
-	for i, l := range listings {
-		for _, other := range listings[:i] {
-			timeBetween := time.Duration(l.ReportedAtMs-other.ReportedAtMs) * time.Millisecond
-			if listingSource(l) != listingSource(other) || timeBetween.Abs() > risk.ImportPause {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func listingSource(l *apiv1.Listing) string { return l.Origin + ":" + l.OriginRef }
-
 // printListingsToLift prints each listing with its date and source list, oldest first. The ledger does not
 // store the names of an institution's lists, so printListingsToLift numbers the lists instead.
 func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
@@ -223,7 +159,7 @@ func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
 	listings = slices.SortedFunc(slices.Values(listings), oldestFirst)
 	var sources []string
 	for _, l := range listings {
-		source := listingSource(l)
+		source := l.Origin + ":" + l.OriginRef
 		index := slices.Index(sources, source)
 		if index < 0 {
 			index = len(sources)

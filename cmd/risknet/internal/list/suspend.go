@@ -70,7 +70,7 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 				}
 				return receipt, err
 			}}
-			result, err := change.run(ids, false /* ownOnly */)
+			result, err := change.run(ids)
 			if err != nil {
 				return err
 			}
