@@ -123,7 +123,7 @@ func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, erro
 	}
 	c, err := newEvidenceVerifier(e, network)
 	if err != nil {
-		return nil, fmt.Errorf("evidence: %w", err)
+		return nil, problem.InField("evidence", err)
 	}
 	c.leaf = leaf
 	return c.verifyEvidence()
@@ -213,7 +213,7 @@ func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("promise: %w", err)
+		return nil, problem.InField("promise", err)
 	}
 	itself := false
 	var others []*risk.NodeRecord

@@ -89,7 +89,7 @@ func (l *Log) proveLeaf(ctx context.Context, checkpoint ledger.Checkpoint, index
 func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, since []byte) (*Growth, error) {
 	old, err := OpenSavedCheckpoint(since, l.verifier)
 	if err != nil {
-		return nil, fmt.Errorf("since: %w", err)
+		return nil, problem.InField("since", err)
 	}
 	if old.Size > checkpoint.Size {
 		return nil, problem.Errorf("since: the node has only %d leaves, but previously signed a checkpoint with %d; if the node does not catch up, its history was changed", checkpoint.Size, old.Size)
@@ -166,7 +166,7 @@ func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 	proven := &Proven{Checkpoint: checkpoint}
 	if p.Leaf != nil {
 		if err := proven.verifyLeaf(p.Leaf); err != nil {
-			return nil, fmt.Errorf("proof: %w", err)
+			return nil, problem.InField("proof", err)
 		}
 	}
 	if p.Since != nil {

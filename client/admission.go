@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -52,7 +51,7 @@ func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error
 	}
 	command, err := risk.DecodeCommand(app.Header)
 	if err != nil {
-		return nil, nil, fmt.Errorf("application: %w", err)
+		return nil, nil, problem.InField("application", err)
 	}
 	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok || params.Reporter.String() != app.Reporter {

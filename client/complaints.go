@@ -338,7 +338,7 @@ func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 func NewDocumentInfo(name string, content io.Reader, holder string) (DocumentInfo, error) {
 	hash := sha256.New()
 	if _, err := io.Copy(hash, content); err != nil {
-		return DocumentInfo{}, fmt.Errorf("paper: %w", err)
+		return DocumentInfo{}, problem.InField("paper", err)
 	}
 	return DocumentInfo{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
 }

@@ -526,6 +526,9 @@ type SentBeforeError struct{ Receipt *apiv1.Receipt }
 
 func (e *SentBeforeError) Error() string { return e.message().Error() }
 
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *SentBeforeError) ProblemField() string { return problem.FieldOf(e.message()) }
+
 // Chinese is like Error, but in Chinese.
 func (e *SentBeforeError) Chinese() string { return problem.Chinese(e.message()) }
 

@@ -84,6 +84,17 @@ func (e *CallError) ProblemParts() problem.Parts {
 	return parts
 }
 
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *CallError) ProblemField() string {
+	if text := certificateErrorText(e.Status.Message()); text != "" && e.Status.Code() == codes.Unavailable {
+		return problem.FieldOf(findHandshakeError(text))
+	}
+	if err := e.explainSilence(); err != nil {
+		return problem.FieldOf(err)
+	}
+	return rpcerror.Parts(e.Status).Field
+}
+
 // Temporary reports whether the same call may succeed later, or at another node.
 func (e *CallError) Temporary() bool { return retryable(e) }
 
@@ -131,6 +142,12 @@ func (e *RefusedError) Chinese() string {
 func (e *RefusedError) ProblemParts() problem.Parts {
 	return problem.PartsOf(refusalHint(e.Receipt.Result))
 }
+
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *LifetimeError) ProblemField() string { return problem.FieldOf(e.message()) }
+
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *UnreadableLinesError) ProblemField() string { return problem.FieldOf(e.message()) }
 
 // refusalHints has an explanation for each kind of refusal. It is used when the node sends no
 // explanation of its own.

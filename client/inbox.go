@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"google.golang.org/grpc"
@@ -196,7 +195,7 @@ func (c *Client) watch(
 			return watched, problem.Errorf("watch: only %d of %d subjects are watched; submit the whole list again: %w", watched, total, err)
 		}
 		if err != nil {
-			return watched, fmt.Errorf("watch: %w", err)
+			return watched, problem.InField("watch", err)
 		}
 		watched = out.Watched
 	}

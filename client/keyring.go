@@ -248,6 +248,8 @@ type invalidFieldError struct{ refusal *risk.Error }
 
 func (e *invalidFieldError) Error() string { return e.refusal.Field + ": " + e.refusal.Text }
 
+func (e *invalidFieldError) ProblemField() string { return e.refusal.Field }
+
 // Chinese returns the refusal's Chinese text, or else the generic text for that kind of refusal.
 func (e *invalidFieldError) Chinese() string {
 	return cmp.Or(e.refusal.Chinese(), problem.Chinese(refusalHints[e.refusal.Kind]))

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -204,7 +203,7 @@ func (c *Client) prepareHoldRequest(
 	}
 	merchant, err := c.hashSubject(ctx, risk.KindMerchant.String(), in.Merchant)
 	if err != nil {
-		return nil, fmt.Errorf("merchant: %w", err)
+		return nil, problem.InField("merchant", err)
 	}
 	out.Merchant, out.MerchantTokens = "", merchant.Tokens
 	return out, nil

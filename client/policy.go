@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"slices"
 
@@ -95,7 +94,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	}
 	given, err := settings.Keys(text)
 	if err != nil {
-		return nil, fmt.Errorf("policy: %w", err)
+		return nil, problem.InField("policy", err)
 	}
 	for _, name := range policyFields {
 		if !slices.Contains(given, name) {
@@ -117,7 +116,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	for name, share := range t.Kinds {
 		kind, err := risk.ParseKind(name)
 		if err != nil {
-			return nil, fmt.Errorf("kinds: %w", err)
+			return nil, problem.InField("kinds", err)
 		}
 		p.Kinds[kind] = share
 	}

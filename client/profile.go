@@ -143,7 +143,7 @@ func (p *Profile) Signers() (risk.ID, []ed25519.PrivateKey, error) {
 	}
 	reporter, err := risk.ParseID(p.Reporter)
 	if err != nil {
-		return risk.ID{}, nil, fmt.Errorf("profile: reporter: %w", err)
+		return risk.ID{}, nil, problem.InField("profile", problem.InField("reporter", err))
 	}
 	keys, keyErrors := p.signingKeys()
 	if len(keys) == 0 {

@@ -21,6 +21,9 @@ type AmbiguousTypeError struct{ Code uint16 }
 
 func (e *AmbiguousTypeError) Error() string { return e.message().Error() }
 
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *AmbiguousTypeError) ProblemField() string { return problem.FieldOf(e.message()) }
+
 func (e *AmbiguousTypeError) message() error {
 	merchant, _ := risk.RiskTypeOf(e.Code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + e.Code)

@@ -199,11 +199,11 @@ func publicSealingKey(file string) ([]byte, error) {
 func addKeyToProfile(path, keyFile string) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
-		return fmt.Errorf("profile: %w", err)
+		return problem.InField("profile", err)
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("profile: %w", err)
+		return problem.InField("profile", err)
 	}
 	newText, err := withSealingKey(text, keyFile)
 	if err != nil {
@@ -231,7 +231,7 @@ func withSealingKey(text []byte, keyFile string) ([]byte, error) {
 	before := &Profile{}
 	after := &Profile{}
 	if err := settings.Decode(text, before); err != nil {
-		return nil, fmt.Errorf("profile: %w", err)
+		return nil, problem.InField("profile", err)
 	}
 	name := "'" + strings.ReplaceAll(keyFile, "'", "''") + "'"
 	lineEnd := "\n"

@@ -48,6 +48,9 @@ type ShrunkError struct {
 
 func (e *ShrunkError) Error() string { return e.message().Error() }
 
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *ShrunkError) ProblemField() string { return problem.FieldOf(e.message()) }
+
 // Chinese is like Error, but in Chinese.
 func (e *ShrunkError) Chinese() string { return problem.Chinese(e.message()) }
 
@@ -97,7 +100,7 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	}
 	found, err := run.compare(ctx)
 	if err != nil {
-		return fmt.Errorf("sync: %w", err)
+		return problem.InField("sync", err)
 	}
 	if err := run.liftReplaced(ctx, found.replacedByCopy); err != nil {
 		return err
@@ -285,7 +288,7 @@ func (run *importRun) liftWithReason(
 			items, bodies := liftItems(reason, note, batch)
 			receipt, err := sendItems(groupCtx, run.To, items, bodies)
 			if err != nil {
-				return fmt.Errorf("lift: %w", err)
+				return problem.InField("lift", err)
 			}
 			return run.countLifted(batch, receipt, reportProgress)
 		})

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -97,6 +97,9 @@ type NothingChangedError struct {
 // Error describes the range. The messages call From and To ledger sizes, because they equal the
 // size of the ledger before and after the changes.
 func (e *NothingChangedError) Error() string { return e.message().Error() }
+
+// ProblemField returns the field that the error is about. It is for this module's use.
+func (e *NothingChangedError) ProblemField() string { return problem.FieldOf(e.message()) }
 
 // Chinese is like Error, but in Chinese.
 func (e *NothingChangedError) Chinese() string { return problem.Chinese(e.message()) }
@@ -209,7 +212,7 @@ func rewordListChangesError(err error) error {
 		return problem.Errorf("endpoint: the node at %s runs an older release and cannot list an import's changes; %s",
 			callErr.Address, updateOrAskAnother)
 	case ok && callErr.Status.Code() == codes.OutOfRange:
-		return problem.Errorf("{beyond the ledger}range: %s", strings.TrimPrefix(callErr.Status.Message(), "to: "))
+		return problem.Errorf("{beyond the ledger}range: %s", rpcerror.Fault(callErr))
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package fields
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -140,7 +139,7 @@ func setAmount[M any](field func(M) *int64, currency func(M) string) func(M, str
 func Amount(name, text, currency string) (int64, error) {
 	minor, err := client.Money(text, currency)
 	if err != nil && problem.FieldOf(err) != "currency" {
-		err = fmt.Errorf("%s: %w", name, err)
+		err = problem.InField(name, err)
 	}
 	return minor, err
 }

@@ -2,7 +2,6 @@ package listfile
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -128,14 +127,14 @@ func (f FieldName) Chinese() string {
 func AddFieldName(field string, err error) error {
 	label := FieldName(field)
 	chinese := problem.Chinese(err)
-	hasName := strings.HasPrefix(err.Error(), field+": ")
+	hasName := problem.FieldOf(err) == field
 	switch {
 	case hasName && (chinese == "" || strings.HasPrefix(chinese, label.Chinese()+"：")):
 		return err
 	case hasName:
 		return problem.Errorf("{label}%[2]w", label, err)
 	case chinese == "":
-		return fmt.Errorf("%s: %w", field, err)
+		return problem.InField(field, err)
 	}
 	return problem.Errorf("{label}%s: %w", label, err)
 }

@@ -20,7 +20,6 @@ import (
 	"crypto/hpke"
 	"crypto/rand"
 	"encoding/binary"
-	"fmt"
 	"math/big"
 
 	"github.com/risknet/risknet/internal/problem"
@@ -134,7 +133,7 @@ func wrapAll(key []byte, readers [][]byte) ([][]byte, error) {
 			return nil, errInvalidKey
 		}
 		if wraps[i], err = hpke.Seal(public, kdf, aead, hpkeInfo, key); err != nil {
-			return nil, fmt.Errorf("words: %w", err)
+			return nil, problem.InField("words", err)
 		}
 	}
 	for i := len(wraps) - 1; i > 0; i-- {

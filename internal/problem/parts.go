@@ -2,7 +2,6 @@ package problem
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 
 	"github.com/risknet/risknet/internal/i18n"
@@ -10,9 +9,10 @@ import (
 
 // Parts holds the kind, field and remedies of an error. They cross gRPC and JSON as one detail.
 type Parts struct {
-	Kind     Kind
-	Field    string
-	Remedies []Wordings
+	Kind       Kind
+	Field      string
+	MoreFields []string // of the errors that are joined to the first
+	Remedies   []Wordings
 }
 
 // Wordings is a remedy for both front ends, in both languages.
@@ -24,6 +24,7 @@ type Remote interface{ ProblemParts() Parts }
 // PartsOf returns the outermost kind and field of an error, and all its remedies.
 func PartsOf(err error) (parts Parts) {
 	parts.Field = FieldOf(err)
+	parts.MoreFields = moreFields(err)
 	walk(err, func(err error) {
 		var inner Parts
 		switch err := err.(type) {
@@ -61,48 +62,6 @@ func causesOf(err error) []error {
 		return []error{cause}
 	}
 	return nil
-}
-
-// fieldName matches the name of a field or flag, such as payment.currency or subjects[2].kind.
-var fieldName = regexp.MustCompile(`^[a-z][a-z0-9_-]*(\[\d+\])?(\.[a-z][a-z0-9_]*(\[\d+\])?)*$`)
-
-// FieldOf returns the field that an error is about, or "". Errors of all releases begin with their
-// field, and scripts rely on that.
-func FieldOf(err error) string {
-	if err == nil {
-		return ""
-	}
-	field, _, hasField := strings.Cut(err.Error(), ": ")
-	if !hasField || !fieldName.MatchString(field) {
-		return ""
-	}
-	return field
-}
-
-// Rename says that a field has another name for this user, such as the flag that its value came from.
-// It leaves errors about other fields as they are.
-func Rename(err error, field, name string) error {
-	if err == nil {
-		return nil
-	}
-	return &renamed{err, field, name}
-}
-
-type renamed struct {
-	cause       error
-	field, name string
-}
-
-func (e *renamed) Unwrap() error { return e.cause }
-
-func (e *renamed) Error() string {
-	lines := strings.Split(e.cause.Error(), "\n") // one for each joined error
-	for i, line := range lines {
-		if rest, isAboutField := strings.CutPrefix(line, e.field+": "); isAboutField {
-			lines[i] = e.name + ": " + rest
-		}
-	}
-	return strings.Join(lines, "\n")
 }
 
 // Advice is a remedy that each front end words for its own user. It is an argument of [Errorf].

@@ -28,9 +28,10 @@ const (
 	NotNow     Kind = "NOT_NOW"  // the same request may succeed later, or at another node
 )
 
-// Error is an error with a kind, and with a text in both languages.
+// Error is an error with a kind and a field, and with a text in both languages.
 type Error struct {
 	kind    Kind
+	field   string
 	key     i18n.Key
 	args    []any
 	english error // from fmt.Errorf; it has the causes
@@ -38,11 +39,15 @@ type Error struct {
 
 // Errorf is like [fmt.Errorf], but the catalogue translates the format. Arguments that have a
 // Chinese text appear with it in the translation. The format may have a context; see [i18n.Textf].
+//
+// The field of the error is the name before the first colon of the format, which may have verbs:
+// "subjects[%d].kind: …". A format that begins with another error takes the field of that error.
 func Errorf(format string, args ...any) error { return Other.Errorf(format, args...) }
 
 // Errorf is like the function [Errorf], but gives the error a kind.
 func (k Kind) Errorf(format string, args ...any) error {
-	return &Error{kind: k, key: i18n.KeyOf(format), args: args, english: fmt.Errorf(format, args...)}
+	key := i18n.KeyOf(format)
+	return &Error{kind: k, field: fieldOfFormat(key.English, args), key: key, args: args, english: fmt.Errorf(format, args...)}
 }
 
 // Wrap gives an error a kind, and leaves its texts as they are.
@@ -56,6 +61,9 @@ func (e *Error) Error() string {
 }
 
 func (e *Error) Unwrap() error { return e.english }
+
+// ProblemField implements [Fielded].
+func (e *Error) ProblemField() string { return e.field }
 
 // Chinese returns the Chinese text, or "" if the catalogue lacks it.
 func (e *Error) Chinese() string {

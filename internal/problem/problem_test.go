@@ -37,15 +37,12 @@ func TestErrorHasBothLanguages(t *testing.T) {
 
 func TestCausesKindAndFieldAreFound(t *testing.T) {
 	inner := WrongState.Errorf("id: is closed: %w", errors.Join(errNoReason, io.EOF))
-	err := fmt.Errorf("orders[2].id: %w", Errorf("%w", inner))
+	err := InField("orders[2].id", Errorf("%w", inner))
 	if !errors.Is(err, errNoReason) || !errors.Is(err, io.EOF) || errors.Is(err, io.ErrNoProgress) {
 		t.Error("errors.Is does not find the causes")
 	}
 	if KindOf(err) != WrongState || KindOf(Usage.Wrap(err)) != Usage || FieldOf(err) != "orders[2].id" {
 		t.Errorf("got %+v", PartsOf(err))
-	}
-	if got := FieldOf(errors.New("this node cannot: it is late")); got != "" {
-		t.Errorf("got the field %q", got)
 	}
 }
 
@@ -57,5 +54,39 @@ func TestEachFrontEndWordsTheRemedy(t *testing.T) {
 	}
 	if got := ForConsole(err.Error(), err); got != "a.csv: column: is missing; enter sum=amount under Columns" {
 		t.Errorf("the console says %q", got)
+	}
+}
+
+func TestFieldIsAValue(t *testing.T) {
+	for name, c := range map[string]struct {
+		err  error
+		want string
+	}{
+		"the format's prefix":       {errNoReason, "reason"},
+		"a prefix with a verb":      {Errorf("{some context}orders[%d].id: %s", 2, "is closed"), "orders[2].id"},
+		"a sentence":                {Errorf("this node cannot: it is late"), ""},
+		"an argument with a colon":  {Errorf("%s", "reason: typed by a user"), ""},
+		"a text without a value":    {errors.New("reason: is missing"), ""},
+		"a cause at the beginning":  {Errorf("%[2]w; see %[1]s", "the help", errNoReason), "reason"},
+		"a cause behind a file":     {fmt.Errorf("a.csv: %w", errNoReason), ""},
+		"the first of joined ones":  {errors.Join(errNoReason, InField("id", io.EOF)), "reason"},
+		"a field with another name": {Rename(errNoReason, "reason", "why"), "why"},
+		"no error":                  {nil, ""},
+	} {
+		if got := FieldOf(c.err); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestLabelsReplaceOnlyTheirFields(t *testing.T) {
+	err := errors.Join(errNoReason, InField("file", io.EOF), errors.New("note: typed by a user"))
+	labels := map[string]string{}
+	for _, field := range FieldsOf(err) {
+		labels[field] = "The " + field
+	}
+	want := "“The reason” is missing; choose one\n“The file”: EOF\nnote: typed by a user"
+	if got := WithLabels(err.Error(), labels, false); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

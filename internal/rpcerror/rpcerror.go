@@ -2,7 +2,7 @@
 package rpcerror
 
 import (
-	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -55,6 +55,8 @@ func (e *statusError) GRPCStatus() *status.Status { return status.Convert(e.erro
 
 func (e *statusError) Unwrap() error { return e.cause }
 
+func (e *statusError) ProblemField() string { return problem.FieldOf(e.cause) }
+
 const domain = "risknet"
 
 // wordingsByKey maps the keys of the detail's metadata to the wordings of the remedy with an index.
@@ -69,15 +71,20 @@ func wordingsByKey(index int, remedy *problem.Wordings) map[string]*string {
 }
 
 // Detail returns the kind, field and remedies of an error as a detail. It returns nil for an error
-// without a kind.
+// without a kind, unless the detail is needed for a field. An InvalidArgument has its first field in a
+// google.rpc.BadRequest.
 func Detail(err error) *errdetails.ErrorInfo {
 	parts := problem.PartsOf(err)
-	if parts.Kind == problem.Other {
+	needsField := parts.Field != "" && status.Code(err) != codes.InvalidArgument
+	if parts.Kind == problem.Other && !needsField && len(parts.MoreFields) == 0 {
 		return nil
 	}
 	detail := &errdetails.ErrorInfo{Domain: domain, Reason: string(parts.Kind), Metadata: map[string]string{}}
 	if field := Field(err); field != "" {
 		detail.Metadata["field"] = field
+	}
+	if len(parts.MoreFields) > 0 {
+		detail.Metadata["more_fields"] = strings.Join(parts.MoreFields, " ")
 	}
 	for i := range parts.Remedies {
 		for key, wording := range wordingsByKey(i, &parts.Remedies[i]) {
@@ -87,26 +94,39 @@ func Detail(err error) *errdetails.ErrorInfo {
 	return detail
 }
 
-// Parts reads the detail of [Detail]. Nodes of earlier releases send none.
+// Parts returns the kind, fields and remedies that a node has sent with an error.
 func Parts(st *status.Status) (parts problem.Parts) {
+	var violations []*errdetails.BadRequest_FieldViolation
 	for _, detail := range st.Details() {
-		info, isInfo := detail.(*errdetails.ErrorInfo)
-		if !isInfo || info.Domain != domain {
-			continue
-		}
-		parts = problem.Parts{Kind: problem.Kind(info.Reason), Field: info.Metadata["field"]}
-		for i := 0; ; i++ {
-			var remedy problem.Wordings
-			for key, wording := range wordingsByKey(i, &remedy) {
-				*wording = info.Metadata[key]
+		switch detail := detail.(type) {
+		case *errdetails.BadRequest:
+			violations = detail.FieldViolations
+		case *errdetails.ErrorInfo:
+			if detail.Domain == domain {
+				parts = partsOfDetail(detail)
 			}
-			if remedy.CommandLine == "" || remedy.CommandLineChinese == "" {
-				break
-			}
-			parts.Remedies = append(parts.Remedies, remedy)
 		}
 	}
-	return parts
+	if parts.Field == "" && len(violations) > 0 {
+		parts.Field = violations[0].Field
+	}
+	return withFieldsOfMessage(parts, st.Message())
+}
+
+// partsOfDetail reads the detail of [Detail].
+func partsOfDetail(info *errdetails.ErrorInfo) problem.Parts {
+	parts := problem.Parts{Kind: problem.Kind(info.Reason), Field: info.Metadata["field"]}
+	parts.MoreFields = slices.Collect(strings.FieldsSeq(info.Metadata["more_fields"]))
+	for i := 0; ; i++ {
+		var remedy problem.Wordings
+		for key, wording := range wordingsByKey(i, &remedy) {
+			*wording = info.Metadata[key]
+		}
+		if remedy.CommandLine == "" || remedy.CommandLineChinese == "" {
+			return parts
+		}
+		parts.Remedies = append(parts.Remedies, remedy)
+	}
 }
 
 // Chinese returns the Chinese text that a node has sent with an error, or "".
@@ -119,5 +139,15 @@ func Chinese(st *status.Status) string {
 	return ""
 }
 
-// Field returns the field that the message of a status error is about, or "".
-func Field(err error) string { return problem.FieldOf(errors.New(status.Convert(err).Message())) }
+// Field returns the field that a status error is about, or "".
+func Field(err error) string {
+	if field := problem.FieldOf(err); field != "" {
+		return field
+	}
+	return Parts(status.Convert(err)).Field
+}
+
+// Fault returns the message of a status error without its field.
+func Fault(err error) string {
+	return withoutField(status.Convert(err).Message(), Field(err))
+}

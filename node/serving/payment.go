@@ -2,7 +2,6 @@ package serving
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +21,7 @@ func (e *fieldError) Error() string { return e.err.Error() }
 func (e *fieldError) Unwrap() error { return e.err }
 
 func newFieldError(field, english string, args ...any) error {
-	return &fieldError{field, fmt.Errorf("%s: %w", field, problem.Errorf(english, args...))}
+	return &fieldError{field, problem.InField(field, problem.Errorf(english, args...))}
 }
 
 // decodeRequest decodes a request and validates its payment. It counts invalid fields in the

@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"strings"
-
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -16,8 +14,8 @@ import (
 func Refuse(code codes.Code, cause error) error { return rpcerror.WithCode(code, cause) }
 
 // AddErrorDetails attaches gRPC details to err. An InvalidArgument error about a field gets a
-// google.rpc.BadRequest. An error with a kind gets a google.rpc.ErrorInfo. An error with a Chinese text
-// gets a google.rpc.LocalizedMessage, as its last detail.
+// google.rpc.BadRequest. An error with a kind or other fields gets a google.rpc.ErrorInfo. An error with a
+// Chinese text gets a google.rpc.LocalizedMessage, as its last detail.
 func AddErrorDetails(err error) error {
 	if err == nil {
 		return nil
@@ -25,7 +23,7 @@ func AddErrorDetails(err error) error {
 	st, details := status.Convert(err), []protoadapt.MessageV1(nil)
 	field := rpcerror.Field(err)
 	if st.Code() == codes.InvalidArgument && field != "" && len(st.Proto().GetDetails()) == 0 {
-		violation := &errdetails.BadRequest_FieldViolation{Field: field, Description: strings.TrimPrefix(st.Message(), field+": ")}
+		violation := &errdetails.BadRequest_FieldViolation{Field: field, Description: rpcerror.Fault(err)}
 		details = append(details, &errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{violation}})
 	}
 	if info := rpcerror.Detail(err); info != nil {

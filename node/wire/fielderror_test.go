@@ -104,3 +104,29 @@ func TestChineseTextIsTheLastDetail(t *testing.T) {
 		t.Error("an error without details was copied, or AddErrorDetails(nil) allocates")
 	}
 }
+
+func TestFieldsCrossWithoutTheMessage(t *testing.T) {
+	amount, reason := problem.Errorf("amount: must be more than 0"), problem.Errorf("reason: is missing; choose one")
+	for name, c := range map[string]struct {
+		sent error
+		more []string
+	}{
+		"an invalid argument": {sent: Refuse(codes.InvalidArgument, amount)},
+		"another code":        {sent: Refuse(codes.OutOfRange, amount)},
+		"a kind":              {sent: rpcerror.From(amount, problem.WrongState)},
+		"joined errors":       {Refuse(codes.InvalidArgument, errors.Join(amount, reason)), []string{"reason"}},
+	} {
+		received := status.Convert(AddErrorDetails(c.sent)).Proto()
+		received.Message = "reworded"
+		if got := rpcerror.Parts(status.FromProto(received)); got.Field != "amount" || !slices.Equal(got.MoreFields, c.more) {
+			t.Errorf("%s: got %+v, want the fields amount and %q", name, got, c.more)
+		}
+	}
+}
+
+func TestFieldsOfAnOlderNodeAreReadFromItsMessage(t *testing.T) {
+	got := rpcerror.Parts(status.New(codes.FailedPrecondition, "id: is closed\nuntil: is over"))
+	if got.Field != "id" || !slices.Equal(got.MoreFields, []string{"until"}) {
+		t.Errorf("got %+v, want the fields id and until", got)
+	}
+}

@@ -12,7 +12,7 @@ import (
 
 // explainAuditError explains an error from package audit, with a remedy.
 func explainAuditError(pc *web.Page, err error) *web.ErrorView {
-	return pc.WithLabels(auditErrorView(pc.Locale, err))
+	return pc.WithLabels(auditErrorView(pc.Locale, err), err)
 }
 
 func auditErrorView(l web.Locale, err error) *web.ErrorView {

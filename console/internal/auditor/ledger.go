@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -80,7 +81,7 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []web.Field,
 	var errs []error
 	addError := func(name string, err error) {
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", name, err))
+			errs = append(errs, problem.InField(name, err))
 		}
 	}
 	for i := range form {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"path/filepath"
@@ -58,7 +57,7 @@ func parseMoment(form []web.Field) (m moment, err error) {
 		return m, err
 	}
 	if m.AtMS, _, err = client.ParseLocalTime(timeText); err != nil {
-		err = fmt.Errorf("time: %w", err)
+		err = problem.InField("time", err)
 	} else if m.AtMS > wallclock.Now().UnixMilli() {
 		err = web.Errorf("time: this time is in the future; enter a past time")
 	}

@@ -270,7 +270,7 @@ func (r *verificationReport) saveEvidence(dir string, alarms []audit.Alarm) erro
 		}
 		name := fmt.Sprintf("evidence-%d-%d.json", r.BeganMS, i+1)
 		if err := os.WriteFile(filepath.Join(dir, name), alarm.Evidence, 0o600); err != nil {
-			return fmt.Errorf("evidence: %w", err)
+			return problem.InField("evidence", err)
 		}
 		r.Problems[first+i].Evidence = name
 	}

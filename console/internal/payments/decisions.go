@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -304,7 +304,7 @@ func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []web.F
 		}
 		millis, day, err := client.ParseLocalTime(f.Value)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
+			errs = append(errs, problem.InField(f.Name, err))
 			continue
 		}
 		t := time.UnixMilli(millis)

@@ -33,7 +33,7 @@ func IsPageError(err error) bool {
 }
 
 // ExplainError prepares err for display, and returns nil if err is nil.
-func (pc *Page) ExplainError(err error) *ErrorView { return pc.WithLabels(pc.ErrorView(err)) }
+func (pc *Page) ExplainError(err error) *ErrorView { return pc.WithLabels(pc.ErrorView(err), err) }
 
 // ErrorView is like ExplainError, but leaves the names of fields. A Chinese page shows an error in
 // Chinese alone if it has a Chinese text. Other errors stay in English, below a Chinese hint.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
 )
 
 // Labels has the label of a field in errors, by page and field. An entry applies to its page and the
@@ -58,48 +59,30 @@ func (pc *Page) fieldLabel(name string) string {
 	return pc.Translate(pc.Session.labelOnPage(strings.TrimPrefix(pc.URL.Path, "/"), name))
 }
 
-// WithLabels replaces the names of fields by their labels. English below a Chinese hint stays as it
-// is, for the user to quote.
-func (pc *Page) WithLabels(view *ErrorView) *ErrorView {
+// WithLabels shows the fields of err by their labels in its view. English below a Chinese hint stays as
+// it is, for the user to quote.
+func (pc *Page) WithLabels(view *ErrorView, err error) *ErrorView {
 	if view == nil {
 		return nil
 	}
+	labels := pc.labelsOf(err)
 	if pc.Chinese && view.Hint != "" {
-		return &ErrorView{Text: view.Text, Hint: pc.labelErrors(view.Hint)}
+		return &ErrorView{Text: view.Text, Hint: problem.WithLabels(view.Hint, labels, pc.Chinese)}
 	}
-	return &ErrorView{Text: pc.labelErrors(view.Text), Hint: view.Hint}
+	return &ErrorView{Text: problem.WithLabels(view.Text, labels, pc.Chinese), Hint: view.Hint}
 }
 
-// labelErrors labels each of the joined errors in text. English has one per line, and Chinese has
-// semicolons between them.
-func (pc *Page) labelErrors(text string) string {
-	var labelled strings.Builder
-	for line := range strings.Lines(text) {
-		for message := range strings.SplitAfterSeq(line, "；") {
-			labelled.WriteString(pc.labelError(message))
+// labelsOf returns the labels that this page has for the fields of an error.
+func (pc *Page) labelsOf(err error) map[string]string {
+	fields := slices.Concat(problem.FieldsOf(err), fieldsInText(err))
+	if refusal, isRefusal := errors.AsType[*risk.Error](err); isRefusal {
+		fields = append(fields, refusal.Field) // only its Chinese text begins with the field
+	}
+	labels := map[string]string{}
+	for _, field := range fields {
+		if label := pc.fieldLabel(field); label != "" {
+			labels[field] = label
 		}
 	}
-	return labelled.String()
-}
-
-// verbsAfterField make a sentence of a label and a message, as in “Amount” must be a number.
-var verbsAfterField = []string{"is", "are", "must", "has", "have", "needs"}
-
-func (pc *Page) labelError(message string) string {
-	name := problem.FieldOf(errors.New(strings.Replace(message, "：", ": ", 1)))
-	label := pc.fieldLabel(name)
-	if label == "" {
-		return message
-	}
-	rest, isEnglish := strings.CutPrefix(message, name+": ")
-	if !isEnglish {
-		return label + strings.TrimPrefix(message, name)
-	}
-	if pc.Chinese && ContainsChinese(rest) { // the console has put the field before a Chinese text
-		return label + "：" + rest
-	}
-	if firstWord, _, _ := strings.Cut(rest, " "); slices.Contains(verbsAfterField, firstWord) {
-		return "“" + label + "” " + rest
-	}
-	return "“" + label + "”: " + rest
+	return labels
 }

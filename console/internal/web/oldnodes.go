@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -201,4 +202,14 @@ func (l Locale) explainOldFieldErrors(text string) string {
 		}
 	}
 	return strings.Join(hints, "；")
+}
+
+// fieldsInText returns the fields of errors that have them only in their text, at the start of a line.
+func fieldsInText(err error) (fields []string) {
+	for line := range strings.Lines(err.Error()) {
+		if name, _, hasColon := strings.Cut(line, ": "); hasColon && problem.IsFieldName(name) {
+			fields = append(fields, name)
+		}
+	}
+	return fields
 }
