@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -69,6 +70,9 @@ type DamageError struct {
 	Key     Key
 	Err     error // nil if the Source returned incomplete or outdated listings
 }
+
+// AlarmKind returns the kind of the alarm. It is for this module's use.
+func (e *DamageError) AlarmKind() alarmkind.Kind { return alarmkind.ListingDamaged }
 
 func (e *DamageError) Error() string {
 	cause := "some of its records are missing"

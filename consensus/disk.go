@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // slowRun is the number of consecutive slow appends after which a leader hands over.
@@ -113,7 +114,7 @@ func (d *disk) hang(what string) {
 	defer d.mu.Unlock()
 	d.hanging++
 	d.stalls++
-	d.log.Error("the disk hangs: this server cuts its connections until it is back", "doing", what, "for", d.after)
+	d.log.alarm(alarmkind.DiskFailing, "the disk hangs: this server cuts its connections until it is back", "doing", what, "for", d.after)
 	d.gate.Cut() // with the lock held, so that the end of another write does not reconnect
 }
 
@@ -137,7 +138,7 @@ func (d *disk) lose(err error) error {
 	}
 	d.lost = err
 	d.mu.Unlock()
-	d.log.Error("the log cannot be written: this server stops taking part", "error", err)
+	d.log.alarm(alarmkind.DiskFailing, "the log cannot be written: this server stops taking part", "error", err)
 	d.gate.Cut()
 	return d.fail(err)
 }

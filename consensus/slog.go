@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // levelTrace is below slog's lowest named level, so raft's trace messages appear only if the log
@@ -51,15 +53,28 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	}
 	args = expandFormats(args)
 	if slogLevel > slog.LevelDebug {
-		allowed, skipped := l.repeats.allow(msg, args)
-		if !allowed {
+		var allowed bool
+		if args, allowed = l.limitRepeats(msg, args); !allowed {
 			return
-		}
-		if skipped > 0 {
-			args = append(args, "repeated", skipped)
 		}
 	}
 	l.output.Log(ctx, slogLevel, msg, args...)
+}
+
+// alarm is like Error, and raises an alarm of this kind.
+func (l *raftLogger) alarm(kind alarmkind.Kind, msg string, args ...any) {
+	if args, allowed := l.limitRepeats(msg, args); allowed {
+		kind.Log(l.output, slog.LevelError, msg, args...)
+	}
+}
+
+// limitRepeats reports whether a line may be logged, and adds how often it was skipped to its args.
+func (l *raftLogger) limitRepeats(msg string, args []any) ([]any, bool) {
+	allowed, skipped := l.repeats.allow(msg, args)
+	if skipped > 0 {
+		args = append(args, "repeated", skipped)
+	}
+	return args, allowed
 }
 
 // connectionErrors holds raft's log messages about failed incoming connections. A peer closes

@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/peerledger"
@@ -35,9 +36,8 @@ type aheadError struct {
 	since    time.Time // time of the first missing command
 }
 
-// errAheadOfNetwork means that this node has commands that the network lacks. Monitoring matches
-// its text.
-var errAheadOfNetwork = errors.New("this node holds more than the network")
+// errAheadOfNetwork means that this node has commands that the network lacks.
+var errAheadOfNetwork = alarmkind.Ahead.Errorf("this node holds more than the network")
 
 // Error returns the text of the alarm. The text includes the number of missing commands, and the
 // time of the first missing command.
@@ -45,6 +45,8 @@ func (e *aheadError) Error() string {
 	return fmt.Sprintf("%s, which lacks %d of this node's commands. The first missing command dates from %s. The network is running on an older state. This node keeps its data and answers checks as stale (see stale.advice). Stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again. Rejoining moves the data aside and lists the commands that your institution must resubmit",
 		errAheadOfNetwork, e.commands, e.since.UTC().Format(time.RFC3339))
 }
+
+func (e *aheadError) AlarmKind() alarmkind.Kind { return alarmkind.Ahead }
 
 // commonSize returns the length of the common prefix of two ledgers. If the local store lacks the
 // oldest entries, commonSize assumes that they match.
@@ -362,7 +364,7 @@ func (r *recovery) loadAheadAlarm() error {
 	if server != r.self.raftServerID() {
 		return removeIfExists(r.aheadOfNetworkFile()) // the node has been rebuilt since
 	}
-	alarmErr := errors.New(strings.TrimSpace(text))
+	alarmErr := alarmkind.Ahead.Errorf("%s", strings.TrimSpace(text))
 	r.aheadOfNetworkAlarm.Store(&alarmErr)
 	r.log.Error("alarm", "error", alarmErr)
 	return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
@@ -192,7 +193,7 @@ func (a *anchorDisk) measure(readFreeBytes func(string) (uint64, error)) error {
 // fullError returns an error if the disk has too little free space for the anchor.
 func (a *anchorDisk) fullError() error {
 	if freeBytes := a.free.Load(); freeBytes < a.minFree || a.hasFailed.Load() {
-		return fmt.Errorf("the disk of this node's anchor is full: %d bytes are free on the disk of %s, and %d are needed. Free some space; the node then resumes automatically", freeBytes, a.dir, a.minFree)
+		return alarmkind.DiskFull.Errorf("the disk of this node's anchor is full: %d bytes are free on the disk of %s, and %d are needed. Free some space; the node then resumes automatically", freeBytes, a.dir, a.minFree)
 	}
 	return nil
 }

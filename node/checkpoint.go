@@ -21,6 +21,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/peerledger"
@@ -266,7 +267,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 		case r.line != "" && r.node.Institution != c.creds.Identity.Institution:
 			head.cosignatures[r.node.Node] = cosignerLine{r.line, r.node.Institution, c.now()}
 		case r.conflict != nil && loadError(&c.recovery.aheadOfNetworkAlarm) == nil: // a node that is ahead has its own alarm
-			c.log.Error("alarm", "error", "another node has another root at this size: one of the two has diverged or is forged",
+			c.log.Error("alarm", "error", alarmkind.Forked.Errorf("another node has another root at this size: one of the two has diverged or is forged"),
 				"node", r.node.Name, "size", head.checkpoint.Size, "theirs", string(r.conflict), "ours", string(head.note))
 			if r.node.Suffrage == risk.Voter {
 				conflictingVoters++
@@ -274,7 +275,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 		}
 	}
 	if conflictingVoters > voters/2 {
-		c.markDiverged(fmt.Errorf("at size %d, this node's ledger has root %x, but most voters have a different root. This node is faulty: %s, and must be restarted so that it can be rebuilt from its peers", head.checkpoint.Size, head.checkpoint.Root, divergedMarker))
+		c.markDiverged(alarmkind.Diverged.Errorf("at size %d, this node's ledger has root %x, but most voters have a different root. This node is faulty: %s, and must be restarted so that it can be rebuilt from its peers", head.checkpoint.Size, head.checkpoint.Root, divergedMarker))
 		return c.newest.Load()
 	}
 	ownCosignature, err := c.cosignature(head.checkpoint)

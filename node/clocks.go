@@ -2,12 +2,12 @@ package node
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
@@ -133,9 +133,9 @@ func (c *clocks) compareWithLeader(leaderTime medianTime, requestedAt, answeredA
 	if offset < 0 {
 		relation = "behind"
 	}
-	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Synchronize it with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
+	err := alarmkind.Clock.Errorf("this node's clock is %s %s the other nodes'. Synchronize it with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
 	if leaderTime.clockCount == 2 {
-		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Synchronize both with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
+		err = alarmkind.Clock.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Synchronize both with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
 	}
 	// With only two clocks, there is no telling which one is wrong, and a new leader initially
 	// knows only two. So keep the offset found earlier with three or more clocks, unless the new
@@ -186,9 +186,9 @@ func (c *clocks) differingClock(now time.Time) (peerName string, offset time.Dur
 
 // twoClocksAlarm returns an alarm if only two clocks are known and they disagree. Without a third
 // clock, the node cannot tell which is wrong.
-func (c *clocks) twoClocksAlarm() []string {
+func (c *clocks) twoClocksAlarm() []error {
 	if text, differ := c.describeTwoClocks(); differ {
-		return []string{text.String()}
+		return []error{alarmkind.ClocksApart.Errorf("%s", text)}
 	}
 	return nil
 }

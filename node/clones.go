@@ -19,6 +19,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -138,32 +139,32 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s connects from the address %s, but does not answer at its recorded address, %s. The other nodes ignore it. If the node has moved, ask the hub to change its record (risknet node move --node %s)", record.Name, key.address, record.Raft, record.Name)
+		return alarmkind.Moved.Errorf("%s connects from the address %s, but does not answer at its recorded address, %s. The other nodes ignore it. If the node has moved, ask the hub to change its record (risknet node move --node %s)", record.Name, key.address, record.Raft, record.Name)
 	case resp.Raft == "" || resp.Raft == key.address:
 		return nil
 	}
-	return fmt.Errorf("%s runs twice: at %s (its recorded address) and at %s. One is a copy of the other. Stop the process at %s and delete its data and anchor directories. The other nodes ignore that process", record.Name, resp.Raft, key.address, key.address)
+	return alarmkind.RunsTwice.Errorf("%s runs twice: at %s (its recorded address) and at %s. One is a copy of the other. Stop the process at %s and delete its data and anchor directories. The other nodes ignore that process", record.Name, resp.Raft, key.address, key.address)
 }
 
 // alarms returns the recent alarms about cloned nodes. If a clone was detected both by its address
 // and by its process id, only the address alarm is returned.
-func (c *cloneDetector) alarms() (messages []string) {
+func (c *cloneDetector) alarms() (raised []error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	hasAddressAlarm := map[risk.ID]bool{}
 	for key, check := range c.addressChecks {
 		if check.isReported && !check.isAccepted && time.Since(check.lastMessageAt) < cloneAlarmDuration {
-			messages = append(messages, check.refusal.Error())
+			raised = append(raised, check.refusal)
 			node, _, _ := parseServerID(key.server) // cannot fail, because raft knows the server
 			hasAddressAlarm[node] = true
 		}
 	}
 	for node, history := range c.histories {
 		if history.isReported && !hasAddressAlarm[node] && time.Since(history.provenAt) < cloneAlarmDuration {
-			messages = append(messages, history.duplicateAlarm.Error())
+			raised = append(raised, history.duplicateAlarm)
 		}
 	}
-	return messages
+	return raised
 }
 
 // If a machine is cloned, two processes run as the same node. The clone may even appear under the
@@ -353,7 +354,7 @@ func runsTwiceError(record *risk.NodeRecord, recorded, second process, from net.
 	if err != nil {
 		host = from.String()
 	}
-	return fmt.Errorf("%s runs twice: one process (started at %s) answers at the recorded address %s, and another (started at %s) connects from %s. One is a copy of the other. Stop the process started at %s and delete its data and anchor directories. The other nodes ignore that process",
+	return alarmkind.RunsTwice.Errorf("%s runs twice: one process (started at %s) answers at the recorded address %s, and another (started at %s) connects from %s. One is a copy of the other. Stop the process started at %s and delete its data and anchor directories. The other nodes ignore that process",
 		record.Name, recorded.startTime(), record.API, second.startTime(), host, second.startTime())
 }
 

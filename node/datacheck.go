@@ -9,8 +9,10 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"log/slog"
 )
 
 // A node that starts from outdated data could contradict its earlier votes and acknowledgements.
@@ -33,6 +35,8 @@ type untrustedError struct {
 }
 
 func (e *untrustedError) Error() string { return "the data directory cannot be trusted: " + e.reason }
+
+func (e *untrustedError) AlarmKind() alarmkind.Kind { return alarmkind.DataInDoubt }
 
 // startPlan is the result of decideStart.
 type startPlan struct {
@@ -102,7 +106,7 @@ func (r *recovery) openIncarnation() error {
 		return newIncarnation(&r.cfg, r.self)
 	}
 	if plan.reason != "" {
-		r.log.Warn("this node is rebuilt from the other nodes", "because", plan.reason, "server", r.self.raftServerID())
+		alarmkind.NewLife.Log(r.log, slog.LevelWarn, "this node is rebuilt from the other nodes", "because", plan.reason, "server", r.self.raftServerID())
 		if err := r.setMayCreateNetwork(false); err != nil {
 			return err
 		}

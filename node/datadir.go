@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/losses"
@@ -58,7 +59,7 @@ func (d *dataDir) missingError() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Remount the volume and start the node, or start it with an empty directory to rebuild it from its peers", d.path)
+	return alarmkind.DataGone.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Remount the volume and start the node, or start it with an empty directory to rebuild it from its peers", d.path)
 }
 
 // missingDataGraceSeconds is how long a node keeps running without its data directory, counted while

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/env"
 )
@@ -73,7 +74,7 @@ func (d *disk) readOnlyReason() error {
 		return err
 	}
 	if freeBytes := d.lowFreeBytes.Load(); freeBytes > 0 {
-		return fmt.Errorf("the disk of this node is nearly full: %d bytes are free, and disk.reserve is %d. Free some space; the node then resumes automatically", freeBytes, d.reserve)
+		return alarmkind.DiskFull.Errorf("the disk of this node is nearly full: %d bytes are free, and disk.reserve is %d. Free some space; the node then resumes automatically", freeBytes, d.reserve)
 	}
 	return loadError(&d.descriptors.shortage)
 }

@@ -16,10 +16,12 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"log/slog"
 )
 
 // peerQueryTimeout is how long a starting node waits for its peers. A peer that does not respond in
@@ -159,7 +161,7 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 	}
 	evidence, err := r.queryPeers(ctx)
 	if err != nil {
-		r.log.Warn("an impossible answer of another node is ignored", "error", err)
+		alarmkind.PeerIgnored.Log(r.log, slog.LevelWarn, "an impossible answer of another node is ignored", "error", err)
 	}
 	for _, answer := range evidence {
 		if err := compareWithPeer(&answer, r.self, logEnd, size); err != nil {
@@ -257,7 +259,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 		} else if r.now().Sub(lastWarning) > 10*time.Second {
 			lastWarning = r.now()
 			// Log the required ledger size, the voters needed and found, and advice for the operator.
-			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLedgerSize, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
+			alarmkind.DataInDoubt.Log(r.log, slog.LevelWarn, "waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLedgerSize, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
 		}
 		if !env.Pause(ctx, wait) {
 			return cmp.Or(discardErr, fmt.Errorf("%w; failed to reach a majority of the other voters that have at least %d leaves; start those voters first; if they are lost too, %s", untrusted, untrusted.requiredLedgerSize, restoreAdvice))
@@ -288,7 +290,7 @@ func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity
 		number = max(number, seen.number)
 	}
 	r.self.Number = nextIncarnationNumber(number, r.now())
-	r.log.Warn("the other nodes have everything that this node had, so this node is rebuilt from the other nodes", "server", r.self.raftServerID())
+	alarmkind.NewLife.Log(r.log, slog.LevelWarn, "the other nodes have everything that this node had, so this node is rebuilt from the other nodes", "server", r.self.raftServerID())
 	if err := r.setMayCreateNetwork(false); err != nil {
 		return err
 	}

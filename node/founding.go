@@ -12,10 +12,12 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
+	"log/slog"
 )
 
 // FormatFounding encodes the commands that create a network as a founding file. Each command is
@@ -170,7 +172,7 @@ func (r *recovery) bootstrap(ctx context.Context, raft foundingRaft) error {
 // setWaitReason records why an empty node is waiting, and logs the reason if it has changed.
 func (r *recovery) setWaitReason(reason error) {
 	if before := r.founding.waitReason.Swap(&reason); before == nil || (*before).Error() != reason.Error() {
-		r.log.Warn(noNetworkPrefix + reason.Error())
+		alarmkind.NoNetwork.Log(r.log, slog.LevelWarn, noNetworkPrefix+reason.Error())
 	}
 }
 

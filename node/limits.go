@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/identity"
 )
 
@@ -36,7 +37,7 @@ func (d *descriptorReserve) start(count func() (open, limit int)) error {
 		return nil
 	}
 	if _, limit := count(); limit > 0 && limit < minDescriptors {
-		return fmt.Errorf("this node has too few file descriptors: the limit is %d; %s to 65536", limit, descriptorAdvice)
+		return alarmkind.Descriptors.Errorf("this node has too few file descriptors: the limit is %d; %s to 65536", limit, descriptorAdvice)
 	}
 	return nil
 }
@@ -69,7 +70,7 @@ func (d *descriptorReserve) measure() (maxConnections int) {
 		d.shortage.Store(nil)
 		return maxConnections
 	}
-	err := fmt.Errorf("this node has too few file descriptors: its files use %d of %d, and %d must stay free; %s",
+	err := alarmkind.Descriptors.Errorf("this node has too few file descriptors: its files use %d of %d, and %d must stay free; %s",
 		files, limit, reserve, descriptorAdvice)
 	d.shortage.Store(&err)
 	return maxConnections

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/statemachine"
 	"github.com/risknet/risknet/risk"
 )
@@ -23,7 +24,7 @@ const nodeStatusTimeout = 500 * time.Millisecond
 func (r *replication) wantedServers(ctx context.Context, nodes []*risk.NodeRecord) []consensus.Server {
 	want, clashes := serversFor(nodes, r.raft.Servers(), r.fetchIncarnationNumbers(ctx, nodes))
 	for _, record := range clashes {
-		r.log.Error("alarm", "error", "a node record has the raft address of another node and is ignored; the hub must correct the record", "node", record.Name, "raft", record.Raft)
+		r.log.Error("alarm", "error", alarmkind.AddressTwice.Errorf("a node record has the raft address of another node and is ignored; the hub must correct the record"), "node", record.Name, "raft", record.Raft)
 	}
 	return want
 }

@@ -32,7 +32,7 @@ func (n *Node) newMetrics() *metrics {
 	}, []string{"result"})
 	m.registry.MustRegister(m.submits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }},
-		alarms.NewMetric(n.log, n.allAlarms))
+		alarms.NewMetricOfKinds(n.log, n.allAlarms))
 	m.registerProgram(&n.base, n.Ready)
 	m.registerView(n.checker, n.institution)
 	m.registerRaft(n.replication, &n.features)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -21,10 +22,9 @@ import (
 // leader.
 
 var (
-	errTwoNetworks = errors.New("two networks run under one name")
-	// errLeaderUnconfirmed means that too few known voters confirm the other leader. Package alarms
-	// matches its exact text.
-	errLeaderUnconfirmed = errors.New("too few of the voters that this node knows confirm it")
+	errTwoNetworks = alarmkind.TwoNetworks.Errorf("two networks run under one name")
+	// errLeaderUnconfirmed means that too few known voters confirm the other leader.
+	errLeaderUnconfirmed = alarmkind.LeaderUnconfirmed.Errorf("too few of the voters that this node knows confirm it")
 )
 
 const (

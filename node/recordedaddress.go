@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -58,7 +59,7 @@ func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() 
 	return nil
 }
 
-var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; set reporter to the institution's reporting id (see `risknet institution list`) and restart the node")
+var errNoReporter = alarmkind.ReporterMissing.Errorf("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; set reporter to the institution's reporting id (see `risknet institution list`) and restart the node")
 
 // compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
 func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord, uptime time.Duration, ready func() error) error {
@@ -76,7 +77,7 @@ func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord
 	if len(mismatches) == 0 {
 		return nil
 	}
-	return fmt.Errorf("this node does not listen at the address in its record: %s; put the recorded address into node.yaml, or ask the hub to change the record: %s", strings.Join(mismatches, "; "), moveCommand)
+	return alarmkind.Misplaced.Errorf("this node does not listen at the address in its record: %s; put the recorded address into node.yaml, or ask the hub to change the record: %s", strings.Join(mismatches, "; "), moveCommand)
 }
 
 // dialableAddress converts a listen address into an address to suggest to the operator. A wildcard

@@ -1,12 +1,13 @@
 package node
 
 import (
-	"errors"
 	"log/slog"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // errRecordsCapped has no byte counts, because other members can read it.
-var errRecordsCapped = errors.New("the recorded checks have no more space: less than twice disk.reserve is free, " +
+var errRecordsCapped = alarmkind.RecordsCapped.Errorf("the recorded checks have no more space: less than twice disk.reserve is free, " +
 	"so new records replace the oldest. Free some space, or enlarge the disk")
 
 // recordsRecoveryDivisor ends the alarm only when another eighth of the reserve is free. Otherwise each removed

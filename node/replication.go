@@ -5,6 +5,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -76,11 +77,14 @@ func (r *replication) unfitToLead() error {
 }
 
 // alarms returns the replication problems that require an operator.
-func (r *replication) alarms() (messages []string) {
-	messages = r.cloneDetector.alarms()
-	if r.raft.Ready() {
-		messages = append(messages, r.clocks.twoClocksAlarm()...)
-		messages = append(messages, r.lastAlarms.Alarms()...)
+func (r *replication) alarms() []error {
+	raised := r.cloneDetector.alarms()
+	if !r.raft.Ready() {
+		return raised
 	}
-	return messages
+	raised = append(raised, r.clocks.twoClocksAlarm()...)
+	for _, text := range r.lastAlarms.Alarms() {
+		raised = append(raised, alarmkind.LastWords.Errorf("%s", text))
+	}
+	return raised
 }

@@ -1,8 +1,7 @@
 package node
 
 import (
-	"errors"
-
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +30,7 @@ func (a *access) alarmIfRevoked(list []*risk.Revocation) {
 	own := FingerprintOf(a.creds.Leaf())
 	for _, r := range list {
 		if Fingerprint(r.Fingerprint) == own {
-			a.log.Error("alarm", "error", errors.New("this node's certificate was revoked, so other nodes refuse its connections; install a new certificate with a new key"), "reason", r.Reason)
+			a.log.Error("alarm", "error", alarmkind.CertificateRevoked.Errorf("this node's certificate was revoked, so other nodes refuse its connections; install a new certificate with a new key"), "reason", r.Reason)
 		}
 	}
 }

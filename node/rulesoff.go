@@ -59,11 +59,11 @@ func (r *rulesOff) watch(ctx context.Context) error {
 
 // alarms returns an alarm for each disabled rule. The text is identical on every node, so that
 // operators can tell that the alarms of several nodes have the same cause.
-func (r *rulesOff) alarms() (messages []string) {
+func (r *rulesOff) alarms() (raised []error) {
 	for _, rule := range r.checker.RulesOff() {
-		messages = append(messages, fmt.Sprintf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.FormatMillis(rule.Until), rule.Rule))
+		raised = append(raised, fmt.Errorf("the hub has turned rule %s off until %s: checks ignore it. To turn it on earlier, run `risknet rules off %s --end`", rule.Rule, apiv1.FormatMillis(rule.Until), rule.Rule))
 	}
-	return messages
+	return raised
 }
 
 // validateRule rejects a command that disables a nonexistent rule, for example because of a typo.

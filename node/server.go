@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
@@ -155,7 +156,7 @@ func (n *Node) watchHealth(ctx context.Context) error {
 		setHealth(ctx, n.health, state)
 		switch {
 		case wasReady && readyErr != nil:
-			n.log.Error("alarm", "error", readyErr)
+			n.log.Error("alarm", "error", alarmkind.NotReady.Wrap(readyErr))
 		case !wasReady && readyErr == nil:
 			n.log.Info("ready", "leaves", n.Head().Size)
 		}

@@ -1,9 +1,9 @@
 package node
 
 import (
-	"fmt"
 	"sync/atomic"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -63,9 +63,9 @@ func (o *ownInstitution) setLeft(inst *risk.Institution) {
 		return
 	}
 	o.leftStage.Store(uint32(inst.Stage))
-	err := fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
+	err := alarmkind.InstitutionLeft.Errorf("the institution of this node is %s and no longer takes part in the network. The hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
 	if inst.Stage == risk.StageSuspended {
-		err = fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub can undo the suspension within one day. After that, the hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
+		err = alarmkind.InstitutionLeft.Errorf("the institution of this node is %s and no longer takes part in the network. The hub can undo the suspension within one day. After that, the hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
 	}
 	if o.departureAlarm.Swap(&err) == nil {
 		o.log.Error("alarm", "error", err)

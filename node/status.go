@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/renewal"
 	"github.com/risknet/risknet/risk"
 )
@@ -31,7 +32,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		ExceptionsLeftBehind: n.features.countLeftBehind(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
 		ExceptionsAlone:  n.features.ownControls.Alarm() != nil,
 		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
-		Alarms: n.alarms(), Raft: n.cfg.Listen.Raft, Process: n.process.String(),
+		Alarms: textsOf(n.alarms()), Raft: n.cfg.Listen.Raft, Process: n.process.String(),
 	}
 }
 
@@ -60,8 +61,8 @@ func isVoter(stats *consensus.Stats) bool {
 }
 
 // alarms returns this node's problems that require an operator. Each message says what to do.
-func (n *Node) alarms() (messages []string) {
-	for _, problem := range []error{
+func (n *Node) alarms() []error {
+	raised := []error{
 		n.disk.readOnlyReason(),
 		n.disk.recordSpaceAlarm(),
 		renewal.ExpiryWarning(n.creds, n.now()),
@@ -76,15 +77,19 @@ func (n *Node) alarms() (messages []string) {
 		loadError(&n.recovery.cloneAlarm),
 		loadError(&n.recovery.aheadOfNetworkAlarm),
 		loadError(&n.recovery.otherLeader), // peers follow a different leader
-	} {
-		if problem != nil {
-			messages = append(messages, problem.Error())
-		}
 	}
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
-		messages = append(messages, problem.Error())
+		raised = append(raised, problem)
 	}
-	return slices.Concat(messages, n.features.losses.Alarms(), n.rules.off.alarms(), n.replication.alarms())
+	raised = slices.DeleteFunc(raised, func(err error) bool { return err == nil })
+	return slices.Concat(raised, n.features.losses.Alarms(), n.rules.off.alarms(), n.replication.alarms())
+}
+
+func textsOf(errs []error) (texts []string) {
+	for _, err := range errs {
+		texts = append(texts, err.Error())
+	}
+	return texts
 }
 
 // loadError returns the stored error, or nil if none is stored.
@@ -97,27 +102,22 @@ func loadError(stored *atomic.Pointer[error]) error {
 
 // allAlarms returns the alarms for monitoring: those from n.alarms, plus problems that are also shown
 // elsewhere, such as why the node is not ready. Only the hub (the network's operator) can resolve
-// network-wide alarms, so only its nodes include them.
-func (n *Node) allAlarms() []string {
-	messages := n.alarms()
+// network-wide alarms, so only its nodes include them. An element is nil if its problem is absent.
+func (n *Node) allAlarms() []error {
+	errs := n.alarms()
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
-		messages = append(messages, noNetworkPrefix+problem.Error())
+		errs = append(errs, alarmkind.NoNetwork.Wrap(problem))
 	}
-	errs := []error{loadError(&n.checkpoints.diverged), n.features.ownControls.Alarm(), loadError(&n.recovery.wrongAddress), n.keys.Err()}
+	errs = append(errs, loadError(&n.checkpoints.diverged), n.features.ownControls.Alarm(), loadError(&n.recovery.wrongAddress), n.keys.Err())
 	if record := n.access.ownRecord(); record != nil {
 		errs = append(errs, n.creds.CheckHosts(hostsOf(record)))
 	}
 	if n.cfg.Reporter == "" {
 		errs = append(errs, errNoReporter)
 	}
-	for _, problem := range errs {
-		if problem != nil {
-			messages = append(messages, problem.Error())
-		}
-	}
 	institution, err := n.store.Institution(n.institution.reporter)
 	if err == nil && institution != nil && institution.Role == risk.RoleHub {
-		messages = append(messages, n.features.cluster.Warnings(context.Background())...)
+		errs = append(errs, n.features.cluster.Alarms(context.Background())...)
 	}
-	return messages
+	return errs
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/velocity"
@@ -123,7 +124,7 @@ func (m *paymentMemory) alarmIfTooSmall() {
 	if shortage.ReadsHabits {
 		setting = "dynamics.habits"
 	}
-	err := fmt.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise %s in node.yaml, or give the node more memory", shortage, setting)
+	err := alarmkind.PaymentsForgotten.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise %s in node.yaml, or give the node more memory", shortage, setting)
 	if m.tooSmallAlarm.Swap(&err) == nil {
 		m.log.Error("alarm", "error", err)
 	}

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,13 +9,14 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/store/sst"
 )
 
 // ErrDamaged means that data is missing or wrong, because the disk or a program has failed. After
 // this error, a check must not answer that a subject is not listed.
-var ErrDamaged = errors.New("the store is damaged")
+var ErrDamaged = alarmkind.StoreDamaged.Errorf("the store is damaged")
 
 // damageRemedy is appended to error messages about damage.
 const damageRemedy = "a node rebuilds itself from the other nodes; without them, " +

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // Journal has the alerts that a node has sent to its institution, and a note about each payment whose listings
@@ -94,7 +96,7 @@ func OpenJournal(dir string, o JournalOptions) (*Journal, error) {
 	j, err := openJournal(dir, o)
 	if errors.Is(err, ErrDamaged) {
 		reason := strings.TrimSuffix(err.Error(), "; "+damageRemedy) // the remedy is for the state
-		o.Logger.Error("alarm", "error", fmt.Errorf("the journal begins anew, what it held is lost: %s", reason))
+		o.Logger.Error("alarm", "error", alarmkind.JournalLost.Errorf("the journal begins anew, what it held is lost: %s", reason))
 		if err := os.RemoveAll(dir); err != nil {
 			return nil, err
 		}

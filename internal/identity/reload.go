@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // Reload rereads the files if they have changed, and uses them for new connections. Existing
@@ -40,7 +42,7 @@ func (c *Credentials) validateReplacement(b *Bundle) error {
 		return fmt.Errorf("tls.certificate: the new certificate belongs to %s, but this node is %s; request a certificate for this node", id, c.Identity)
 	}
 	if hosts := c.lostHosts(leaf); len(hosts) > 0 {
-		return fmt.Errorf("tls.certificate: does not name %s, which other nodes use to reach this node; they would refuse to connect after this node restarts; request a certificate with --host %s",
+		return alarmkind.CertificateHosts.Errorf("tls.certificate: does not name %s, which other nodes use to reach this node; they would refuse to connect after this node restarts; request a certificate with --host %s",
 			strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: b.CAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
@@ -57,7 +59,7 @@ func (c *Credentials) CheckIssuer() error {
 	if _, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err); !isUnknownCA {
 		return nil // expiry is reported separately
 	}
-	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so other nodes reject this node; install this node's own certificate and key, or ask the hub for new ones; then restart the node")
+	return alarmkind.CertificateUnusable.Errorf("tls.certificate: was not issued by a CA in tls.ca, so other nodes reject this node; install this node's own certificate and key, or ask the hub for new ones; then restart the node")
 }
 
 // SetHosts sets the hosts at which other nodes reach this node. If the current certificate is valid
@@ -86,7 +88,7 @@ func (c *Credentials) CheckHosts(hosts []string) error {
 	if len(hosts) == 0 {
 		return nil
 	}
-	return fmt.Errorf("tls.certificate: does not name %s, which other nodes use to reach this node, so they refuse to connect; request a certificate with --host %s", strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
+	return alarmkind.CertificateHosts.Errorf("tls.certificate: does not name %s, which other nodes use to reach this node, so they refuse to connect; request a certificate with --host %s", strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
 }
 
 // Leaf returns the current certificate.

@@ -1,6 +1,7 @@
-// Package alarms classifies alarms by their text, and reports which kinds are currently raised.
+// Package alarms reports which kinds of alarm are currently raised.
 //
-//   - kinds.go: lists the kinds of alarm and the phrases that identify them
+//   - kinds.go: lists the kinds of alarm and their phrases
+//   - oldnodes.go: finds the kind of an alarm that is only a text
 //   - log.go: records when each kind of alarm was last logged
 //   - metric.go: exports the alarms to Prometheus
 //   - lastalarms.go: remembers the last alarms of unreachable nodes
@@ -11,13 +12,14 @@ package alarms
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 type kind struct {
-	name string // label in the metric risknet_alarm; empty to omit it
-	// phrases are substrings that identify the alarm; see docs/reference/alarms.md. The first matching
-	// kind wins.
+	name alarmkind.Kind
+	// phrases are parts of the alarm's text. Operators and programs of earlier releases search for them;
+	// see docs/reference/alarms.md.
 	phrases []string
 	// isCondition is set for a lasting condition, such as a full disk. Other alarms are events,
 	// which stay raised for eventAlarmDuration after they are logged.
@@ -29,69 +31,69 @@ const (
 	event     = false
 )
 
-// otherKind is the kind of logged alarms that match no other kind.
-const otherKind = "other"
-
-// kinds lists all kinds of alarm. otherKind must be last, because recordLine relies on its index.
+// kinds lists all kinds of alarm.
 //
 // Monitoring and older nodes depend on the names and phrases, so they cannot be reworded. Each
 // phrase is only a fragment of a longer message.
 var kinds = []kind{
 	// A node is down. The message repeats that node's last alarm.
-	{"last_words", []string{"does not answer, and said last"}, condition},
-	{"", []string{"not ready: "}, event},       // covered by the metric risknet_ready
-	{"", []string{"damage: a listed "}, event}, // covered by the metric risknet_damage_total
+	{alarmkind.LastWords, []string{"does not answer, and said last"}, condition},
+	{alarmkind.NotReady, []string{"not ready: "}, event},             // covered by the metric risknet_ready
+	{alarmkind.ListingDamaged, []string{"damage: a listed "}, event}, // covered by the metric risknet_damage_total
 	// These two quote other errors, such as that of a full disk.
-	{"own_data_lost", []string{"this node has lost own data", "the restore is not complete"}, condition},
-	{"backup_failed", []string{"the automatic backup has failed"}, condition},
-	{"ahead", []string{"this node holds more than the network"}, condition},
-	{"two_networks", []string{"two networks run under one name"}, condition},
-	{"leader_unconfirmed", []string{"too few of the voters that this node knows confirm it"}, condition},
-	{"data_in_doubt", []string{"the data directory cannot be trusted", "waiting until a majority of the other voters has as much data as this node had"}, event},
-	{"peer_ignored", []string{"an impossible answer of another node is ignored"}, event},
-	{"no_network", []string{"this node has no network yet"}, condition},
+	{alarmkind.OwnDataLost, []string{"this node has lost own data", "the restore is not complete"}, condition},
+	{alarmkind.BackupFailed, []string{"the automatic backup has failed"}, condition},
+	{alarmkind.Ahead, []string{"this node holds more than the network"}, condition},
+	{alarmkind.TwoNetworks, []string{"two networks run under one name"}, condition},
+	{alarmkind.LeaderUnconfirmed, []string{"too few of the voters that this node knows confirm it"}, condition},
+	{alarmkind.DataInDoubt, []string{"the data directory cannot be trusted", "waiting until a majority of the other voters has as much data as this node had"}, event},
+	{alarmkind.PeerIgnored, []string{"an impossible answer of another node is ignored"}, event},
+	{alarmkind.NoNetwork, []string{"this node has no network yet"}, condition},
 	// The node's data was unusable, so the node starts again with empty data.
-	{"new_life", []string{"this node is rebuilt from the other nodes"}, event},
-	{"forked", []string{"another node has another root at this size"}, event},
-	{"diverged", []string{"it has diverged, signs nothing more"}, condition},
+	{alarmkind.NewLife, []string{"this node is rebuilt from the other nodes"}, event},
+	{alarmkind.Forked, []string{"another node has another root at this size"}, event},
+	{alarmkind.Diverged, []string{"it has diverged, signs nothing more"}, condition},
 	// This node may have missed changes and payments at the institution's other nodes.
-	{"exceptions_old", []string{"the own exceptions may be old"}, condition},
-	{"exceptions_ended", []string{"own exceptions have no effect any more"}, condition},
-	{"journal_lost", []string{"the journal begins anew, what it held is lost"}, event},
-	{"messages_damaged", []string{"holds and warnings were damaged on the disk"}, event},
-	{"rules_braked", []string{"has stopped too many good payments here"}, condition},
-	{"payments_forgotten", []string{"the memory for payments is full"}, condition},
+	{alarmkind.ExceptionsOld, []string{"the own exceptions may be old"}, condition},
+	{alarmkind.ExceptionsEnded, []string{"own exceptions have no effect any more"}, condition},
+	{alarmkind.JournalLost, []string{"the journal begins anew, what it held is lost"}, event},
+	{alarmkind.MessagesDamaged, []string{"holds and warnings were damaged on the disk"}, event},
+	{alarmkind.RulesBraked, []string{"has stopped too many good payments here"}, condition},
+	{alarmkind.PaymentsForgotten, []string{"the memory for payments is full"}, condition},
 	// The anchor is a directory in which the node records its last log position.
-	{"disk_full", []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},
-	{"records_capped", []string{"the recorded checks have no more space"}, condition},
-	{"descriptors", []string{"this node has too few file descriptors"}, condition},
-	{"data_gone", []string{"the data directory of this node is gone"}, condition},
-	{"clock", []string{"this node's clock is"}, condition},
-	{"runs_twice", []string{"runs twice: "}, condition},
-	{"moved", []string{"connects from the address "}, condition},
-	{"hub_keys", []string{"must sign together"}, condition},
-	{"institution_left", []string{"the institution of this node is"}, condition}, // this node must be removed
-	{"departure", []string{"has left. Still to do: "}, condition},                // cleanup is pending after an institution left
-	{"clocks_apart", []string{"and there is no third clock to compare them with"}, condition},
-	{"disk_failing", []string{"the disk hangs", "the log cannot be written"}, event},
-	{"certificate_unusable", []string{"the certificate files were changed and cannot be used", "tls.certificate: was not issued by a CA in tls.ca"}, condition},
+	{alarmkind.DiskFull, []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},
+	{alarmkind.RecordsCapped, []string{"the recorded checks have no more space"}, condition},
+	{alarmkind.Descriptors, []string{"this node has too few file descriptors"}, condition},
+	{alarmkind.DataGone, []string{"the data directory of this node is gone"}, condition},
+	{alarmkind.Clock, []string{"this node's clock is"}, condition},
+	{alarmkind.RunsTwice, []string{"runs twice: "}, condition},
+	{alarmkind.Moved, []string{"connects from the address "}, condition},
+	{alarmkind.HubKeys, []string{"must sign together"}, condition},
+	{alarmkind.InstitutionLeft, []string{"the institution of this node is"}, condition}, // this node must be removed
+	{alarmkind.Departure, []string{"has left. Still to do: "}, condition},               // cleanup is pending after an institution left
+	{alarmkind.ClocksApart, []string{"and there is no third clock to compare them with"}, condition},
+	{alarmkind.DiskFailing, []string{"the disk hangs", "the log cannot be written"}, event},
+	{alarmkind.CertificateUnusable, []string{"the certificate files were changed and cannot be used", "tls.certificate: was not issued by a CA in tls.ca"}, condition},
 	// One node refuses the certificate of another. Their existing connections still work until
 	// either node restarts.
-	{"certificate_refused", []string{"open connections go on until one of the two restarts"}, condition},
-	{"certificate_ends", []string{"this node's certificate ends at"}, condition},
-	{"misplaced", []string{"this node does not listen at the address in its record"}, condition},
-	{"certificate_hosts", []string{"tls.certificate: does not name"}, condition},
-	{"certificate_revoked", []string{"this node's certificate was revoked"}, event},
-	{"address_twice", []string{"a node record has the raft address of another node"}, event},
-	{"store_damaged", []string{"the store is damaged"}, event},
-	{"reporter_missing", []string{"reporter: is missing in node.yaml"}, condition},
-	{"token_key", []string{"token_keys: the key of epoch"}, condition},
-	{otherKind, nil, event},
+	{alarmkind.CertificateRefused, []string{"open connections go on until one of the two restarts"}, condition},
+	{alarmkind.CertificateEnds, []string{"this node's certificate ends at"}, condition},
+	{alarmkind.Misplaced, []string{"this node does not listen at the address in its record"}, condition},
+	{alarmkind.CertificateHosts, []string{"tls.certificate: does not name"}, condition},
+	{alarmkind.CertificateRevoked, []string{"this node's certificate was revoked"}, event},
+	{alarmkind.AddressTwice, []string{"a node record has the raft address of another node"}, event},
+	{alarmkind.StoreDamaged, []string{"the store is damaged"}, event},
+	{alarmkind.ReporterMissing, []string{"reporter: is missing in node.yaml"}, condition},
+	{alarmkind.TokenKey, []string{"token_keys: the key of epoch"}, condition},
+	{alarmkind.Other, nil, event},
 }
 
-// classify returns the index in kinds that matches text, or -1.
-func classify(text string) int {
-	return slices.IndexFunc(kinds, func(k kind) bool {
-		return slices.ContainsFunc(k.phrases, func(phrase string) bool { return strings.Contains(text, phrase) })
-	})
+// indexOf returns the index of a kind in kinds, or -1.
+func indexOf(name alarmkind.Kind) int {
+	return slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })
+}
+
+// hasLabel reports whether the metric risknet_alarm shows the kind.
+func (k kind) hasLabel() bool {
+	return k.name != alarmkind.NotReady && k.name != alarmkind.ListingDamaged
 }

@@ -5,10 +5,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // newRecordingLog returns a logger that records alarms, using *now as its clock.
@@ -20,7 +23,7 @@ func newRecordingLog(now *time.Time) (*slog.Logger, *alarmHistory) {
 func recentKinds(history *alarmHistory) (names []string) {
 	for i, kind := range kinds {
 		if history.isRecent(i) {
-			names = append(names, kind.name)
+			names = append(names, string(kind.name))
 		}
 	}
 	return names
@@ -33,17 +36,18 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 		want []string
 	}{
 		{"an alarm", func(l *slog.Logger) {
-			l.Error("alarm", "error", errors.New("the data directory cannot be trusted: the store is damaged: a table"))
+			l.Error("alarm", "error", alarmkind.DataInDoubt.Errorf("in doubt: %w", alarmkind.StoreDamaged.Errorf("a table")))
 		}, []string{"data_in_doubt"}},
 		// "new_life" is the kind of alarm for a node that starts again with empty data.
-		{"a warning", func(l *slog.Logger) { l.Warn("this node is rebuilt from the other nodes", "because", "a test") }, []string{"new_life"}},
+		{"a warning", func(l *slog.Logger) { alarmkind.NewLife.Log(l, slog.LevelWarn, "rebuilt", "because", "a test") }, []string{"new_life"}},
 		{"an alarm of a component", func(l *slog.Logger) {
-			l.With("room", "consensus").WithGroup("disk").Error("the disk hangs: it is slow")
+			alarmkind.DiskFailing.Log(l.With("room", "consensus").WithGroup("disk"), slog.LevelError, "it is slow")
 		}, []string{"disk_failing"}},
-		{"an alarm of an unknown kind", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("a new kind of trouble")) }, []string{otherKind}},
-		{"an alarm with its own metric", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("not ready: the view is 31s old")) }, []string{""}},
+		{"an alarm of an unknown kind", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("a new kind of trouble")) }, []string{"other"}},
+		{"a phrase without a kind", func(l *slog.Logger) { l.Warn("a peer says", "error", errors.New("the store is damaged")) }, nil},
+		{"an alarm with its own metric", func(l *slog.Logger) { l.Error("alarm", "error", alarmkind.NotReady.Errorf("the view is old")) }, []string{"not_ready"}},
 		{"an error that is not an alarm", func(l *slog.Logger) { l.Error("the health probe server has stopped", "error", errors.New("closed")) }, nil},
-		{"an alarm's text in an info line", func(l *slog.Logger) { l.Info("alarm", "error", errors.New("the store is damaged")) }, nil},
+		{"an alarm in an info line", func(l *slog.Logger) { l.Info("alarm", "error", alarmkind.StoreDamaged.Errorf("the store is damaged")) }, nil},
 	} {
 		now := time.UnixMilli(1_750_000_000_000)
 		log, history := newRecordingLog(&now)
@@ -67,9 +71,17 @@ func TestReopenedNodeKeepsTheLoggedAlarms(t *testing.T) {
 	}
 }
 
-// Alarms are recognized by phrases in log messages. This test fails if a message is reworded
-// without updating kinds.
-func TestAlarmPhrasesAppearInSource(t *testing.T) {
+func TestKindDoesNotShowInTheLog(t *testing.T) {
+	var out strings.Builder
+	log := RecordAlarms(slog.New(slog.NewJSONHandler(&out, nil)), time.Now)
+	alarmkind.NewLife.Log(log, slog.LevelWarn, "rebuilt", "error", alarmkind.DiskFull.Errorf("full"))
+	if want := `"level":"WARN","msg":"rebuilt","error":"full"}` + "\n"; !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %q, want it to end with %q", &out, want)
+	}
+}
+
+// Programs of earlier releases recognize an alarm by its phrase, and the metric by its kind.
+func TestEachKindIsRaisedWithItsPhrases(t *testing.T) {
 	var source strings.Builder
 	for _, dir := range []string{"..", "../*", "../internal/*", "../../store", "../../consensus", "../../internal/identity", "../../check"} {
 		files, err := filepath.Glob(dir + "/*.go")
@@ -88,6 +100,10 @@ func TestAlarmPhrasesAppearInSource(t *testing.T) {
 		}
 	}
 	for _, kind := range kinds {
+		constant := regexp.MustCompile(`(?i)alarmkind\.` + strings.ReplaceAll(string(kind.name), "_", "") + `\b`)
+		if !constant.MatchString(source.String()) {
+			t.Errorf("nothing raises %s", kind.name)
+		}
 		for _, phrase := range kind.phrases {
 			if !strings.Contains(source.String(), phrase) {
 				t.Errorf("%s: nothing logs %q", kind.name, phrase)

@@ -3,9 +3,10 @@ package alarms
 import (
 	"context"
 	"log/slog"
-	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // eventAlarmDuration is how long an alarm about an event stays raised, so that monitoring can pick
@@ -51,7 +52,7 @@ func (h recordingHandler) Enabled(ctx context.Context, level slog.Level) bool {
 // Handle implements [slog.Handler].
 func (h recordingHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
-		h.history.recordLine(&r)
+		h.history.recordLine(ctx, &r)
 	}
 	if !h.Handler.Enabled(ctx, r.Level) {
 		return nil
@@ -70,20 +71,13 @@ func (h recordingHandler) WithGroup(name string) slog.Handler {
 }
 
 // recordLine updates loggedAt if r is an alarm.
-func (a *alarmHistory) recordLine(r *slog.Record) {
-	text := r.Message
-	r.Attrs(func(attr slog.Attr) bool {
-		if attr.Key == "error" {
-			text += " " + attr.Value.String()
-		}
-		return true
-	})
-	kind := classify(text)
-	if kind < 0 && r.Level >= slog.LevelError && strings.HasPrefix(text, "alarm") {
-		kind = len(kinds) - 1 // otherKind
+func (a *alarmHistory) recordLine(ctx context.Context, r *slog.Record) {
+	kind := alarmkind.OfRecord(ctx, r)
+	if kind == alarmkind.None && r.Level >= slog.LevelError && r.Message == "alarm" {
+		kind = alarmkind.Other
 	}
-	if kind >= 0 {
-		a.loggedAt[kind].Store(a.now().UnixNano())
+	if i := indexOf(kind); i >= 0 {
+		a.loggedAt[i].Store(a.now().UnixNano())
 	}
 }
 

@@ -1,11 +1,14 @@
 package alarms
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 func raisedKinds(t *testing.T, m *Metric) (names []string) {
@@ -26,25 +29,32 @@ func raisedKinds(t *testing.T, m *Metric) (names []string) {
 
 func TestMetricShowsCurrentAndRecentAlarms(t *testing.T) {
 	now := time.UnixMilli(1_750_000_000_000)
+	diskFull := alarmkind.DiskFull.Errorf("1 byte is free")
 	for name, c := range map[string]struct {
-		logged, condition string
+		logged, condition error
 		want              []string
 	}{
-		"a current condition":        {"", "the disk of this node is nearly full: 1 byte is free", []string{"disk_full"}},
-		"a condition that has ended": {"the disk of this node is nearly full: 1 byte is free", "", nil},
+		"a current condition":        {nil, diskFull, []string{"disk_full"}},
+		"a condition that has ended": {diskFull, nil, nil},
 		// "new_life" is the kind of alarm for a node that starts again with empty data.
-		"an event": {"this node is rebuilt from the other nodes", "", []string{"new_life"}},
-		// Node n2 is down. The text after the colon is the last alarm that n2 raised.
-		"a condition of another node":    {"", "n2 does not answer, and said last: the disk of this node is nearly full", []string{"last_words"}},
-		"a condition of an unknown kind": {"", "the hub has turned rule r1 off", nil},
-		"an event of an unknown kind":    {"alarm: a new kind of trouble", "", []string{otherKind}},
+		"an event":                       {alarmkind.NewLife.Errorf("rebuilt"), nil, []string{"new_life"}},
+		"a condition of another node":    {nil, alarmkind.LastWords.Errorf("n2 said: %w", diskFull), []string{"last_words"}},
+		"a condition of an unknown kind": {nil, errors.New("the hub has turned rule r1 off"), nil},
+		"an event of an unknown kind":    {errors.New("a new kind of trouble"), nil, []string{"other"}},
 	} {
 		log, _ := newRecordingLog(&now)
-		if c.logged != "" {
-			log.Error(c.logged)
+		if c.logged != nil {
+			log.Error("alarm", "error", c.logged)
 		}
-		if got := raisedKinds(t, NewMetric(log, func() []string { return []string{c.condition} })); !slices.Equal(got, c.want) {
+		if got := raisedKinds(t, NewMetricOfKinds(log, func() []error { return []error{c.condition} })); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestConditionsThatAreOnlyTextsAreFoundByTheirPhrases(t *testing.T) {
+	texts := []string{"n2 does not answer, and said last: the disk of this node is nearly full", "the hub has turned rule r1 off"}
+	if got := raisedKinds(t, NewMetric(nil, func() []string { return texts })); !slices.Equal(got, []string{"last_words"}) {
+		t.Errorf("got %q, want last_words", got)
 	}
 }

@@ -34,7 +34,7 @@ func readCures(t *testing.T) cures {
 func TestEachAlarmHasACure(t *testing.T) {
 	rows := readCures(t).Node
 	for _, k := range kinds {
-		if k.name == "" {
+		if !k.hasLabel() {
 			continue // the row names the metric that covers it
 		}
 		for _, phrase := range k.phrases {
@@ -56,8 +56,8 @@ func TestPageOfAlarmsIsUpToDate(t *testing.T) {
 		"`risknet cluster status` shows the alarms that need an operator, as `warning:` and in the field `alarms`. " +
 		"The name in brackets is the label of the metric `risknet_alarm`.\n")
 	for i, row := range all.Node {
-		if k := classify(row.Says); k >= 0 && kinds[k].name != "" {
-			all.Node[i].Says += " (" + kinds[k].name + ")"
+		if k := classify(row.Says); k >= 0 && kinds[k].hasLabel() {
+			all.Node[i].Says += " (" + string(kinds[k].name) + ")"
 		}
 	}
 	writeCures(page, all.Node)

@@ -2,12 +2,12 @@ package brake
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/shared"
@@ -82,6 +82,6 @@ func (k *Keeper) Alarm() error {
 
 func newAlarm(record *apiv1.BrakeRecord, formerVersion uint32) error {
 	last := record.Rules[len(record.Rules)-1]
-	return fmt.Errorf("rule set %d has stopped too many good payments here. As of %s, the following rules are reverted to rule set %d: %s. See risknet rules brake",
+	return alarmkind.RulesBraked.Errorf("rule set %d has stopped too many good payments here. As of %s, the following rules are reverted to rule set %d: %s. See risknet rules brake",
 		record.RulesVersion, time.UnixMilli(last.BrakedAtMs).UTC().Format(time.RFC3339), formerVersion, strings.Join(ruleIDs(record), ", "))
 }

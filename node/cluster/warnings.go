@@ -9,29 +9,38 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
 
 // Warnings lists pending tasks for the hub, the institution that administers the network.
-func (s *Service) Warnings(ctx context.Context) []string {
+func (s *Service) Warnings(ctx context.Context) (texts []string) {
+	for _, alarm := range s.Alarms(ctx) {
+		texts = append(texts, alarm.Error())
+	}
+	return texts
+}
+
+// Alarms is like Warnings, but each error has its kind of alarm.
+func (s *Service) Alarms(ctx context.Context) []error {
 	institutions, err := s.state.Institutions()
 	if err != nil {
-		return []string{err.Error()}
+		return []error{err}
 	}
 	return append(s.spareKeyWarning(institutions), s.departureWarnings(ctx, institutions)...)
 }
 
 // spareKeyWarning warns if the hub needs all of its keys to sign a command. After losing one key,
 // the hub could never replace it, because adding a key is itself a signed command.
-func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
+func (s *Service) spareKeyWarning(institutions []*risk.Institution) []error {
 	network, err := s.state.Network()
 	if err != nil || network == nil {
 		return nil
 	}
 	for _, institution := range institutions {
 		if institution.Role == risk.RoleHub && institution.Keys <= network.Threshold {
-			return []string{fmt.Sprintf("the hub has %d keys, and %d must sign together. If one is lost, the hub can never again add a key, admit an institution or open an epoch. Add a spare key now: run risknet key new, then risknet key add", institution.Keys, network.Threshold)}
+			return []error{alarmkind.HubKeys.Errorf("the hub has %d keys, and %d must sign together. If one is lost, the hub can never again add a key, admit an institution or open an epoch. Add a spare key now: run risknet key new, then risknet key add", institution.Keys, network.Threshold)}
 		}
 	}
 	return nil
@@ -56,7 +65,7 @@ const ledgerScanTimeout = 500 * time.Millisecond
 // departureWarnings lists the cleanup still needed for institutions that have left. Until the
 // cleanup is done, those institutions still hold valid certificates and know the key with which
 // identifiers are hashed.
-func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.Institution) (warnings []string) {
+func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.Institution) (warnings []error) {
 	exited := slices.DeleteFunc(slices.Clone(institutions), func(institution *risk.Institution) bool { return institution.Stage != risk.StageExited })
 	if len(exited) == 0 {
 		return nil
@@ -69,11 +78,11 @@ func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.In
 	}
 	epochs, err := s.state.Epochs()
 	if err != nil {
-		return []string{err.Error()}
+		return []error{err}
 	}
 	for _, institution := range exited {
 		if tasks := d.remainingTasks(institution.Reporter, epochs.Live, s.Now()); len(tasks) > 0 {
-			warnings = append(warnings, fmt.Sprintf("institution %s has left. Still to do: %s", institution.Reporter, strings.Join(tasks, "; ")))
+			warnings = append(warnings, alarmkind.Departure.Errorf("institution %s has left. Still to do: %s", institution.Reporter, strings.Join(tasks, "; ")))
 		}
 	}
 	return warnings

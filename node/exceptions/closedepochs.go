@@ -1,12 +1,12 @@
 package exceptions
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"sync/atomic"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -36,7 +36,7 @@ func (o *orphanedExceptions) alarm() error {
 	if n == 0 {
 		return nil
 	}
-	return fmt.Errorf("own exceptions have no effect any more: %d of this institution's exceptions can no longer match because the token key was retired. `risknet override list` marks the affected exceptions. Add them again with `risknet override put`, then run `risknet override remove --closed`", n)
+	return alarmkind.ExceptionsEnded.Errorf("own exceptions have no effect any more: %d of this institution's exceptions can no longer match because the token key was retired. `risknet override list` marks the affected exceptions. Add them again with `risknet override put`, then run `risknet override remove --closed`", n)
 }
 
 // refresh calls update. It logs an error only if it differs from the last error logged.

@@ -26,6 +26,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/risk"
@@ -131,7 +132,7 @@ func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
 	return changes, nil
 }
 
-var errMayBeOutdated = errors.New("the own exceptions may be old: none of this institution's other nodes has responded since startup; start another node")
+var errMayBeOutdated = alarmkind.ExceptionsOld.Errorf("the own exceptions may be old: none of this institution's other nodes has responded since startup; start another node")
 
 // OutdatedAlarm returns an error if none of the institution's other nodes has responded since
 // startup, because the exceptions may then be out of date. It returns nil if there are no other

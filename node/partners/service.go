@@ -41,6 +41,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
@@ -130,7 +131,7 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 	}
 	s.register()
 	if s.messageStore.WasDamaged() {
-		s.Log.Error("alarm", "error", "holds and warnings were damaged on the disk")
+		s.Log.Error("alarm", "error", alarmkind.MessagesDamaged.Errorf("holds and warnings were damaged on the disk"))
 	}
 	if s.messageStore.HasDroppedAcceptances() {
 		s.Log.Warn("the limits for automatic holds were discarded because the data was old or damaged, so every hold needs a manual decision. The limits will be copied from another node of this institution; if there is no other node, set them with risknet partner accept")

@@ -9,12 +9,12 @@ package renewal
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
@@ -82,7 +82,7 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 		*r = reloader{lastError: err.Error()}
 	case !r.isReported:
 		r.isReported = true
-		alarm := fmt.Errorf("the certificate files were changed and cannot be used; the old certificate stays in use until this node restarts: %w", err)
+		alarm := alarmkind.CertificateUnusable.Errorf("the certificate files were changed and cannot be used; the old certificate stays in use until this node restarts: %w", err)
 		identity.SetReloadError(k.creds, alarm)
 		k.Log.Error("alarm", "error", alarm)
 	}
@@ -107,5 +107,5 @@ func ExpiryWarning(creds *identity.Credentials, now time.Time) error {
 	if expiresAt.Sub(now) > expiryWarningPeriod {
 		return nil
 	}
-	return fmt.Errorf("this node's certificate ends at %s; replace it with a new certificate", expiresAt.UTC().Format(time.RFC3339))
+	return alarmkind.CertificateEnds.Errorf("this node's certificate ends at %s; replace it with a new certificate", expiresAt.UTC().Format(time.RFC3339))
 }

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/loop"
 )
@@ -131,7 +132,7 @@ func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
 		}
 		return
 	}
-	alarm := errors.New(strings.Join(messages, "; "))
+	alarm := alarmkind.CertificateRefused.Errorf("%s", strings.Join(messages, "; "))
 	if previous == nil || (*previous).Error() != alarm.Error() {
 		pc.creds.RefusalError.Store(&alarm)
 		pc.Log.Error("alarm", "error", alarm)
@@ -140,7 +141,7 @@ func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
 
 // describe returns an operator-facing message with the remedy.
 func (r *refusal) describe(address nodeAddress) string {
-	// Open connections last until either node restarts. Alarms are classified by this exact text.
+	// Open connections last until either node restarts. Programs of earlier releases search for this text.
 	const consequence = "open connections go on until one of the two restarts"
 	if r.isLocalCertificate {
 		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (TLS error: %s): add the certificate's CA to tls.ca on the refusing node, or get another certificate for this node", address.name, address.institution, consequence, r.err)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -140,10 +141,10 @@ func (k *Keys) keysInUse(epochs []risk.OpenEpoch) (keys []TokenKey, err error) {
 	for _, e := range epochs {
 		key, ok := secrets[e.Epoch]
 		if !ok {
-			return nil, problem.Errorf("token_keys: the key of epoch %d is missing, but that epoch is in use; get the key from the hub", e.Epoch)
+			return nil, alarmkind.TokenKey.Wrap(problem.Errorf("token_keys: the key of epoch %d is missing, but that epoch is in use; get the key from the hub", e.Epoch))
 		}
 		if risk.CommitEpochKey(key.Secret) != e.Commitment {
-			return nil, problem.Errorf("token_keys: the key of epoch %d is not the network's key; get the correct key from the hub", e.Epoch)
+			return nil, alarmkind.TokenKey.Wrap(problem.Errorf("token_keys: the key of epoch %d is not the network's key; get the correct key from the hub", e.Epoch))
 		}
 		keys = append(keys, key)
 	}

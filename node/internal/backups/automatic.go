@@ -7,6 +7,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/loop"
 )
@@ -61,7 +62,7 @@ func (s *Service) tick(ctx context.Context, hasState bool) {
 		s.failure.Store(nil)
 		return
 	}
-	err = fmt.Errorf("the automatic backup has failed: %w. The node tries again every minute", err)
+	err = alarmkind.BackupFailed.Errorf("the automatic backup has failed: %w. The node tries again every minute", err)
 	s.schedule = after(now, retryInterval)
 	if s.failure.Swap(&err) == nil {
 		s.Log.Error("alarm", "error", err)

@@ -2,6 +2,7 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -23,7 +24,7 @@ type fakeNode struct {
 	now    time.Time
 	free   uint64
 	states int
-	alarms []string
+	alarms []error
 }
 
 func (n *fakeNode) Origin() *apiv1.OwnDataOrigin {
@@ -31,7 +32,7 @@ func (n *fakeNode) Origin() *apiv1.OwnDataOrigin {
 }
 func (n *fakeNode) MeetSiblings(context.Context) {}
 func (n *fakeNode) IsUndecided() bool            { return false }
-func (n *fakeNode) Alarms() []string             { return n.alarms }
+func (n *fakeNode) Alarms() []error              { return n.alarms }
 
 func newFakeNode(t *testing.T) *fakeNode {
 	n := &fakeNode{t: t, now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), free: 1 << 40}
@@ -86,7 +87,7 @@ func TestOldBackupsAreRemovedUnlessDataWereLost(t *testing.T) {
 		}
 	}
 	expect(8, 1)
-	n.alarms = []string{"this node has lost own data"}
+	n.alarms = []error{errors.New("this node has lost own data")}
 	n.run(10, 24*time.Hour)
 	expect(18, 0)
 	n.alarms = nil

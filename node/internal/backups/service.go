@@ -27,7 +27,7 @@ type Losses interface {
 	Origin() *apiv1.OwnDataOrigin
 	MeetSiblings(context.Context)
 	IsUndecided() bool
-	Alarms() []string
+	Alarms() []error
 }
 
 // Dependencies holds the other parts of the node that a [Service] uses.

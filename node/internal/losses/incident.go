@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/alarmkind"
 )
 
 // entryDone is the state of an inbox entry that a person has closed.
@@ -121,25 +122,25 @@ func (k *Keeper) acceptAcknowledgement() {
 }
 
 // Alarms returns the problems with the own data that need an operator.
-func (k *Keeper) Alarms() (alarms []string) {
+func (k *Keeper) Alarms() (alarms []error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err := k.incidentAlarm(); err != nil {
-		alarms = append(alarms, err.Error())
+		alarms = append(alarms, err)
 	}
 	if len(k.waiting) > 0 {
-		alarms = append(alarms, fmt.Sprintf("the restore is not complete: older records of %s wait until all "+
+		alarms = append(alarms, alarmkind.OwnDataLost.Errorf("the restore is not complete: older records of %s wait until all "+
 			"other nodes of this institution have answered, because those may have removed them; "+
 			"start these nodes, or have the hub remove them from the network", strings.Join(k.waiting, ", ")))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(k.failures)) {
-		alarms = append(alarms, mergeFailure(kind, k.failures[kind]).Error())
+		alarms = append(alarms, mergeFailure(kind, k.failures[kind]))
 	}
 	return alarms
 }
 
 func mergeFailure(kind string, err error) error {
-	return fmt.Errorf("the restore is not complete: %s: %w; remove the cause and restart the node", kind, err)
+	return alarmkind.OwnDataLost.Errorf("the restore is not complete: %s: %w; remove the cause and restart the node", kind, err)
 }
 
 // incidentAlarm requires k.mu. It returns nil if there is no incident.
@@ -150,7 +151,7 @@ func (k *Keeper) incidentAlarm() error {
 	}
 	acknowledge := "`risknet inbox done " + i.entryID(k.Config.Name) + "`"
 	if i.BackupAtMs == 0 {
-		return fmt.Errorf("this node has lost own data: it started without them at %s; read its inbox entry, "+
+		return alarmkind.OwnDataLost.Errorf("this node has lost own data: it started without them at %s; read its inbox entry, "+
 			"and restore a backup with `risknet node restore --own-only`, or accept the loss with %s",
 			formatTime(i.AtMs), acknowledge)
 	}
@@ -158,7 +159,7 @@ func (k *Keeper) incidentAlarm() error {
 	if i.pausesEscrows() {
 		escrows = ", and orders in escrow have no to_do"
 	}
-	return fmt.Errorf("this node has lost own data: it was restored from a backup of %s, so later changes may "+
+	return alarmkind.OwnDataLost.Errorf("this node has lost own data: it was restored from a backup of %s, so later changes may "+
 		"be missing%s; read its inbox entry, and acknowledge the restore with %s",
 		formatTime(i.BackupAtMs), escrows, acknowledge)
 }

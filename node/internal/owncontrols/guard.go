@@ -7,7 +7,6 @@ package owncontrols
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/losses"
@@ -198,7 +198,7 @@ func (g *Guard) Alarm() error {
 	if len(silent) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the own exceptions may be old: this node has no recent copy from %s of its institution, so it may "+
+	return alarmkind.ExceptionsOld.Errorf("the own exceptions may be old: this node has no recent copy from %s of its institution, so it may "+
 		"lack their changes and payments, and its answers say so; start these nodes, check the connection to them, "+
 		"or have the hub remove them", strings.Join(silent, ", "))
 }
