@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // faultLog logs failed calls to other servers without flooding the log. Raft retries a failed call
@@ -96,7 +98,7 @@ func messageFor(err error) string {
 	var certErr *tls.CertificateVerificationError
 	text := err.Error()
 	switch {
-	case errors.As(err, &certErr), strings.Contains(text, "tls: "), strings.Contains(text, "x509: "), strings.HasPrefix(text, "certificate: "):
+	case errors.As(err, &certErr), strings.Contains(text, "tls: "), strings.Contains(text, "x509: "), problem.FieldOf(err) == "certificate":
 		return msgUntrusted
 	case errors.As(err, &netErr), errors.Is(err, errGateDisconnected), hasClosedConnError([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return msgUnreachable

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -83,16 +82,6 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 		gaps = append(gaps, MissingBrakes(r))
 	}
 	return gaps
-}
-
-// missingName returns the name of a node or member that has not answered. Members do not tell the hub
-// the names of their nodes.
-func missingName(m *apiv1.Missing) Text {
-	name := oneLine(m.Name)
-	if member, isAnonymous := strings.CutPrefix(name, "a node of "); isAnonymous {
-		return i18n.Textf("a node of %s", member)
-	}
-	return i18n.Pair(name, "")
 }
 
 func missingReason(m *apiv1.Missing) Text { return i18n.Pair(oneLine(m.Why), oneLine(m.WhyZh)) }

@@ -3,10 +3,10 @@ package explain
 import (
 	"cmp"
 	"errors"
-	"strings"
 
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
 )
 
 // harmError describes the harm that a command would do. The error is for the command line, and names flags. A
@@ -36,9 +36,9 @@ func (effect *Effect) addRefusal(err error) {
 
 // withoutField returns the text of an error without the field that it begins with. A draft has no fields.
 func withoutField(err error) Text {
-	english := err.Error()
-	if _, rest, hasField := strings.Cut(english, ": "); hasField {
-		english = rest
+	english := problem.Fault(err)
+	if refusal, isRefusal := errors.AsType[*risk.Error](err); isRefusal { // its text begins with its kind
+		english = refusal.Field + ": " + refusal.Text
 	}
 	return pairText(english, cmp.Or(problem.Chinese(err), english))
 }

@@ -314,7 +314,7 @@ func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrusted
 	if alarm == nil {
 		return nil
 	}
-	if strings.Contains(untrusted.reason, divergedMarker) {
+	if untrusted.hasDiverged() {
 		r.raiseAheadAlarm(alarm)
 		return errReopen
 	}

@@ -15,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -117,7 +118,7 @@ func (r *reporter) Do(ctx context.Context, params risk.Params, items []risk.Item
 	}
 	for tries := 1; ; tries++ {
 		receipt, err := r.author.Send(ctx, signed)
-		if err == nil || tries == maxTimestampAttempts || !strings.Contains(err.Error(), risk.TooNew.String()) && !strings.Contains(err.Error(), risk.TooOld.String()) {
+		if err == nil || tries == maxTimestampAttempts || !isRefusedForItsTime(err) {
 			return receipt, err
 		}
 		select {
@@ -327,4 +328,14 @@ func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 	}
 	p.refusedOrder = orders[len(orders)-1]
 	return sim.payAll(ctx, orders)
+}
+
+// isRefusedForItsTime reports whether the network has refused a command as too new or too old. Without
+// a receipt, the kind of refusal is the field of the node's error.
+func isRefusedForItsTime(err error) bool {
+	result := problem.FieldOf(err)
+	if refused, hasReceipt := errors.AsType[*client.RefusedError](err); hasReceipt {
+		result = refused.Receipt.Result
+	}
+	return result == risk.TooNew.String() || result == risk.TooOld.String()
 }

@@ -129,7 +129,7 @@ func AddFieldName(field string, err error) error {
 	chinese := problem.Chinese(err)
 	hasName := problem.FieldOf(err) == field
 	switch {
-	case hasName && (chinese == "" || strings.HasPrefix(chinese, label.Chinese()+"：")):
+	case hasName && (chinese == "" || problem.ShowsLabel(err, label.Chinese())):
 		return err
 	case hasName:
 		return problem.Errorf("{label}%[2]w", label, err)

@@ -2,11 +2,7 @@
 // a fixed phrase for its kind.
 package alarmtext
 
-import (
-	"strings"
-
-	"github.com/risknet/risknet/internal/i18n"
-)
+import "github.com/risknet/risknet/internal/i18n"
 
 // Kinds has the phrase that identifies each kind of alarm in node/alarms/kinds.go. The
 // catalogue translates a phrase to an explanation of the whole alarm. The first match counts.
@@ -60,17 +56,6 @@ var Kinds = []string{
 	"{alarm}token_keys: the key of epoch",
 }
 
-// oldAlarms has the phrases of earlier releases for some elements of Kinds.
-var oldAlarms = []struct{ phrase, kind string }{
-	{"the data directory is in doubt", "{alarm}the data directory cannot be trusted"},
-	{"waiting for a majority of the others that holds at least as much", "{alarm}waiting until a majority of the other voters has as much data as this node had"},
-	{"what another node says of this one is ignored", "{alarm}an impossible answer of another node is ignored"},
-	{"this node begins a new life", "{alarm}this node is rebuilt from the other nodes"},
-	{"speaks from ", "{alarm}connects from the address "},
-	{"and no third one says which is right", "{alarm}and there is no third clock to compare them with"},
-	{"this node is not where its record says", "{alarm}this node does not listen at the address in its record"},
-}
-
 // Of returns an alarm as a text. In Chinese, its explanation comes first. The English follows, because
 // the node's operators need its details.
 func Of(alarm string) i18n.Text {
@@ -79,19 +64,4 @@ func Of(alarm string) i18n.Text {
 		explained = i18n.Textf("{explained alarm}%s. (%s)", i18n.Textf(kind), alarm)
 	}
 	return i18n.Pair("%[1]s", "%[2]s", alarm, explained)
-}
-
-// kindOf returns the element of Kinds that identifies an alarm, or "".
-func kindOf(alarm string) string {
-	for _, kind := range Kinds {
-		if strings.Contains(alarm, i18n.KeyOf(kind).English) {
-			return kind
-		}
-	}
-	for _, old := range oldAlarms {
-		if strings.Contains(alarm, old.phrase) {
-			return old.kind
-		}
-	}
-	return ""
 }

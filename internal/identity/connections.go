@@ -8,6 +8,8 @@ import (
 	"net"
 	"slices"
 	"sync"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Fingerprint is the SHA-256 of a certificate's SubjectPublicKeyInfo. Because it identifies the
@@ -19,7 +21,7 @@ func FingerprintOf(cert *x509.Certificate) Fingerprint {
 	return sha256.Sum256(cert.RawSubjectPublicKeyInfo)
 }
 
-var errRevoked = errors.New("certificate: the hub has revoked this certificate; request a new one")
+var errRevoked = problem.InField("certificate", errors.New("the hub has revoked this certificate; request a new one"))
 
 // connRegistry tracks the authenticated open connections with their peer certificates, so that
 // revoking a certificate can close its connections.
@@ -104,7 +106,7 @@ func (r *connRegistry) checkRevoked(fingerprint Fingerprint) error {
 // checkLimit keeps one caller from using up all connections.
 func (r *connRegistry) checkLimit(fingerprint Fingerprint) error {
 	if r.limit > 0 && r.inbound[fingerprint] >= r.limit {
-		return fmt.Errorf("certificate: this node allows at most %d open connections per certificate; close some connections, or see limits.connections_each", r.limit)
+		return problem.InField("certificate", fmt.Errorf("this node allows at most %d open connections per certificate; close some connections, or see limits.connections_each", r.limit))
 	}
 	return nil
 }

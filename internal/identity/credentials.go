@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Listener is the name of one of a node's listeners, as shown in errors.
@@ -126,7 +128,7 @@ func (c *Credentials) identityInNetwork(state tls.ConnectionState) (Identity, er
 		return peer, err
 	}
 	if peer.Network != c.Identity.Network {
-		return peer, fmt.Errorf("certificate: the peer belongs to network %q, but this node belongs to %q", peer.Network, c.Identity.Network)
+		return peer, problem.InField("certificate", fmt.Errorf("the peer belongs to network %q, but this node belongs to %q", peer.Network, c.Identity.Network))
 	}
 	return peer, nil
 }
@@ -134,7 +136,7 @@ func (c *Credentials) identityInNetwork(state tls.ConnectionState) (Identity, er
 // validateRole returns an error if a role may not use a listener.
 func validateRole(peer Identity, listener Listener, roles []string) error {
 	if !slices.Contains(roles, peer.Role) {
-		return fmt.Errorf("certificate: role %q of %s may not use %s; allowed roles: %s", peer.Role, peer.Institution, listener, strings.Join(roles, ", "))
+		return problem.InField("certificate", fmt.Errorf("role %q of %s may not use %s; allowed roles: %s", peer.Role, peer.Institution, listener, strings.Join(roles, ", ")))
 	}
 	return nil
 }
@@ -142,10 +144,10 @@ func validateRole(peer Identity, listener Listener, roles []string) error {
 // validateNode returns an error if the peer is not a node, or not one of the expected nodes.
 func validateNode(peer Identity, expected []Identity) error {
 	if peer.Role != RoleNode {
-		return fmt.Errorf("certificate: the peer has the role %q, but a node was expected", peer.Role)
+		return problem.InField("certificate", fmt.Errorf("the peer has the role %q, but a node was expected", peer.Role))
 	}
 	if len(expected) > 0 && !slices.Contains(expected, peer) {
-		return fmt.Errorf("certificate: the peer is %s (institution %s), but %s (institution %s) was expected", peer.Name, peer.Institution, expected[0].Name, expected[0].Institution)
+		return problem.InField("certificate", fmt.Errorf("the peer is %s (institution %s), but %s (institution %s) was expected", peer.Name, peer.Institution, expected[0].Name, expected[0].Institution))
 	}
 	return nil
 }

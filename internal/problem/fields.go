@@ -179,3 +179,14 @@ func withLabel(message string, labels map[string]string, isChinese bool) string 
 }
 
 func isHan(r rune) bool { return unicode.Is(unicode.Han, r) }
+
+// Fault returns the English text of an error without its field.
+func Fault(err error) string {
+	if field := FieldOf(err); field != "" {
+		return strings.TrimPrefix(err.Error(), field+": ")
+	}
+	return err.Error()
+}
+
+// ShowsLabel reports whether the Chinese text of an error begins with a label already.
+func ShowsLabel(err error, label string) bool { return strings.HasPrefix(Chinese(err), label+"：") }

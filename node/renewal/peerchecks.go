@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Open connections survive a certificate change. If a CA rotation left out one node, nobody would
@@ -187,7 +188,7 @@ func classifyTLSError(err error) *refusal {
 		if strings.Contains(text, "certificate") {
 			return &refusal{isLocalCertificate: true, err: text}
 		}
-	case errors.As(err, &verification), strings.HasPrefix(text, "certificate: "):
+	case errors.As(err, &verification), problem.FieldOf(err) == "certificate":
 		return &refusal{err: text}
 	}
 	return nil

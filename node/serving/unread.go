@@ -65,7 +65,7 @@ func (s *requestSubject) unreadableError() error {
 	if !s.unreadable {
 		return nil
 	}
-	return errors.New("value: " + strings.ToValidUTF8(s.value, "?"))
+	return problem.InField("value", errors.New(strings.ToValidUTF8(s.value, "?")))
 }
 
 // unreadableError returns the error for a subject whose identifier cannot be read.
@@ -78,7 +78,7 @@ func describeProblem(err error) string {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok {
 		return refusal.Text
 	}
-	return strings.TrimPrefix(err.Error(), "value: ")
+	return problem.Fault(err)
 }
 
 // describeProblemInChinese is like describeProblem. It returns a generic message if the error has no

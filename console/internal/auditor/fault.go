@@ -1,8 +1,11 @@
 package auditor
 
 import (
+	"context"
 	"errors"
+	"io"
 	"io/fs"
+	"net"
 	"net/url"
 
 	"github.com/risknet/risknet/audit"
@@ -46,6 +49,14 @@ func auditErrorView(l web.Locale, err error) *web.ErrorView {
 		view.Hint = l.Translate("The settings http and log_key of your profile are missing or wrong. Ask the hub for them.")
 	}
 	return view
+}
+
+// isConnectionFailure reports whether an error says that a node did not respond.
+func isConnectionFailure(err error) bool {
+	if opErr, isOfNetwork := errors.AsType[*net.OpError](err); isOfNetwork {
+		return opErr.Op != "remote error" // an alert of TLS is a response
+	}
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // explainErrors returns a handler that shows the errors of handler with a remedy.

@@ -90,6 +90,7 @@ type verifiedNode struct {
 	Size, Records uint64
 	Answer        string // nodeMatches, nodeDiffers or nodeUnreadable
 	Error         string
+	IsUnreachable *bool `json:",omitempty"` // nil without an error, and in reports of earlier releases
 }
 
 const (
@@ -225,6 +226,7 @@ func (r *verificationReport) addResults(
 		if n.Err != nil {
 			result.Answer = nodeUnreadable
 			result.Error = n.Err.Error()
+			result.IsUnreachable = new(isConnectionFailure(n.Err))
 		}
 		if n.Wrong {
 			result.Answer = nodeDiffers

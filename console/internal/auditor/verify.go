@@ -50,7 +50,7 @@ type nodeResult struct {
 func nodeResults(l web.Locale, nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}
-		if n.Answer == nodeUnreadable && isConnectionFailure(n.Error) {
+		if n.Answer == nodeUnreadable && n.hasNotResponded() {
 			result.Explanation = l.Translate("The node did not respond. Repeat the verification when the node is running again.")
 		}
 		results = append(results, result)

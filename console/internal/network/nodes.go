@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -131,7 +130,7 @@ func NodeNotices(l web.Locale, n *NodeView) (notices []string) {
 				n.Institution, web.FormatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
-		if !ruleOffAlarmPattern.MatchString(alarm) {
+		if _, _, isRuleOff := alarmtext.RuleOff(alarm); !isRuleOff {
 			notices = append(notices, l.Translate("%s (%s): %s", n.Name, n.Institution, alarmText(l, alarm)))
 		}
 	}
@@ -170,19 +169,15 @@ func (h *Handlers) networkCSV(pc *web.Page) error {
 // alarmText returns an alarm in the page's language.
 func alarmText(l web.Locale, alarm string) string { return alarmtext.Of(alarm).In(l.Chinese, nil) }
 
-// ruleOffAlarmPattern matches the alarm that every node raises while a rule is turned off.
-var ruleOffAlarmPattern = regexp.MustCompile(`^the hub has turned rule (\S+) off until (\S+): `)
-
 // DescribeRulesOff returns one sentence for each rule that the nodes' alarms report as turned off.
 func DescribeRulesOff(l web.Locale, nodes []NodeView) (sentences []string) {
 	isDescribed := map[string]bool{}
 	for _, n := range nodes {
 		for _, alarm := range n.Alarms {
-			match := ruleOffAlarmPattern.FindStringSubmatch(alarm)
-			if match == nil || isDescribed[match[1]] {
+			rule, until, isRuleOff := alarmtext.RuleOff(alarm)
+			if !isRuleOff || isDescribed[rule] {
 				continue
 			}
-			rule, until := match[1], match[2]
 			if untilTime, err := time.Parse(time.RFC3339, until); err == nil {
 				until = l.FormatDayTimeMillis(untilTime.UnixMilli())
 			}

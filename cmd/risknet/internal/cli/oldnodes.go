@@ -2,9 +2,12 @@ package cli
 
 import (
 	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
 )
 
-// This file is the only one in which the command line searches the errors of nodes.
+// This file is the only one in which the command line searches the errors and reasons of nodes.
 
 // nodeRetryAdvice is how nodes of all releases tell a program to repeat a command.
 const nodeRetryAdvice = "send the same bytes again"
@@ -19,4 +22,10 @@ func withoutAPIRetryHint(err error) string {
 // worded for programs, so it is replaced.
 func ErrorInEnglish(err error) string {
 	return strings.ReplaceAll(err.Error(), nodeRetryAdvice, "run the same command again")
+}
+
+// IsAboutFacts reports whether a reason is a note about own facts. A stored answer of any release has the
+// field of a note only in its text.
+func IsAboutFacts(r *apiv1.Reason) bool {
+	return r.Rule == risk.ReasonInput && strings.HasPrefix(r.Text, "facts:")
 }

@@ -2,23 +2,19 @@ package decision
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
-	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/risk"
 )
 
 // factNotes counts the rows whose answer has a note about own facts. Nobody reads all answers to a file.
 type factNotes struct{ rows, firstLine int }
 
 func (n *factNotes) add(a client.Answer) {
-	isAboutFacts := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && strings.HasPrefix(r.Text, "facts:") }
-	if !slices.ContainsFunc(a.Response.GetReasons(), isAboutFacts) {
+	if !slices.ContainsFunc(a.Response.GetReasons(), cli.IsAboutFacts) {
 		return
 	}
 	if n.rows == 0 {

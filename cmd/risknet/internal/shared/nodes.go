@@ -88,8 +88,6 @@ func SeveralLeadersText(leaders []string) i18n.Text {
 // hasTwoNetworksAlarm reports whether some node has already raised the alarm about a split network.
 func hasTwoNetworksAlarm(nodes []*apiv1.StatusRow) bool {
 	return slices.ContainsFunc(nodes, func(r *apiv1.StatusRow) bool {
-		return slices.ContainsFunc(r.Alarms, func(alarm string) bool {
-			return strings.Contains(alarm, "two networks run under one name")
-		})
+		return slices.ContainsFunc(r.Alarms, alarmtext.IsTwoNetworks)
 	})
 }
