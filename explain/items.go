@@ -50,7 +50,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 			effect.addEffect("protects %s until %s: reports alone cannot stop its payments. The protection covers %q; comment: %q",
 				e.describeSubject(item.Kind, item.Scope, content.Token), formatUTC(item.Expiry), content.Covers, content.Comment)
 		case risk.ItemUnprotect:
-			effect.addEffect("ends protection %s%s; note: %q", item.Target, describeProtection(protections, item.Target), note)
+			effect.addEffect("%s; note: %q", describeEndOfProtection(protections, item.Target), note)
 		case risk.ItemLift:
 			effect.addEffect("lifts listing %s (%s); note: %q", item.Target, Keyword(item.Reason.String()), note)
 		case risk.ItemSuspend:
@@ -64,13 +64,13 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 	return nil
 }
 
-func describeProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
+func describeEndOfProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
 	index := slices.IndexFunc(protections, func(p *apiv1.Protection) bool { return p.Id == id.String() })
 	if index < 0 {
-		return i18n.Textf(", which does not exist in the network")
+		return i18n.Textf("ends protection %s, which does not exist in the network", id)
 	}
 	kind, _ := risk.ParseKind(protections[index].Kind)
-	return i18n.Textf(" of a %s, which covers %q", pairText(protections[index].Kind, kind.Chinese()), protections[index].Covers)
+	return i18n.Textf("ends protection %s of a %s, which covers %q", id, pairText(protections[index].Kind, kind.Chinese()), protections[index].Covers)
 }
 
 func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) error {

@@ -139,11 +139,11 @@ func (e *Explainer) explainInstitutionCodes(ctx context.Context, effect *Effect,
 			continue
 		}
 		index := slices.IndexFunc(before.List, func(o risk.InstitutionCodeEntry) bool { return o.Code() == code.Code() })
-		previous := i18n.Textf("; it is new")
-		if index >= 0 {
-			previous = i18n.Textf("; previously %s", institutionCodeText(&before.List[index]))
+		if index < 0 {
+			effect.addEffect("%s is %s; it is new", code.Code(), institutionCodeText(code))
+			continue
 		}
-		effect.addEffect("%s is %s%s", code.Code(), institutionCodeText(code), previous)
+		effect.addEffect("%s is %s; previously %s", code.Code(), institutionCodeText(code), institutionCodeText(&before.List[index]))
 	}
 	if change.Closed != before.Closed {
 		if change.Closed {

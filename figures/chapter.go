@@ -109,7 +109,7 @@ func (m *Month) WalletTable(l Language) *Table {
 	table := newChapterTable(l, "{report}Foreign wallets by name", "{report}Foreign wallet", "{report}Country or region")
 	table.Note = l.render(i18n.Textf("{report}These payments are also included in the table by rail and channel."))
 	if m.walletsPartlyNamed {
-		table.Note += l.render(i18n.Textf("{report} Month-on-month changes are omitted for individual wallets, because an institution reported wallet names for only some days of this month and the previous one."))
+		table.Note = l.joinSentences(table.Note, i18n.Textf("{report}Month-on-month changes are omitted for individual wallets, because an institution reported wallet names for only some days of this month and the previous one."))
 	}
 	for i := range lines {
 		line := &lines[i]
@@ -204,7 +204,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 	s.Overview = l.render(i18n.Textf("{report}In %s, the number of payments in yuan was %s, for a total of %s CNY. ",
 		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount))) + l.describe(l.render(i18n.Textf("{report}All rails: ")), total, nil)
 	if len(m.Missing)+len(m.Unread) > 0 {
-		s.Overview += l.render(i18n.Textf("{report} Some days were not reported or cannot be read, so they are not included; see the remarks."))
+		s.Overview = l.joinSentences(s.Overview, i18n.Textf("{report}Some days were not reported or cannot be read, so they are not included; see the remarks."))
 	}
 	for _, rail := range Rails {
 		if line := findLine(m.Rails, rail, "CNY"); line != nil && line.Count > 0 {
@@ -223,7 +223,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 // describe returns a paragraph about a table line and its breakdown into parts. The breakdown is
 // omitted if it has only one part.
 func (l Language) describe(prefix string, line *Line, parts []NamedLine) string {
-	text := prefix + l.describeAverage(line) + l.render(i18n.Textf("{report}; since launch, %s payments and %s CNY.",
+	text := l.render(i18n.Textf("{report}%s%s; since launch, %s payments and %s CNY.", prefix, l.describeAverage(line),
 		l.shortNumber(line.SinceLaunch.Count), l.shortYuan(line.SinceLaunch.Amount)))
 	if len(parts) < 2 {
 		return text
@@ -232,7 +232,7 @@ func (l Language) describe(prefix string, line *Line, parts []NamedLine) string 
 	for _, part := range parts {
 		clauses = append(clauses, l.render(i18n.Textf("{report}%s: %s", part.Name, l.describeAverage(part.Line))))
 	}
-	return text + l.render(i18n.Textf("{report} %s.", strings.Join(clauses, l.render(i18n.Textf("{report}. ")))))
+	return l.render(i18n.Textf("{report}%s %s.", text, strings.Join(clauses, l.render(i18n.Textf("{report}. ")))))
 }
 
 func (l Language) describeAverage(line *Line) string {
@@ -245,7 +245,7 @@ func (l Language) describeAverage(line *Line) string {
 	if count > 0 && amount > 0 || count < 0 && amount < 0 { // same direction: "up 1% and 2%"
 		amountChange = percent(amount)[1:]
 	}
-	return text + l.render(i18n.Textf("{report}, %s and %s from the previous month", l.describeChange(count), amountChange))
+	return l.render(i18n.Textf("{report}%s, %s and %s from the previous month", text, l.describeChange(count), amountChange))
 }
 
 func (l Language) describeChange(perMille int64) string {
@@ -256,4 +256,9 @@ func (l Language) describeChange(perMille int64) string {
 		return l.render(i18n.Textf("{report}down %s", percent(perMille)[1:]))
 	}
 	return l.render(i18n.Textf("{report}unchanged"))
+}
+
+// joinSentences returns a text with one more sentence.
+func (l Language) joinSentences(text string, sentence i18n.Text) string {
+	return l.render(i18n.Textf("{sentences}%s %s", text, l.render(sentence)))
 }

@@ -76,13 +76,13 @@ func (m *Month) launchNote(l Language) string {
 	if launch.EarlierUntil == "" {
 		text := l.render(i18n.Textf("{report}Totals since launch begin with the first reported day, %s.", launch.From))
 		if launch.EarlierUnreadable {
-			text += l.render(i18n.Textf("{report} The hub's earlier totals cannot be read or do not match the ledger, so they are left out."))
+			text = l.joinSentences(text, i18n.Textf("{report}The hub's earlier totals cannot be read or do not match the ledger, so they are left out."))
 		}
 		return text
 	}
 	text := l.render(i18n.Textf("{report}Totals since launch are the sum of the hub's earlier totals (%s to %s) and the daily figures reported after that period.", launch.From, launch.EarlierUntil))
 	if launch.EarlierVersion > 1 {
-		text += l.render(i18n.Textf("{report} The earlier totals were corrected (version %d).", launch.EarlierVersion))
+		text = l.joinSentences(text, i18n.Textf("{report}The earlier totals were corrected (version %d).", launch.EarlierVersion))
 	}
 	return text
 }

@@ -162,7 +162,7 @@ func commandChoices(l web.Locale, chosen string) []commandGroup {
 	for i := range groups {
 		g := &groups[i]
 		g.Title = l.WithCount(g.title, 0) // the title has no %d, so the count is ignored
-		g.Choices = []selectChoice{{g.name, l.Translate("All: ") + g.Title, g.name == chosen}}
+		g.Choices = []selectChoice{{g.name, l.Translate("All: %s", g.Title), g.name == chosen}}
 		for _, k := range allCommandKinds() {
 			if kind := k.String(); g.contains(kind) {
 				g.Choices = append(g.Choices, selectChoice{kind, commandText(l, kind), kind == chosen})

@@ -173,7 +173,7 @@ func ledgerHeadline(
 		case age > 24*time.Hour:
 			period = pc.Translate("since the last verification (%s)", pc.FormatRelativeTime(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += pc.Translate(", including the time since the last verification (%s)", pc.FormatRelativeTime(endedAt, now))
+			period = pc.Translate("%s, including the time since the last verification (%s)", period, pc.FormatRelativeTime(endedAt, now))
 		}
 	}
 	categories := &EntryCounts{}

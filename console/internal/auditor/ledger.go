@@ -284,8 +284,10 @@ func newEntryRow(l web.Locale, line *audit.Line, reporterNames web.NamesByReport
 		description = l.Translate("%s: %s", description, details)
 	}
 	reason := line.Why
-	if line.Sealed {
-		reason = strings.TrimPrefix(reason+"; "+l.TermLabel("sealed"), "; ")
+	if line.Sealed && reason == "" {
+		reason = l.TermLabel("sealed")
+	} else if line.Sealed {
+		reason = l.Translate("%s; %s", reason, l.TermLabel("sealed"))
 	}
 	return entryRow{
 		Entry:       line.Leaf,

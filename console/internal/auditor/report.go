@@ -175,14 +175,11 @@ func FormatNode(l web.Locale, node NodeIdentity) string {
 }
 
 func formatNodes(l web.Locale, nodes []NodeIdentity) string {
-	text := ""
-	for i, node := range nodes {
-		if i > 0 {
-			text += l.Translate(", ")
-		}
-		text += FormatNode(l, node)
+	var names []string
+	for _, node := range nodes {
+		names = append(names, FormatNode(l, node))
 	}
-	return text
+	return l.JoinWords(names...)
 }
 
 // addResults fills the report from a verification's result and error. nodeAddress identifies the

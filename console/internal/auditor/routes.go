@@ -68,7 +68,7 @@ func (h *Handlers) Area() web.Area {
 			"POST /then":   {Apply: h.startPastCheck, Show: h.showPastCheckFault},
 		},
 		Funcs: func(l web.Locale) template.FuncMap {
-			return template.FuncMap{"entryRange": func(size uint64) string { return formatEntryRange(l, size) }}
+			return template.FuncMap{"entryCount": func(size uint64) string { return describeEntryCount(l, size) }}
 		},
 		Forms: map[string][]web.Field{
 			"then":   payments.PaymentForm(),

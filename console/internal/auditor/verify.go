@@ -119,33 +119,40 @@ func verificationVerdict(l web.Locale, r *verificationReport, unverifiedCount ui
 		}
 	}
 	result := web.Verdict{
-		Text: l.Translate("Nothing is wrong."),
-		Explanation: l.Translate("%s entries since the network was founded%s. No entry has been changed, removed or inserted.",
-			explain.FormatNumber(r.Size), formatEntryRange(l, r.Size)),
+		Text:        l.Translate("Nothing is wrong."),
+		Explanation: describeIntactLedger(l, r.Size),
 	}
 	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
 	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
-		result.Explanation += l.Translate(" The copies on all %d nodes were also checked.", nodeCount)
+		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("The copies on all %d nodes were also checked.", nodeCount))
 	case unreadable == 0 && nodeCount > 0:
-		result.Explanation += l.Translate(" Everything was checked, including the copies on all %d nodes.", nodeCount)
+		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("Everything was checked, including the copies on all %d nodes.", nodeCount))
 	case unreadable > 0:
-		result.Text += l.Translate(" Copies that could not be checked: %d of %d.", unreadable, nodeCount)
+		result.Text = l.JoinSentences(result.Text, l.Translate("Copies that could not be checked: %d of %d.", unreadable, nodeCount))
 	}
 	if !isSizeKnown {
-		result.Explanation += l.Translate(" There may be newer entries; the node did not report the current ledger size.")
+		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("There may be newer entries; the node did not report the current ledger size."))
 	} else if unverifiedCount > 0 {
-		result.Text += l.Translate(" Newer entries, not verified yet: %s.", explain.FormatNumber(unverifiedCount))
+		result.Text = l.JoinSentences(result.Text, l.Translate("Newer entries, not verified yet: %s.", explain.FormatNumber(unverifiedCount)))
 	}
 	return result
 }
 
-// formatEntryRange formats the range of entry numbers in a ledger of the given size. Numbering
-// starts at 0.
-func formatEntryRange(l web.Locale, size uint64) string {
+// describeIntactLedger says that a ledger of the given size is intact. Its entries are numbered from 0.
+func describeIntactLedger(l web.Locale, size uint64) string {
+	count := explain.FormatNumber(size)
 	if size < 2 {
-		return ""
+		return l.Translate("%s entries since the network was founded. No entry has been changed, removed or inserted.", count)
 	}
-	return l.Translate(" (numbers 0 to %d)", size-1)
+	return l.Translate("%s entries since the network was founded (numbers 0 to %d). No entry has been changed, removed or inserted.",
+		count, size-1)
+}
+
+func describeEntryCount(l web.Locale, size uint64) string {
+	if size < 2 {
+		return l.Translate("{ledger}Entries: %d.", size)
+	}
+	return l.Translate("{ledger}Entries: %d (numbers 0 to %d).", size, size-1)
 }
 
 // verifiedAspects returns the result of each aspect of a verification, or nil if the ledger did not
@@ -156,7 +163,7 @@ func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
 	}
 	historyText := l.Translate("Nodes that have signed this same ledger: %d.", 1+len(r.Cosigned))
 	if r.Before > 0 { // Before: the number of entries verified earlier
-		historyText += l.Translate(" The ledger still begins with the %s entries verified earlier.", explain.FormatNumber(r.Before))
+		historyText = l.JoinSentences(historyText, l.Translate("The ledger still begins with the %s entries verified earlier.", explain.FormatNumber(r.Before)))
 	}
 	matchingCopies, tone := 0, "good"
 	for _, n := range r.Nodes {
@@ -169,11 +176,11 @@ func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
 	}
 	return []verifiedAspect{
 		{
-			"good", explain.FormatNumber(r.Size) + l.Translate(" signatures"),
+			"good", l.Translate("{verified}%s signatures", explain.FormatNumber(r.Size)),
 			l.Translate("Each entry was signed by an authorised institution, with a key that was valid at the time."),
 		},
 		{
-			"good", explain.FormatNumber(r.Size) + l.Translate(" decisions"),
+			"good", l.Translate("{verified}%s decisions", explain.FormatNumber(r.Size)),
 			l.Translate("Each decision was recomputed on this machine and follows from the preceding entries."),
 		},
 		{"good", l.Translate("One history"), historyText},

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // SetUserName sets the user's name, which colleagues see in the shared inbox.
@@ -77,14 +78,15 @@ func claimSummary(l web.Locale, entries []*apiv1.InboxEntry) string {
 	case len(names) == 0:
 		return l.WithCount(web.Phrase("Colleagues have taken %d of them"), takenCount)
 	case len(names) == 1:
-		return names[0] + l.WithCount(web.Phrase(" has taken %d of them"), takenCount)
+		return l.Translate("%s has taken %s of them", names[0], i18n.Number(takenCount))
 	}
 	slices.Sort(names)
-	colleagues := strings.Join(names[:min(len(names), maxNamedColleagues)], l.Translate("{username} and "))
 	if len(names) > maxNamedColleagues {
-		colleagues = strings.Join(names[:maxNamedColleagues], l.Translate("{cases}, ")) + l.Translate(" and others")
+		colleagues := strings.Join(names[:maxNamedColleagues], l.Translate("{cases}, "))
+		return l.Translate("%s and others have taken %s of them", colleagues, i18n.Number(takenCount))
 	}
-	return colleagues + l.WithCount(web.Phrase(" have taken %d of them"), takenCount)
+	colleagues := strings.Join(names, l.Translate("{username} and "))
+	return l.Translate("%s have taken %s of them", colleagues, i18n.Number(takenCount))
 }
 
 // inboxLinkTargets lists the top-level paths that an inbox entry can link to; see [entryURL].

@@ -90,7 +90,7 @@ func linkChoices(l web.Locale, link *apiv1.MerchantLink) (choices []web.Option) 
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
 			choices = append(choices, web.Option{
 				Value: reason,
-				Text:  l.Translate("Refuse: ") + l.Format(explain.LinkReason(reason)),
+				Text:  l.Translate("Refuse: %s", l.Format(explain.LinkReason(reason))),
 			})
 		}
 	case link.GetInstitution() != "": // the hub has nothing to decide

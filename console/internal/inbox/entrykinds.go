@@ -627,14 +627,15 @@ func fillPartnerTexts(l web.Locale, entry *inboxEntry) {
 			entry.OutcomeText = l.Format(fields.AllowedHoldState)
 		}
 		if entry.Reason != "" {
-			entry.OutcomeText += l.Translate(": ") +
-				l.Format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
+			reason := l.Format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
+			entry.OutcomeText = l.Translate("%s: %s", entry.OutcomeText, reason)
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer holds the answer to an extension request
-			entry.OutcomeText += l.Translate(", ") + l.LookupLabel([]web.Field{
+			extension := l.LookupLabel([]web.Field{
 				{Name: partner.Granted, Label: "for as long as police or a court want it"},
 				{Name: partner.Refused, Label: "a later end was refused"},
 			}, entry.Longer)
+			entry.OutcomeText = l.JoinWords(entry.OutcomeText, extension)
 		}
 	case entry.Warning != "":
 		entry.OutcomeText = l.Format(fields.WarningStates.Text(entry.Outcome))

@@ -110,10 +110,10 @@ func (h *Handlers) manyResultPage(pc *web.Page) error {
 	}
 	page := &View{Confirmation: pc.Translate("Entries changed: %d.", result.changed), Error: pc.ExplainError(result.err)}
 	if result.takenByOthers > 0 {
-		page.Confirmation += " " + pc.Translate("Left to the colleagues who have them: %d.", result.takenByOthers)
+		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Left to the colleagues who have them: %d.", result.takenByOthers))
 	}
 	if result.needAnswer > 0 {
-		page.Confirmation += " " + pc.Translate("Still open until you answer on their own pages: %d.", result.needAnswer)
+		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Still open until you answer on their own pages: %d.", result.needAnswer))
 	}
 	return h.Show(pc, web.StatusOf(result.err), page)
 }

@@ -147,7 +147,7 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 		row.ButtonText = l.WithCount(openButton, 0)
 	}
 	if subject := l.JoinWords(h.Identifiers.LookupEntry(entry), l.RiskTypeName(entry.Code)); subject != "" {
-		row.Text += l.Translate(": ") + subject
+		row.Text = l.Translate("%s: %s", row.Text, subject)
 	}
 	if sender := strings.Trim(entry.Partner+" · "+entry.Order, " ·"); sender != "" {
 		row.Details = append(row.Details, sender)
@@ -180,7 +180,7 @@ func (h *Handlers) groupedEntriesRow(pc *web.Page, entries []*apiv1.InboxEntry, 
 		row.Link = pc.AbsoluteURL("alerts")
 	}
 	if isRemainder {
-		row.Text = l.Translate("Others: ") + row.Text
+		row.Text = l.Translate("Others: %s", row.Text)
 	}
 	sums := map[string]int64{}
 	for _, entry := range entries {
@@ -189,14 +189,14 @@ func (h *Handlers) groupedEntriesRow(pc *web.Page, entries []*apiv1.InboxEntry, 
 		}
 	}
 	if partner := entries[0].Partner; partner != "" {
-		row.Details = append(row.Details, l.Translate("Earliest: ")+partner)
+		row.Details = append(row.Details, l.Translate("Earliest: %s", partner))
 	}
 	if claimText := claimSummary(l, entries); claimText != "" {
 		row.Details = append(row.Details, claimText)
 	}
 	row.Amount = strings.Join(l.FormatTotals(sums), " + ")
 	if row.Amount != "" {
-		row.Amount = l.Translate("Total ") + row.Amount
+		row.Amount = l.Translate("Total %s", row.Amount)
 	}
 	return row
 }

@@ -234,7 +234,7 @@ func (h *Handlers) handleAlert(pc *web.Page) error {
 	if isDealtWith := pc.PostForm.Has("action") || len(pc.PostForm["transaction"]) >= len(group.Payments); isDealtWith {
 		var closed int
 		if closed, err = h.closeLookBackTasks(pc, group.Newest); closed > 0 {
-			confirmation += " " + pc.Translate("Its task in the inbox is closed.")
+			confirmation = pc.JoinSentences(confirmation, pc.Translate("Its task in the inbox is closed."))
 		}
 	}
 	return h.showAlert(pc, confirmation, err)

@@ -262,9 +262,9 @@ func subjectInSentence(l web.Locale, s *apiv1.Subject) string {
 	case l.Chinese:
 		return l.SubjectLabel(s.Role, s.Kind)
 	case s.Role == "" || s.Role == risk.RolePayee.String() && s.Kind == risk.KindMerchant.String():
-		return "the " + l.TermLabel(s.Kind)
+		return l.Translate("{subject in a sentence}the %s", l.TermLabel(s.Kind))
 	}
-	return "the " + l.TermLabel(s.Role) + "'s " + l.TermLabel(s.Kind)
+	return l.Translate("{subject in a sentence}the %s's %s", l.TermLabel(s.Role), l.TermLabel(s.Kind))
 }
 
 // verdictSentence summarizes the answer by its main reason, and adds any advice on settlement.
@@ -349,10 +349,10 @@ func adviceLimitText(l web.Locale, w *apiv1.AnswerWeight) string {
 		text = l.Translate("With only one report, the strictest possible advice is: %s.", l.TermLabel(w.AtMost))
 	}
 	if w.Authority {
-		text += l.Translate(" An authority is among the reporters.")
+		text = l.JoinSentences(text, l.Translate("An authority is among the reporters."))
 	}
 	if w.ReviewDue {
-		text += l.Translate(" A case is awaiting review.")
+		text = l.JoinSentences(text, l.Translate("A case is awaiting review."))
 	}
 	return text
 }
@@ -403,17 +403,18 @@ func paymentTimeline(l web.Locale, decision *apiv1.Decision, related []*apiv1.De
 			Note: outcome.Note,
 		})
 	}
-	addAnswer := func(answer *apiv1.Decision, text string) {
-		e := web.TimelineEvent{AtMS: answer.AtMs, Text: text + l.TermLabel(answer.Answer.GetAdvice()), Actor: answer.Node}
+	addAnswer := func(answer *apiv1.Decision, text web.Phrase) {
+		advice := l.TermLabel(answer.Answer.GetAdvice())
+		e := web.TimelineEvent{AtMS: answer.AtMs, Text: l.Translate(string(text), advice), Actor: answer.Node}
 		if answer.Answer.GetAdvice() == risk.Deny.String() {
 			e.Tone = "bad"
 		}
 		events = append(events, e)
 	}
-	addAnswer(decision, l.Translate("Answer: "))
+	addAnswer(decision, web.Phrase("{timeline}Answer: %s"))
 	for _, answer := range related {
 		if answer.Id != decision.Id && len(events) < 20 {
-			addAnswer(answer, l.Translate("Another check of the same order: "))
+			addAnswer(answer, web.Phrase("Another check of the same order: %s"))
 		}
 	}
 	slices.SortStableFunc(events, func(a, b web.TimelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })

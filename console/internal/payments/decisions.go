@@ -369,7 +369,7 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 				explain.FormatNumber(checked)),
 		}
 		if since.After(period.from) {
-			total.Note += pc.Translate(", counted since %s", pc.FormatDay(since, now))
+			total.Note = pc.Translate("%s, counted since %s", total.Note, pc.FormatDay(since, now))
 		}
 		total.Link = pc.AbsoluteURL(web.URL("decisions", url.Values{
 			"advice": {risk.StepUp.String()},

@@ -74,7 +74,7 @@ func (h *Handlers) searchText(pc *web.Page, s *client.SearchText, isConfirmedOrd
 		if errs[i] != nil && !web.IsNotFound(errs[i]) {
 			errView := pc.ExplainError(errs[i])
 			group.Failures = append(group.Failures,
-				pc.Translate("%s cannot be searched now. ", source.name)+errView.Hint+errView.Text)
+				pc.Translate("%s cannot be searched now. %s", source.name, errView.Hint+errView.Text))
 		}
 	}
 	group.Failures = slices.Compact(group.Failures) // each kind of identifier fails in the same way
@@ -187,7 +187,7 @@ func paymentHit(pc *web.Page, d *apiv1.Decision) searchHit {
 	return searchHit{
 		Badge:      pc.TermLabel(r.Advice),
 		BadgeClass: badgeClass,
-		Text:       strings.TrimSpace(pc.Translate("Payment ") + r.Transaction),
+		Text:       strings.TrimSpace(pc.Translate("{search hit}Payment %s", r.Transaction)),
 		AtMS:       r.AtMS,
 		Details:    payments.PaymentAmount(pc.Locale, d),
 		URL:        "decisions/" + r.ID,
@@ -220,7 +220,7 @@ func (h *Handlers) holdHits(pc *web.Page, request *apiv1.ListHoldsRequest) (hits
 			Badge:      pc.Translate("hold"),
 			BadgeClass: "badge",
 			Text:       row.StateText,
-			Details:    hold.Partner + pc.Translate(", ") + pc.FormatMoney(hold.Amount, hold.Currency),
+			Details:    pc.JoinWords(hold.Partner, pc.FormatMoney(hold.Amount, hold.Currency)),
 			URL:        "holds/" + hold.Id,
 		})
 		return nil
@@ -245,7 +245,7 @@ func (h *Handlers) findWarnings(pc *web.Page, s *client.SearchText) (hits []sear
 				Badge:      pc.Translate("warning"),
 				BadgeClass: "badge",
 				Text:       row.StateText,
-				Details:    warning.Partner + pc.Translate(", ") + row.RiskType,
+				Details:    pc.JoinWords(warning.Partner, row.RiskType),
 				URL:        "warnings/" + warning.Id,
 			})
 		}
@@ -301,7 +301,7 @@ func (h *Handlers) findListing(pc *web.Page, s *client.SearchText) ([]searchHit,
 		{
 			Badge:      pc.Translate("listing"),
 			BadgeClass: "badge",
-			Text:       pc.KindTitle(l.Kind) + pc.Translate(": ") + pc.RiskTypeName(l.Code),
+			Text:       pc.Translate("%s: %s", pc.KindTitle(l.Kind), pc.RiskTypeName(l.Code)),
 			Details:    pc.TermLabel(l.State),
 			URL:        listings.ListingURL(l),
 		},
@@ -358,7 +358,7 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 	if current := slices.DeleteFunc(slices.Clone(found), listings.ListingHasEnded); len(current) > 0 {
 		result.Badge = pc.Translate("listed")
 		result.BadgeClass = "badge bad"
-		result.Text += pc.Translate(": ") + summarizeRiskTypes(pc.Locale, current)
+		result.Text = pc.Translate("%s: %s", result.Text, summarizeRiskTypes(pc.Locale, current))
 	}
 	if stopped > 0 {
 		suffix := ""

@@ -193,16 +193,16 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 		Badge: l.Translate("listed"),
 		Tone:  "bad",
 	}
-	result.Text = l.Translate("One institution has reported it: ") + summarizeRiskTypes(l, suspectListings)
+	result.Text = l.Translate("One institution has reported it: %s", summarizeRiskTypes(l, suspectListings))
 	if len(reporters) > 1 {
-		result.Text = l.Translate("%d institutions have reported it: ", len(reporters)) + summarizeRiskTypes(l, suspectListings)
+		result.Text = l.Translate("%d institutions have reported it: %s", len(reporters), summarizeRiskTypes(l, suspectListings))
 		result.Explanation = l.Translate("Your institution is not among them.")
 		if slices.Contains(reporters, ownReporter) {
 			result.Explanation = l.Translate("Your institution is among them.")
 		}
 	}
-	result.Explanation += l.Translate(" The last listing ends on ") +
-		l.FormatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.Translate("{subjectpage}.")
+	lastDay := l.FormatDay(time.UnixMilli(lastExpiry), wallclock.Now())
+	result.Explanation = l.JoinSentences(result.Explanation, l.Translate("The last listing ends on %s.", lastDay))
 	return result
 }
 
@@ -217,7 +217,7 @@ func listingHistoryEvents(l web.Locale, found []*apiv1.Listing, reporterNames we
 			Class: "t-warn",
 		}
 		if listing == secondReport {
-			event.Text = l.Translate("Second report. ") + event.Text
+			event.Text = l.Translate("Second report. %s", event.Text)
 			event.Class = "t-bad"
 		}
 		events = append(events, event)
@@ -303,7 +303,7 @@ func (h *Handlers) addActivity(pc *web.Page, page *subjectPageView, subjectActiv
 	for _, exception := range subjectActivity.exceptions {
 		page.Related = append(page.Related, subjectNote{
 			pc.Translate("Exception"),
-			pc.TermLabel(exception.Advice) + pc.Translate(": ") + exception.Comment,
+			pc.Translate("%s: %s", pc.TermLabel(exception.Advice), exception.Comment),
 			"exceptions",
 		})
 	}
@@ -343,7 +343,7 @@ func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*ap
 			Note:   pc.Translate("look-back alert"),
 		}
 		if len(alert.Amounts) > 0 {
-			figure.Note = alert.Amounts[0] + pc.Translate(", ") + figure.Note
+			figure.Note = pc.JoinWords(alert.Amounts[0], figure.Note)
 		}
 		page.Figures = append(page.Figures, figure)
 	}
@@ -364,7 +364,7 @@ func stoppedDaysChart(l web.Locale, subjectActivity *activity, secondReport *api
 		}
 		if secondReport != nil && web.StartOfDay(time.UnixMilli(secondReport.ReportedAtMs)).Equal(day) {
 			dayColumn.Annotation = l.Translate("second report")
-			result.Label += l.Translate("; the second report came on %s", l.FormatDay(day, today))
+			result.Label = l.Translate("%s; the second report came on %s", result.Label, l.FormatDay(day, today))
 		}
 		result.Columns = append(result.Columns, dayColumn)
 	}

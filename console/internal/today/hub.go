@@ -464,11 +464,11 @@ func reportingSummary(pc *web.Page, reported []string, nodes []network.NodeView)
 	missing := institutionsWithoutFigures(pc, reported, nodes)
 	note := pc.Translate("%d of %d institutions have submitted figures", len(reported), len(reported)+len(missing))
 	if len(missing) > 0 {
-		note += pc.Translate("; missing: ") +
-			strings.Join(missing[:min(len(missing), web.MaxNamedInstitutions)], pc.Translate("{cases}, "))
+		names := strings.Join(missing[:min(len(missing), web.MaxNamedInstitutions)], pc.Translate("{cases}, "))
+		note = pc.Translate("{figures}%s; missing: %s", note, names)
 	}
 	if unnamedCount := len(missing) - web.MaxNamedInstitutions; unnamedCount > 0 {
-		note += pc.WithCount(web.Phrase(" and %d others"), unnamedCount)
+		note = pc.Translate("{figures}%s and %s", note, pc.WithCount(web.Phrase("{institutions}%d others"), unnamedCount))
 	}
 	return note
 }

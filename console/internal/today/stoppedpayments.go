@@ -240,7 +240,7 @@ func reasonText(l web.Locale, r *apiv1.Reason) string {
 		return ""
 	}
 	if r.Rule == "" {
-		return l.Translate("Listed: ") + cmp.Or(l.RiskTypeName(r.Code), fmt.Sprint(r.Code))
+		return l.Translate("Listed: %s", cmp.Or(l.RiskTypeName(r.Code), fmt.Sprint(r.Code)))
 	}
 	return cmp.Or(l.Localize(r.Text, r.TextZh), r.Text, r.Rule)
 }

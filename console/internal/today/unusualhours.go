@@ -197,7 +197,7 @@ func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopp
 	}
 	stopped.Label = l.Translate("Payments stopped in the last 24 hours, by advice")
 	if mostStopped > 0 {
-		stopped.Label += l.Translate("; the peak was between %s and %s", web.FormatTimeOfDay(busiestHour),
+		stopped.Label = l.Translate("%s; the peak was between %s and %s", stopped.Label, web.FormatTimeOfDay(busiestHour),
 			web.FormatTimeOfDay(busiestHour+hourMillis))
 	}
 	return stopped, all
@@ -236,10 +236,11 @@ func (p *hourlyPaymentCounts) figures(l web.Locale) []web.Stat {
 	if lowestShare, highestShare, ok := p.usualShareRange(); ok {
 		from := formatShare(lowestShare)
 		to := formatShare(highestShare)
+		usual := l.Translate("{share}usual: %s%%", to)
 		if from != to {
-			to = from + l.Translate(" to ") + to
+			usual = l.Translate("{share}usual: %s to %s%%", from, to)
 		}
-		notes = append(notes, l.Translate("usual: ")+to+"%")
+		notes = append(notes, usual)
 	}
 	stopped := web.Stat{
 		Label:  l.Translate("Stopped or sent for verification"),

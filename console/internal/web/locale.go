@@ -140,3 +140,11 @@ func (l Locale) JoinWords(words ...string) string {
 func ContainsChinese(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
+
+// JoinSentences joins two whole sentences, of which either may be empty.
+func (l Locale) JoinSentences(first, second string) string {
+	if first == "" || second == "" {
+		return first + second
+	}
+	return l.Translate("{sentences}%s %s", first, second)
+}

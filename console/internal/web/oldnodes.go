@@ -184,7 +184,7 @@ func (l Locale) UndeliveredReason(message interface {
 // rewordOldRemedies words the remedies of earlier releases for the console. Their nodes name a flag
 // in the text, and send no other wording.
 func (l Locale) rewordOldRemedies(text string) string {
-	button := "or press “" + l.Translate("Do it anyway") + "”"
+	button := fmt.Sprintf("or press “%s”", l.Translate("Do it anyway"))
 	return strings.NewReplacer("or use --anyway", button, "or say --anyway", button).Replace(text)
 }
 

@@ -371,8 +371,10 @@ func leafDetails(entry *audit.Line) string {
 		text = ": " + strings.Join(parts, ", ")
 	}
 	reason := cli.OneLine(entry.Why)
-	if entry.Sealed {
-		reason = strings.TrimPrefix(reason+"; "+cli.Tr("sealed"), "; ")
+	if entry.Sealed && reason == "" {
+		reason = cli.Tr("sealed")
+	} else if entry.Sealed {
+		reason = cli.Tr("%s; sealed", reason)
 	}
 	if reason != "" {
 		text += " (" + reason + ")"

@@ -443,7 +443,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 		text += fmt.Sprintf(" %d %s", m.Code, handlingResultName(m.Code))
 	}
 	if m.PaidBy != "" {
-		text += cli.Tr("; order total %s, paid by a customer of %s",
+		text = cli.Tr("%s; order total %s, paid by a customer of %s", text,
 			partner.Amount(m.OrderAmount, currency), cli.OneLine(m.PaidBy))
 	}
 	return text
@@ -471,9 +471,9 @@ func (m *partnerMessageJSON) proofText() string {
 		text = cli.Tr("signed by %s, not delivered yet", m.SignedBy)
 	}
 	if m.MissingAt == m.From && m.MissingAt != "" {
-		text += cli.Tr("; WRONG: %s signed this message but no longer has it", m.From)
+		text = cli.Tr("%s; WRONG: %s signed this message but no longer has it", text, m.From)
 	} else if m.MissingAt != "" {
-		text += cli.Tr("; WRONG: %s acknowledged this message but no longer has it", m.MissingAt)
+		text = cli.Tr("%s; WRONG: %s acknowledged this message but no longer has it", text, m.MissingAt)
 	}
 	return text
 }

@@ -287,7 +287,7 @@ func reportAlarm(cmd *cobra.Command, out *cli.RowWriter, format string, alarm au
 	}
 	text := cli.Tr("ALARM: %s", i18n.Pair(alarm.Text, alarm.Chinese()))
 	if row.Evidence != "" {
-		text += cli.Tr("\n  evidence: %s", row.Evidence)
+		text = cli.Tr("%s\n  evidence: %s", text, row.Evidence)
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
 	return err

@@ -109,12 +109,13 @@ func (m *ProgressMeter) Update(n int) {
 	}
 	m.lastShown = now
 	elapsed := now.Sub(m.start)
-	leftText := ""
-	if m.total > 0 && at > 0 {
-		timeLeft := time.Duration(float64(elapsed) * float64(m.total-at) / float64(at))
-		leftText = Tr(", %d%%, %s left", 100*at/m.total, timeLeft.Round(time.Second))
+	rate := FormatCount(int(float64(n) / elapsed.Seconds()))
+	if m.total <= 0 || at <= 0 {
+		Note(m.cmd, "%s: %s, %s per second", m.label, FormatCount(n), rate)
+		return
 	}
-	Note(m.cmd, "%s: %s, %s per second%s", m.label, FormatCount(n), FormatCount(int(float64(n)/elapsed.Seconds())), leftText)
+	timeLeft := time.Duration(float64(elapsed) * float64(m.total-at) / float64(at))
+	Note(m.cmd, "%s: %s, %s per second, %d%%, %s left", m.label, FormatCount(n), rate, 100*at/m.total, timeLeft.Round(time.Second))
 }
 
 // StartStage starts a new display for the next part of the work, which is measured in items.

@@ -140,8 +140,7 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 			c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}
 	if len(rows.Unused) > 0 {
-		parts = append(parts, Tr("columns that are not used: %s; to use one, add --column NAME=FIELD",
-			strings.Join(rows.Unused, ", "))+identifierColumnsHint(rows))
+		parts = append(parts, unusedColumnsText(rows))
 	}
 	if len(parts) > 0 {
 		Note(cmd, "%s", strings.Join(parts, Tr("{table notes}; ")))
@@ -184,18 +183,20 @@ func NoteUndated(cmd *cobra.Command, count int, column string) {
 // previewRowCount is the number of rows that a dry run prints.
 const previewRowCount = 3
 
-// identifierColumnsHint lists the --column flags for the identifier columns that were detected
-// automatically. Specifying one identifier column turns off detection of the others, so a user who
+// unusedColumnsText names the unused columns, and the --column flags for the identifier columns that were
+// detected automatically. Specifying one identifier column turns off detection of the others, so a user who
 // adds a column must pass these flags too.
-func identifierColumnsHint(rows *client.RowReader) string {
+func unusedColumnsText(rows *client.RowReader) string {
 	var flags []string
 	for _, c := range rows.ReplaceableColumns() {
 		flags = append(flags, fmt.Sprintf("--column '%s=%s'", c.Name, c.Field))
 	}
+	unused := strings.Join(rows.Unused, ", ")
 	if len(flags) == 0 {
-		return ""
+		return Tr("columns that are not used: %s; to use one, add --column NAME=FIELD", unused)
 	}
-	return Tr("; if that column holds identifiers, also add %s", strings.Join(flags, " "))
+	return Tr("columns that are not used: %s; to use one, add --column NAME=FIELD; if that column holds identifiers, also add %s",
+		unused, strings.Join(flags, " "))
 }
 
 // NoteZone tells the user which time zone was assumed for a table's times. A nil zone means that no

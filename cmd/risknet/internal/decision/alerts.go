@@ -155,22 +155,26 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	}
 	what := cli.TermFromTable(alertsInChinese, a.What)
 	kind := shared.KindText(a.Kind)
+	adviceNow := cli.AdviceText(a.AdviceNow)
+	if cause, hasCause := alertCauseTexts[a.Cause]; hasCause {
+		adviceNow = cli.Tr("%s; %s", adviceNow, cause)
+	}
 	cli.Printf(cmd.OutOrStdout(),
-		"%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n",
+		"%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s\n",
 		a.Cursor, cli.TimeText(a.AtMs), what,
 		payment, cli.TimeText(a.CheckedAtMs), cli.AdviceText(a.AdviceThen), kind, a.Listing,
-		a.Code, a.Level, cli.AdviceText(a.AdviceNow), cli.Tr("%s", alertCauseTexts[a.Cause]))
+		a.Code, a.Level, adviceNow)
 }
 
 // alertCauseTexts explains why a listing no longer affects a payment. Users must not
 // mistake a suspension for the end of a listing.
 var alertCauseTexts = map[string]i18n.Text{
-	"suspended":    i18n.Textf("; the listing is suspended while the hub examines the case, and may be restored; do not release any money yet"),
-	"withdrawn":    i18n.Textf("; the listing was withdrawn"),
-	"lifted_error": i18n.Textf("; the listing was made in error"),
-	"undone":       i18n.Textf("; the report was undone"),
-	"expired":      i18n.Textf("; the listing has expired"),
-	"outweighed":   i18n.Textf("; the listing is still in force, but is overridden by the subject's protected status, the network's sharing policy or your institution's own exception"),
+	"suspended":    i18n.Textf("{alert cause}the listing is suspended while the hub examines the case, and may be restored; do not release any money yet"),
+	"withdrawn":    i18n.Textf("{alert cause}the listing was withdrawn"),
+	"lifted_error": i18n.Textf("{alert cause}the listing was made in error"),
+	"undone":       i18n.Textf("{alert cause}the report was undone"),
+	"expired":      i18n.Textf("{alert cause}the listing has expired"),
+	"outweighed":   i18n.Textf("{alert cause}the listing is still in force, but is overridden by the subject's protected status, the network's sharing policy or your institution's own exception"),
 }
 
 var alertsInChinese = map[string]string{"listed": "已列入名单", "risen": "风险升级", "lifted": "已解除"}

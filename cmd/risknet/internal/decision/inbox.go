@@ -244,14 +244,14 @@ func (j inboxJSON) partnerText() string {
 	}
 	text := cli.Tr("%s, order %s, %s", j.Partner, cli.OneLine(j.Order), partner.Amount(j.Amount, j.Currency))
 	if j.Group != "" {
-		text = j.Partner + cli.Tr("{inbox}, ") + partner.Amount(j.Amount, j.Currency)
+		text = cli.Tr("{pair}%s, %s", j.Partner, partner.Amount(j.Amount, j.Currency))
 	}
 	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
-		text += cli.Tr("{inbox}, ") +
-			strings.TrimSpace(cli.GlossedOutcomes.InWords(j.Outcome)+" "+cli.GlossedOutcomes.InWords(j.Reason))
+		outcome := strings.TrimSpace(cli.GlossedOutcomes.InWords(j.Outcome) + " " + cli.GlossedOutcomes.InWords(j.Reason))
+		text = cli.Tr("{pair}%s, %s", text, outcome)
 	}
 	if j.ExtensionState != "" {
-		text += cli.Tr(", extension: %s", cli.GlossedOutcomes.Text(j.ExtensionState))
+		text = cli.Tr("%s, extension: %s", text, cli.GlossedOutcomes.Text(j.ExtensionState))
 	}
 	return text
 }

@@ -78,7 +78,7 @@ certificates.`,
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				files := out.Certificate
 				if out.Key != "" {
-					files += cli.Tr(" and ") + out.Key
+					files = cli.Tr("{files}%s and %s", out.Certificate, out.Key)
 				}
 				cli.Printf(w, "issued %s to %s, valid until %s\n", files, out.Identity, out.Until)
 			})

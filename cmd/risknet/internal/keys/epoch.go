@@ -194,9 +194,11 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 		if err != nil {
 			return err
 		}
-		err = cli.Confirm(cmd, *yes,
-			"Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.%s",
-			epoch, lostExceptionsText(*anyway, *ignoredNodes))
+		question := cli.Tr("Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.", epoch)
+		if loss := lostExceptionsText(*anyway, *ignoredNodes); loss != "" {
+			question = cli.Tr("{sentences}%s %s", question, loss)
+		}
+		err = cli.Confirm(cmd, *yes, "%s", question)
 		if err != nil {
 			return err
 		}
@@ -310,9 +312,9 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
-		return cli.Tr(" This also ends exceptions that were hashed only with this epoch's key.")
+		return cli.Tr("This also ends exceptions that were hashed only with this epoch's key.")
 	case len(ignoredNodes) > 0:
-		return cli.Tr(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.",
+		return cli.Tr("At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.",
 			strings.Join(ignoredNodes, ", "))
 	}
 	return ""

@@ -162,9 +162,9 @@ func AddReporterNames(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Rea
 	}
 	for _, r := range reasons {
 		if name := names[r.Reporter]; name != "" {
-			text := i18n.Textf(" (reported by %s)", cli.OneLine(name))
-			r.Text += text.String()
-			r.TextZh += text.Chinese()
+			withReporter := func(text string) i18n.Text { return i18n.Textf("%s (reported by %s)", text, cli.OneLine(name)) }
+			r.Text = withReporter(r.Text).String()
+			r.TextZh = withReporter(r.TextZh).Chinese()
 		}
 	}
 }
