@@ -19,9 +19,8 @@ const chineseFaultsEnv = "TEST_CHINESE_FAULTS"
 var formatVerb = regexp.MustCompile(`%[-+#0-9.\[\]]*[a-zA-Z]`)
 
 // alsoRenderInChinese makes a command of a script produce each of its texts in Chinese too, whatever
-// its locale is. It records missing translations, and arguments that do not fit.
-func alsoRenderInChinese() {
-	name := os.Getenv(chineseFaultsEnv)
+// its locale is. It records missing translations, and arguments that do not fit, in the named file.
+func alsoRenderInChinese(name string) {
 	if name == "" {
 		return
 	}

@@ -3,15 +3,16 @@ package main
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
-	gojq "github.com/itchyny/gojq/cli"
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/root"
@@ -35,16 +36,60 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
-	testscript.Main(m, map[string]func(){
+	testscript.Main(withScriptTools{m}, map[string]func(){
 		"risknet": func() {
-			alsoRenderInChinese()
+			alsoRenderInChinese(os.Getenv(chineseFaultsEnv))
 			main()
 		},
-		"jq":       func() { os.Exit(gojq.Run()) }, // for the operations guide; nobody has to install it
 		"issued":   issueOldCertificate,
 		"settle":   runSettlementSystem,
 		"terminal": runTerminal,
 	})
+}
+
+// withScriptTools runs the tests with `jq` and `await` in the PATH. Unlike the commands of TestMain, they
+// are not this program, whose start would take longer than their work.
+type withScriptTools struct{ m *testing.M }
+
+func (w withScriptTools) Run() int {
+	code, err := w.run()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return code
+}
+
+func (w withScriptTools) run() (code int, err error) {
+	dir, err := os.MkdirTemp("", "script-tools")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(dir)
+	if err := installScriptTools(dir); err != nil {
+		return 0, err
+	}
+	faults := filepath.Join(dir, "chinese-faults")
+	alsoRenderInChinese(faults) // for the nodes that run in this process
+	code = w.m.Run()
+	if text, err := os.ReadFile(faults); err == nil {
+		return code, fmt.Errorf("in the test's process:\n%s", text)
+	}
+	return code, nil
+}
+
+// installScriptTools builds jq in dir, so that nobody has to install it, and extends the PATH.
+func installScriptTools(dir string) error {
+	build := exec.Command("go", "build", "-o", filepath.Join(dir, "jq"), "github.com/itchyny/gojq/cmd/gojq")
+	if output, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("build jq: %w\n%s", err, output)
+	}
+	bin, err := filepath.Abs("testdata/bin")
+	if err != nil {
+		return err
+	}
+	path := []string{dir, bin, os.Getenv("PATH")}
+	return os.Setenv("PATH", strings.Join(path, string(filepath.ListSeparator)))
 }
 
 // TestScripts runs the scripts of the main job, and the scripts that need no network.
@@ -63,6 +108,7 @@ func runScripts(t *testing.T, dir string) {
 			"usage": requireExitCode(2),
 			"fails": requireExitCode(1),
 			"same":  compareAnswers,
+			"nodes": controlNodes,
 		},
 		Setup: func(env *testscript.Env) error {
 			env.Defer(func() {
@@ -72,6 +118,9 @@ func runScripts(t *testing.T, dir string) {
 					}
 				}
 			})
+			nodes := &scriptNodes{}
+			env.Values[scriptNodesKey{}] = nodes
+			env.Defer(func() { nodes.stop(t.Error) })
 			failOnChineseFaults(env, t.Error)
 			docs, err := filepath.Abs("../../docs")
 			env.Setenv("DOCS", docs)
