@@ -29,6 +29,9 @@ const (
 
 var javaProgram = flag.String("java", "java", "the `program` that runs the library for Java")
 
+// quickJVM turns off the optimising compiler, which costs a short program more than it saves.
+const quickJVM = "-XX:TieredStopAtLevel=1"
+
 // findLibraries lets all programs of the tests use the libraries of this clone.
 func findLibraries() error {
 	here, err := os.Getwd()
@@ -38,7 +41,7 @@ func findLibraries() error {
 }
 
 var compileDrivers = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("javac", "--release", "8", "-d", binDir, "testdata/driver/Driver.java", "testdata/driver/Load.java").CombinedOutput()
+	return exec.Command("javac", "-J"+quickJVM, "--release", "8", "-d", binDir, "testdata/driver/Driver.java", "testdata/driver/Load.java").CombinedOutput()
 })
 
 // javaCommand sets proxies that do not exist, which the library must ignore.
@@ -48,7 +51,11 @@ func javaCommand(t *testing.T, class string) []string {
 	if output, err := compileDrivers(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
-	return []string{*javaProgram, "-DsocksProxyHost=127.0.0.1", "-DsocksProxyPort=1", "-DsocksNonProxyHosts=", class}
+	command := []string{*javaProgram, "-DsocksProxyHost=127.0.0.1", "-DsocksProxyPort=1", "-DsocksNonProxyHosts="}
+	if !*runsLoad {
+		command = append(command, quickJVM)
+	}
+	return append(command, class)
 }
 
 // driver is a program in testdata/driver. For each line "ID VERB ARGUMENT" it calls its library, and prints

@@ -31,7 +31,7 @@ var examples = []example{
 	{name: "go", command: []string{"go"}},
 	{name: "python", command: []string{"python3", "check.py"}, requirements: []string{"python3"}},
 	{name: "node", command: []string{"node", "check.mjs"}, grpc: true, requirements: []string{"node", "node/node_modules/@grpc/grpc-js"}},
-	{name: "java", command: []string{"java", "Check.java"}, requirements: []string{"javac", javaJars}},
+	{name: "java", command: []string{"java", quickJVM, "Check.java"}, requirements: []string{"javac", javaJars}},
 	{name: "curl", command: []string{"bash", "check.sh"}, requirements: []string{"bash", "curl", "jq"}},
 }
 

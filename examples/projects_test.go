@@ -60,7 +60,7 @@ type springApp string
 func (n *network) startSpring(jar string, nodes []string, properties ...string) springApp {
 	address := freeAddress(n.t)
 	host, port, _ := strings.Cut(address, ":")
-	args := []string{*javaProgram, "-XX:TieredStopAtLevel=1", "-jar", jar, "--server.address=" + host, "--server.port=" + port,
+	args := []string{*javaProgram, quickJVM, "-jar", jar, "--server.address=" + host, "--server.port=" + port,
 		"--management.endpoints.web.exposure.include=health,metrics", "--management.endpoint.health.show-details=always",
 		"--risknet.nodes=" + strings.Join(nodes, ",")}
 	n.serve(n.t, address, append(args, properties...)...)

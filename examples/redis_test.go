@@ -43,8 +43,8 @@ func redisClients(t *testing.T, n *network) []redisClient {
 	const single, all = "unreadable unlisted listed", "unreadable unlisted listed many transaction check"
 	libraries := filepath.Join(scripts, "lib")
 	installed.Require(t, "javac", libraries)
-	n.output(exec.CommandContext(t.Context(), "javac", "-cp", libraries+"/*", "-d", n.path("classes"), filepath.Join(scripts, "Clients.java")))
-	java := []string{"java", "-XX:TieredStopAtLevel=1", "-cp", libraries + "/*:" + n.path("classes"), "Clients"}
+	n.output(exec.CommandContext(t.Context(), "javac", "-J"+quickJVM, "-cp", libraries+"/*", "-d", n.path("classes"), filepath.Join(scripts, "Clients.java")))
+	java := []string{"java", quickJVM, "-cp", libraries + "/*:" + n.path("classes"), "Clients"}
 	php := []string{"php", filepath.Join(scripts, "phpredis.php")}
 	return []redisClient{
 		{"node-redis", []string{"node", filepath.Join(scripts, "node-redis.mjs")}, redisScripts + "node_modules/redis", all},

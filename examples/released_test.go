@@ -70,7 +70,7 @@ func TestOnlyIncompatibleChangesOfJavaAreDetected(t *testing.T) {
 	testChanges(t, javaChanges, func(declarations map[string]string) ([]string, error) {
 		dir := t.TempDir()
 		must(t, os.MkdirAll(filepath.Join(dir, "spring-boot-starter/target/classes"), 0o700))
-		javac := exec.Command("javac", "-d", filepath.Join(dir, "client/target/classes"))
+		javac := exec.Command("javac", "-J"+quickJVM, "-d", filepath.Join(dir, "client/target/classes"))
 		for name, declaration := range declarations {
 			path := filepath.Join(dir, name+".java")
 			must(t, os.WriteFile(path, []byte("import java.util.List; public "+declaration), 0o600))
