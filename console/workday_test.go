@@ -131,12 +131,14 @@ func TestAnUploadIsFoundAndUndone(t *testing.T) {
 	web.waitForText("listings", "2,500 suspended")
 	wantTexts(t, day.hub.finished(day.hub.post(200, "undo", append(byHub, "resume")...)), "again: 2500")
 
+	wantTexts(t, web.post(400, "undo", "range", span, "reporter", strings.Repeat("0a", 16)), "only the hub can undo")
 	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Undo all 2,500")
 	wantTexts(t, web.pay("0102/W7", "T-1", "1"), "reported the merchant")
 	wantTexts(t, web.finished(web.post(200, "undo", "range", span)), "Records undone: 2500")
 	wantTexts(t, web.pay("0102/W7", "T-2", "1"), "Nothing was found")
 	wantTexts(t, web.pay("0102/R1", "T-3", "1"), "reported the merchant")
 	web.waitForText("listings", "2,500 undone")
+	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Skips 2,500 listings that an earlier undo already reverted.")
 }
 
 func TestALookBackTaskClosesWithItsWork(t *testing.T) {

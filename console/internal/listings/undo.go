@@ -5,81 +5,51 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
+	"slices"
 	"strconv"
-	"strings"
-
-	"github.com/risknet/risknet/explain"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/desk/trail"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
-// undoRequest is the form of an undo. Only the hub can name another reporter, and suspend or resume.
-type undoRequest struct {
-	client.UndoRange
-	node *client.Client
-}
-
-func (r *undoRequest) rangeText() string { return fmt.Sprintf("%d-%d", r.From, r.To) }
-
-// maxPreviewedEntries are about 100,000 listings. A preview takes as long as its undo, and a wrong list
-// stays in force meanwhile.
+// maxPreviewedEntries are about 100,000 listings. A wrong list stays in force during its preview.
 const maxPreviewedEntries = 200
 
-var undoRange = regexp.MustCompile(`^(\d{1,10})-(\d{0,10})$`) // an interrupted import has no end
+var undoActions = map[string]usecase.UndoAction{"suspend": usecase.UndoSuspend, "resume": usecase.UndoResume}
 
-var errUndoRange = web.Errorf("range: is not a range of the ledger, such as 51-57; choose the upload under Our listings")
+func (h *Handlers) readUndo(pc *web.Page) (request usecase.Undo, err error) {
+	request = usecase.Undo{Reporter: pc.Input().Get("reporter"), MaxPreviewedEntries: maxPreviewedEntries}
+	request.Action = undoActions[pc.PostForm.Get("act")]
+	isForeign := request.Reporter != "" && request.Reporter != h.Node.Profile().Reporter
+	request.ForDraft = isForeign && !request.Action.IsSuspension() // it takes several keys of the hub
+	request.From, request.To, err = usecase.ParseUndoRange(pc.Input().Get("range"))
+	return request, err
+}
 
-// readUndoRequest returns a range that later changes cannot enter.
-func (h *Handlers) readUndoRequest(pc *web.Page) (r *undoRequest, err error) {
-	match := undoRange.FindStringSubmatch(strings.TrimSpace(pc.Input().Get("range")))
-	if match == nil {
-		return nil, errUndoRange
-	}
-	r = &undoRequest{}
-	if r.node, err = h.Client(); err != nil {
-		return nil, err
-	}
-	network, err := h.Node.Network(pc.Context())
+// findUndo plans the undo. task may be nil.
+func (h *Handlers) findUndo(ctx context.Context, l web.Locale, request usecase.Undo, task *web.Task) (*usecase.UndoPlan, error) {
+	node, err := h.Client()
 	if err != nil {
 		return nil, err
 	}
-	if network.Protocol < client.UndoProtocol {
-		return nil, web.Errorf("range: the network cannot undo before protocol %d; take the listings back one by one", client.UndoProtocol)
-	}
-	r.From, _ = strconv.ParseUint(match[1], 10, 64)
-	r.To = network.Head.GetSize()
-	if to, err := strconv.ParseUint(match[2], 10, 64); err == nil {
-		r.To = min(r.To, to)
-	}
-	if r.To <= r.From {
-		return nil, errUndoRange
-	}
-	r.SkipsPreview = r.To-r.From > maxPreviewedEntries
-	reporter := h.Node.Profile().Reporter
-	if other := pc.Input().Get("reporter"); other != "" && other != reporter && h.Role == web.RoleHub {
-		reporter, r.ByHub = other, true
-	}
-	r.Reporter, err = risk.ParseID(reporter)
-	return r, err
-}
-
-func (r *undoRequest) plan(ctx context.Context, l web.Locale, task *web.Task) (*client.UndoPlan, error) {
 	text := l.Translate("The listings of the upload are being read.")
-	return r.node.PlanUndo(ctx, r.UndoRange, func(count int) { task.SetProgress(web.Progress{Text: text, Done: uint64(count)}) })
+	return request.Plan(ctx, node, func(found int) {
+		if task != nil {
+			task.SetProgress(web.Progress{Text: text, Done: uint64(found)})
+		}
+	})
 }
 
 // undoTask is the result of a preview, or with Result, of an undo.
 type undoTask struct {
-	request *undoRequest
-	Undo    *client.UndoPlan
-	Result  *client.UndoResult
-	Act     string
+	Undo   *usecase.UndoPlan
+	Result *usecase.UndoResult
+	Act    string
 }
 
 // undoPage starts a preview, which changes nothing.
@@ -87,22 +57,24 @@ func (h *Handlers) undoPage(pc *web.Page) error {
 	if !pc.URL.Query().Has("range") {
 		return pc.Redirect("listings?view=" + uploadsView)
 	}
-	request, err := h.readUndoRequest(pc)
+	request, err := h.readUndo(pc)
 	if err != nil {
 		return err
 	}
 	number := h.Tasks.Start(func(ctx context.Context, task *web.Task) (any, error) {
-		plan, err := request.plan(ctx, pc.Locale, task)
-		return &undoTask{request: request, Undo: plan}, err
+		plan, err := h.findUndo(ctx, pc.Locale, request, task)
+		return &undoTask{Undo: plan}, err
 	})
 	return pc.Redirect("undo/" + strconv.Itoa(number))
 }
 
 type undoView struct {
 	*undoTask
-	Plan                     *web.Plan
-	Range, Reporter, BackURL string
-	OtherName                string // set if the hub acts on another institution's upload
+	Plan              *web.Plan
+	Obstacle          *web.ErrorView
+	Skips             []string // of the Result
+	Reporter, BackURL string
+	OtherName         string // set if the hub acts on another institution's upload
 }
 
 func (h *Handlers) undoTaskPage(pc *web.Page) error {
@@ -110,10 +82,13 @@ func (h *Handlers) undoTaskPage(pc *web.Page) error {
 	if task == nil {
 		return err
 	}
-	page := undoView{undoTask: task, Plan: describeUndo(pc, task.Undo), Range: task.request.rangeText()}
+	page := undoView{undoTask: task, Plan: describeUndo(pc, task.Undo), Obstacle: pc.ExplainError(task.Undo.Obstacle)}
 	page.BackURL = "listings?view=" + uploadsView
-	if task.request.ByHub {
-		page.Reporter = task.request.Reporter.String()
+	if task.Result != nil {
+		page.Skips = pc.WarningLines(task.Result.Skips)
+	}
+	if task.Undo.IsForeign {
+		page.Reporter = task.Undo.Reporter.String()
 		page.OtherName = h.otherReporterName(pc, &apiv1.FindListingsRequest{Reporter: page.Reporter})
 		page.BackURL += "&reporter=" + page.Reporter
 	}
@@ -121,32 +96,32 @@ func (h *Handlers) undoTaskPage(pc *web.Page) error {
 }
 
 func (h *Handlers) planUndo(pc *web.Page) (*web.Plan, error) {
-	request, err := h.readUndoRequest(pc)
+	request, err := h.readUndo(pc)
 	if err != nil {
 		return nil, err
 	}
-	pc.PostForm.Set("range", request.rangeText())
-	undo, err := request.node.PlanUndo(pc.Context(), request.UndoRange, nil)
-	if err != nil {
+	undo, err := h.findUndo(pc.Context(), pc.Locale, request, nil)
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if undo.Changes() == 0 {
+	case undo.Obstacle != nil:
+		return nil, undo.Obstacle
+	case undo.Count == 0 || undo.IsForeign || undo.Action != usecase.UndoRevert: // a proposal keeps only the range
 		return nil, web.Errorf("range: has no change of yours that can still be undone; check the numbers")
 	}
+	pc.PostForm.Set("range", undo.Range())
 	return describeUndo(pc, undo), nil
 }
 
-func describeUndo(pc *web.Page, undo *client.UndoPlan) *web.Plan {
-	plan := &web.Plan{Fields: []string{"range"}}
+func describeUndo(pc *web.Page, undo *usecase.UndoPlan) *web.Plan {
+	plan := &web.Plan{Fields: []string{"range"}, Lines: pc.WarningLines(slices.Concat(undo.Warnings, undo.Skips))}
 	plan.Add(pc.Translate("New listings that end"), strconv.Itoa(undo.NewListings.Total()))
 	plan.Add(pc.Translate("Listings that get their earlier content"), strconv.Itoa(undo.RevisedListings.Total()))
 	plan.Add(pc.Translate("Lifted listings that return"), strconv.Itoa(undo.LiftedListings.Total()))
-	if undo.IsEstimate {
-		plan.Lines = []string{pc.Translate("No node has tried this undo, so it may do less than these numbers say.")}
-	} else {
+	if !undo.IsEstimate {
 		plan.Add(pc.Translate("Listings that cannot be undone"), strconv.Itoa(len(undo.Refusals)))
 	}
-	plan.Add(pc.Translate("Entries of the ledger"), fmt.Sprintf("%d-%d", undo.From, undo.To))
+	plan.Add(pc.Translate("Entries of the ledger"), undo.Range())
 	for _, upload := range undo.Imports[:min(len(undo.Imports), web.RowsPerPage)] {
 		plan.Lines = append(plan.Lines, pc.Translate("Listings that were changed on %s: %d.", web.FormatTime(upload.At.UnixMilli()), upload.ChangedReports))
 	}
@@ -165,16 +140,12 @@ func describeUndo(pc *web.Page, undo *client.UndoPlan) *web.Plan {
 	return plan
 }
 
-var suspensionActs = map[string]risk.ItemOp{"suspend": risk.ItemSuspend, "resume": risk.ItemResume}
-
 func (h *Handlers) undo(pc *web.Page) error {
-	request, err := h.readUndoRequest(pc)
+	request, err := h.readUndo(pc)
 	if err != nil {
 		return err
 	}
-	act := pc.PostForm.Get("act")
-	op, isSuspension := suspensionActs[act]
-	if request.ByHub && !isSuspension {
+	if request.ForDraft {
 		return h.draftUndo(pc, request)
 	}
 	author, err := h.Node.Author(pc.Context())
@@ -182,20 +153,14 @@ func (h *Handlers) undo(pc *web.Page) error {
 		return err
 	}
 	request.SkipsPreview = true // the undo itself finds the changes that cannot be undone
+	out := &undoTask{Result: &usecase.UndoResult{}, Act: pc.PostForm.Get("act")}
 	work := func(ctx context.Context, task *web.Task) (_ any, err error) {
-		out := &undoTask{request: request, Result: &client.UndoResult{}, Act: act}
-		if out.Undo, err = request.plan(ctx, pc.Locale, task); err != nil {
+		if out.Undo, err = h.findUndo(ctx, pc.Locale, request, task); err != nil {
 			return out, err
 		}
-		run := &client.UndoRun{Sender: author}
-		run.Progress = func(done int) {
-			task.SetProgress(web.Progress{Done: uint64(done), Total: uint64(max(done, out.Undo.Changes()))})
-		}
-		if isSuspension {
-			*out.Result, err = run.Suspend(ctx, out.Undo, op, "")
-		} else {
-			*out.Result, err = run.Undo(ctx, out.Undo, false)
-		}
+		*out.Result, err = out.Undo.Apply(ctx, author, func(done int) {
+			task.SetProgress(web.Progress{Done: uint64(done), Total: uint64(max(done, out.Undo.Count))})
+		})
 		return out, err
 	}
 	number := pc.StartChange(work, undoDetails)
@@ -207,15 +172,15 @@ func (h *Handlers) undo(pc *web.Page) error {
 }
 
 // draftUndo is for another institution's upload, which takes several keys of the hub.
-func (h *Handlers) draftUndo(pc *web.Page, request *undoRequest) error {
-	plan, err := request.node.PlanUndo(pc.Context(), request.UndoRange, nil)
+func (h *Handlers) draftUndo(pc *web.Page, request usecase.Undo) error {
+	plan, err := h.findUndo(pc.Context(), pc.Locale, request, nil)
 	if err != nil {
 		return err
 	}
 	pc.PostForm.Set("why", pc.Translate("Undo all %s", explain.FormatNumber(plan.Changes()))) // the draft has several commands
-	resultURL := web.URL("listings", url.Values{"view": {uploadsView}, "reporter": {request.Reporter.String()}})
+	resultURL := web.URL("listings", url.Values{"view": {uploadsView}, "reporter": {plan.Reporter.String()}})
 	return h.signing.SubmitCommand(pc, &signing.Command{NeedsQuorum: true, ResultURL: resultURL}, func(author *client.Author) error {
-		_, err := (&client.UndoRun{Sender: author}).Undo(pc.Context(), plan, false)
+		_, err := plan.Apply(pc.Context(), author, nil)
 		return err
 	})
 }

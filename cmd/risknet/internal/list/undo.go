@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
@@ -16,9 +15,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
-	"github.com/risknet/risknet/risk"
 )
 
 type undoOptions struct {
@@ -70,119 +68,110 @@ or when the import is undone.`,
 	return cmd
 }
 
-// parseRange parses the ledger range to undo, from the argument or from --since.
-func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.UndoRange, err error) {
-	modeCount := 0
-	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.shouldEndAsErrors} {
-		if isSet {
-			modeCount++
+// readAction returns the action that the flags select.
+func (o *undoOptions) readAction() (selected usecase.UndoAction, err error) {
+	for action, isSet := range map[usecase.UndoAction]bool{
+		usecase.UndoAsAbuse: o.isAbuse, usecase.UndoEndAsErrors: o.shouldEndAsErrors,
+		usecase.UndoSuspend: o.suspend, usecase.UndoResume: o.resume,
+	} {
+		if !isSet {
+			continue
 		}
+		if selected != usecase.UndoRevert {
+			return 0, cli.Usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
+		}
+		selected = action
 	}
+	return selected, nil
+}
+
+// readRequest leaves out the reporter, whose name only a node can resolve.
+func (o *undoOptions) readRequest(cmd *cobra.Command, args []string) (r usecase.Undo, err error) {
+	r = usecase.Undo{AllSources: o.allSources, Note: o.note, ForDraft: cli.WritesDraft(cmd) && !o.dryRun}
+	r.Action, err = o.readAction()
 	switch {
-	case modeCount > 1:
-		return r, cli.Usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
-	case o.note != "" && !o.suspend && !o.resume:
-		return r, cli.Usagef("note: this flag works only with --suspend or --resume; omit --note")
+	case err != nil:
+	case o.note != "" && !r.Action.IsSuspension():
+		err = cli.Usagef("note: this flag works only with --suspend or --resume; omit --note")
 	case (len(args) == 0) == (o.since == ""): // neither or both were given
-		return r, cli.Usagef("range: specify either --since or the FROM-TO range printed by list import")
-	case o.since != "" && o.allSources:
-		return r, cli.Usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
+		err = cli.Usagef("range: specify either --since or the FROM-TO range printed by list import")
+	case o.since == "":
+		r.From, r.To, err = usecase.ParseUndoRange(args[0])
+	case o.allSources:
+		err = cli.Usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
+	default:
+		r.Since, err = readSince(cmd, o.since)
 	}
-	r.AllSources = o.allSources
-	r.IsAbuse = o.isAbuse
-	r.SkipsPreview = o.suspend || o.resume
-	if o.since != "" {
-		now := wallclock.Now()
-		millis, _, err := cli.ParsePastTime(o.since, now)
-		r.Since = time.UnixMilli(millis)
-		switch {
-		case err != nil:
-			return r, cli.TimeError("since", err)
-		case r.Since.After(now):
-			return r, cli.Usagef("since: %s is in the future; specify a time in the past", cli.TimeWithZone(r.Since))
-		}
-		cli.Note(cmd, "since %s, %s ago", cli.TimeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
-		return r, nil
+	return r, err
+}
+
+func readSince(cmd *cobra.Command, text string) (time.Time, error) {
+	now := wallclock.Now()
+	millis, _, err := cli.ParsePastTime(text, now)
+	since := time.UnixMilli(millis)
+	switch {
+	case err != nil:
+		return since, cli.TimeError("since", err)
+	case since.After(now):
+		return since, cli.Usagef("since: %s is in the future; specify a time in the past", cli.TimeWithZone(since))
 	}
-	from, to, hasDash := strings.Cut(args[0], "-")
-	var parseErrs [2]error
-	r.From, parseErrs[0] = strconv.ParseUint(from, 10, 64)
-	if to != "" { // an interrupted import may print an open-ended range
-		r.To, parseErrs[1] = strconv.ParseUint(to, 10, 64)
-	}
-	if errors.Join(parseErrs[:]...) != nil || !hasDash {
-		return r, cli.Usagef("range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
-	}
-	if to != "" && r.To <= r.From {
-		return r, cli.Usagef("range: %s ends before it begins; list import prints the smaller number first", args[0])
-	}
-	return r, nil
+	cli.Note(cmd, "since %s, %s ago", cli.TimeWithZone(since), shortDuration(now.Sub(since)))
+	return since, nil
 }
 
 func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 	if len(args) == 1 && strings.HasPrefix(args[0], apiv1.OwnListPrefix) {
 		return cli.WithNode(cmd, func(c *client.Client) error { return undoOwnList(cmd, c, o, args[0]) })
 	}
-	undoRange, err := o.parseRange(cmd, args)
+	request, err := o.readRequest(cmd, args)
 	if err != nil {
 		return err
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		protocol, err := o.setReporter(cmd, c, signer, &undoRange)
-		if err != nil {
+		if request.Reporter, err = shared.ResolveReporterID(cmd, c, o.reporter); err != nil {
 			return err
 		}
 		progress := cli.NewMeter(cmd, "changes found", 0)
-		plan, err := c.PlanUndo(cmd.Context(), undoRange, progress.Update)
+		plan, err := request.Plan(cmd.Context(), c, progress.Update)
 		progress.Finish()
 		if err != nil {
-			return translateUndoError(err)
-		}
-		if plan.IsEstimate && !undoRange.SkipsPreview && protocol >= client.UndoProtocol {
-			cli.Note(cmd, "the node could not try the undo, so the following is an estimate")
-		}
-		out := newUndoJSON(plan)
-		changeCount := o.countChanges(plan)
-		if o.dryRun {
-			return o.printDryRun(cmd, protocol, plan, out)
-		}
-		o.printPlan(cmd.ErrOrStderr(), plan)
-		if changeCount == 0 {
-			out.applyResult(client.UndoResult{Refusals: plan.Refusals})
-			err := cli.Emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan) })
-			return cmp.Or(err, incompleteUndoError(plan.Refusals, plan.Refusals))
-		}
-		if err := o.validateProtocol(protocol, plan); err != nil {
 			return err
 		}
-		if cli.WritesDraft(cmd) {
-			if omitted := plan.FitDraft(); omitted > 0 {
-				cli.Note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest",
-					i18n.Count(omitted, "listing"))
-			}
+		shared.NoteWarnings(cmd, plan.Warnings)
+		out := newUndoJSON(plan.UndoPlan)
+		if o.dryRun {
+			return o.printDryRun(cmd, plan, out)
+		}
+		o.printPlan(cmd.ErrOrStderr(), plan)
+		if plan.Count == 0 {
+			out.applyResult(client.UndoResult{Refusals: plan.Refusals})
+			err := cli.Emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan.UndoPlan) })
+			return cmp.Or(err, incompleteUndoError(plan.Refusals, plan.Refusals))
+		}
+		if plan.Obstacle != nil {
+			return plan.Obstacle
 		}
 		if err := cli.Confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
 			return err
 		}
-		return o.send(cmd, signer, plan, changeCount, out)
+		return o.send(cmd, signer, plan, out)
 	})
 }
 
-func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *client.UndoPlan, out *undoJSON) error {
-	changeCount := o.countChanges(plan)
-	if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
-		cli.Note(cmd, "without --dry-run, this command would be refused: %v", err)
+func (o *undoOptions) printDryRun(cmd *cobra.Command, plan *usecase.UndoPlan, out *undoJSON) error {
+	if plan.Obstacle != nil {
+		cli.Note(cmd, "without --dry-run, this command would be refused: %v", plan.Obstacle)
 	}
-	if o.suspend || o.resume {
-		out.applyResult(client.UndoResult{Ended: changeCount})
+	if plan.Action.IsSuspension() {
+		out.applyResult(client.UndoResult{Ended: plan.Count})
 	} else if o.isAbuse {
 		out.Ended += plan.EndedByEarlierUndo()
 	}
 	out.addRefusals(plan.Refusals)
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		o.printPlan(w, plan)
-		if changeCount == 0 {
-			printNothingToUndo(w, plan)
+		if plan.Count == 0 {
+			printNothingToUndo(w, plan.UndoPlan)
 		}
 	})
 }
@@ -194,101 +183,33 @@ func printNothingToUndo(w io.Writer, plan *client.UndoPlan) {
 	printListingsToReportAgain(w, plan.Refusals)
 }
 
-// setReporter determines whose changes to undo, and verifies that the caller may undo them. It
-// returns the network's protocol version.
-func (o *undoOptions) setReporter(
-	cmd *cobra.Command, c *client.Client, signer *client.Author, undoRange *client.UndoRange,
-) (protocol uint32, err error) {
-	network, err := c.Network(cmd.Context())
-	if err != nil {
-		return 0, err
-	}
-	reporterID, err := shared.ResolveReporterID(cmd, c, o.reporter)
-	if err != nil {
-		return 0, err
-	}
-	undoRange.Reporter = signer.Reporter
-	if reporterID != "" {
-		if undoRange.Reporter, err = risk.ParseID(reporterID); err != nil {
-			return 0, cli.Usagef("reporter: %v; see institution list", err)
-		}
-	}
-	isHub := signer.Reporter.String() == network.Hub
-	isOtherReporter := undoRange.Reporter != signer.Reporter
-	switch {
-	case isOtherReporter && !isHub:
-		return 0, problem.Errorf("reporter: only the hub can undo changes of another institution; ask the hub")
-	case (o.suspend || o.resume) && !isHub:
-		return 0, problem.Errorf("suspend: only the hub suspends and resumes listings; to undo your own changes, omit --suspend and --resume")
-	case o.isAbuse && !isOtherReporter:
-		return 0, cli.Usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
-	}
-	undoRange.ByHub = isHub
-	return network.Protocol, nil
-}
-
-// validateProtocol returns an error if the protocol is too old for undo and --as-errors is not set,
-// or if --as-errors is set although undo is available.
-func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) error {
-	switch isOld := protocol < client.UndoProtocol; {
-	case o.suspend || o.resume || isOld == o.shouldEndAsErrors: // --as-errors is for old protocols only, and required there
-		return nil
-	case !isOld:
-		return cli.Usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
-	}
-	if n := plan.NewListings.Total(); n > 0 {
-		return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol. "+
-			"Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone",
-			protocol, client.UndoProtocol, i18n.Count(n, "new listing"))
-	}
-	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.",
-		protocol, client.UndoProtocol)
-}
-
-// countChanges returns the number of listings that the command changes.
-func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
-	switch {
-	case o.suspend:
-		return plan.InForce()
-	case o.resume:
-		return plan.Suspended()
-	case o.shouldEndAsErrors:
-		return plan.NewListings.Total()
-	case o.isAbuse:
-		return plan.Changes() + plan.EndedByEarlierUndo()
-	}
-	return plan.Changes()
-}
-
-func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *client.UndoPlan, total int, out *undoJSON) error {
-	progress := cli.NewMeter(cmd, "undo", int64(total))
-	undoRun := &client.UndoRun{Sender: signer, Progress: progress.Update}
-	var result client.UndoResult
-	var err error
-	switch {
-	case o.suspend:
-		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemSuspend, o.note)
-	case o.resume:
-		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemResume, o.note)
-	case o.shouldEndAsErrors:
-		result, err = undoRun.EndAsErrors(cmd.Context(), plan)
-	default:
-		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
-	}
+func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *usecase.UndoPlan, out *undoJSON) error {
+	progress := cli.NewMeter(cmd, "undo", int64(plan.Count))
+	result, err := plan.Apply(cmd.Context(), signer, progress.Update)
 	progress.Finish()
 	if _, isDrafted := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDrafted {
-		cli.Note(cmd, "%s of %s done before the interruption%s; to continue, run: %s",
-			cli.FormatCount(result.Done()), cli.FormatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
+		o.noteInterruption(cmd, plan, &result.UndoResult)
 	}
 	if err != nil {
 		return err
 	}
-	out.applyResult(result)
+	out.applyResult(result.UndoResult)
 	err = cli.Emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
 	if o.shouldEndAsErrors { // its plan includes listings that have ended already
 		return err
 	}
 	return cmp.Or(err, incompleteUndoError(plan.Refusals, result.Refusals))
+}
+
+func (o *undoOptions) noteInterruption(cmd *cobra.Command, plan *usecase.UndoPlan, result *client.UndoResult) {
+	done, total := cli.FormatCount(result.Done()), cli.FormatCount(plan.Count)
+	command := o.continueCommand(plan.UndoPlan)
+	if result.Unanswered == 0 {
+		cli.Note(cmd, "%s of %s done before the interruption; to continue, run: %s", done, total, command)
+		return
+	}
+	cli.Note(cmd, "%s of %s done before the interruption, and %s more sent but not confirmed; to continue, run: %s",
+		done, total, cli.FormatCount(result.Unanswered), command)
 }
 
 // continueCommand returns the command line that resumes an interrupted undo.
@@ -416,13 +337,4 @@ func shortDuration(d time.Duration) string {
 		return cli.Tr("%d h", int(d.Hours()))
 	}
 	return cli.Tr("%d days", int(d.Hours()/24))
-}
-
-// unansweredText describes n changes that were sent, but were still unacknowledged when the command
-// was interrupted.
-func unansweredText(n int) string {
-	if n == 0 {
-		return ""
-	}
-	return cli.Tr(", and %s more sent but not confirmed", cli.FormatCount(n))
 }

@@ -29,26 +29,3 @@ func TestInterruptedImportOffersAWorkingUndo(t *testing.T) {
 		}
 	}
 }
-
-// If the protocol lacks undo, --as-errors can still end the new listings, but each then counts as a
-// false report.
-func TestUndoNeedsProtocolWithUndo(t *testing.T) {
-	plan := &client.UndoPlan{NewListings: client.CodeCount{12: 3000}}
-	for _, test := range []struct {
-		name     string
-		protocol uint32
-		options  undoOptions
-		want     string // substring of the error; empty for success
-	}{
-		{"an undo", client.UndoProtocol, undoOptions{}, ""},
-		{"an undo under an older protocol", client.UndoProtocol - 1, undoOptions{}, "--as-errors to end the 3,000 new listings. Each counts as a false report"},
-		{"--as-errors under an older protocol", client.UndoProtocol - 1, undoOptions{shouldEndAsErrors: true}, ""},
-		{"--as-errors although undo is available", client.UndoProtocol, undoOptions{shouldEndAsErrors: true}, "omit --as-errors"},
-		{"the hub suspends under any protocol", client.UndoProtocol - 1, undoOptions{suspend: true}, ""},
-	} {
-		err := test.options.validateProtocol(test.protocol, plan)
-		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: got %v, want %q", test.name, err, test.want)
-		}
-	}
-}

@@ -1,7 +1,6 @@
 package list
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -15,6 +14,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -70,19 +70,9 @@ func (out *undoJSON) addRefusals(refusals []client.UndoRefusal) {
 	}
 }
 
-// unchangedReasons describes each reason why an undo skips listings; see
-// [client.UndoPlan.UnchangedByReason].
-var unchangedReasons = []struct{ reason, format string }{
-	{"hub", "skips %s that the hub has ended"},
-	{"complaint", "skips %s that a complaint has ended"},
-	{"reporter", "skips %s that the reporter has lifted as an error"},
-	{"time", "skips %s that expired in the meantime"},
-	{"changed", "skips %s that the reporter has since changed again"},
-	{"source", "skips %s that came from another list (add --all-sources to undo that list too)"},
-}
-
 // printPlan prints the planned changes, with the number of listings and their codes.
-func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
+func (o *undoOptions) printPlan(w io.Writer, planned *usecase.UndoPlan) {
+	plan := planned.UndoPlan
 	printImports(w, plan)
 	switch {
 	case o.suspend:
@@ -98,17 +88,19 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 	default:
 		o.printPlannedReversals(w, plan)
 	}
-	if n := plan.AlreadyUndone; n > 0 {
-		cli.Printf(w, "skips %s that an earlier undo already reverted\n", i18n.Count(n, "listing"))
-	}
-	for _, row := range unchangedReasons {
-		if n := plan.UnchangedByReason[row.reason]; n > 0 {
-			fmt.Fprintln(w, cli.Tr(row.format, i18n.Count(n, "listing")))
-		}
-	}
-	printRefusals(w, cli.Tr("cannot undo %s: %s\n"), plan.Refusals)
-	if !o.suspend && !o.resume {
+	printSkips(w, planned.Skips)
+	if !planned.Action.IsSuspension() {
 		o.printHints(w, plan)
+	}
+}
+
+func printSkips(w io.Writer, skips usecase.Warnings) {
+	for _, skip := range skips {
+		if skip.Remedy == nil {
+			cli.Printf(w, "%s\n", skip.Text)
+		} else {
+			cli.Printf(w, "{skip}%s (%s)\n", skip.Text, *skip.Remedy)
+		}
 	}
 }
 
@@ -167,35 +159,19 @@ func codesText(counts client.CodeCount) string {
 	return cli.Tr("{undo codes} (%s)", parts)
 }
 
-func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
+func (o *undoOptions) printResult(w io.Writer, result *usecase.UndoResult) {
+	ended := cli.FormatCount(result.Ended)
 	switch {
 	case o.suspend:
-		cli.Printf(w, "%s suspended", cli.FormatCount(result.Ended))
+		cli.Printf(w, "%s suspended (ledger size %d)\n", ended, result.LedgerSize)
 	case o.resume:
-		cli.Printf(w, "%s in force again", cli.FormatCount(result.Ended))
+		cli.Printf(w, "%s in force again (ledger size %d)\n", ended, result.LedgerSize)
 	default:
-		cli.Printf(w, "%s ended, %s restored, %s in force again",
-			cli.FormatCount(result.Ended), cli.FormatCount(result.Restored), cli.FormatCount(result.Reinstated))
+		cli.Printf(w, "%s ended, %s restored, %s in force again (ledger size %d)\n",
+			ended, cli.FormatCount(result.Restored), cli.FormatCount(result.Reinstated), result.LedgerSize)
 	}
-	cli.Printf(w, " (ledger size %d)\n", result.LedgerSize)
-	printRefusals(w, cli.Tr("%s skipped: %s\n"), result.Refusals)
+	printSkips(w, result.Skips)
 	printListingsToReportAgain(w, result.Refusals)
-}
-
-// translateUndoError adds a Chinese translation to a NothingChangedError. Other errors are returned
-// unchanged.
-func translateUndoError(err error) error {
-	unchangedErr, ok := errors.AsType[*client.NothingChangedError](err)
-	switch {
-	case !ok:
-		return err
-	case !unchangedErr.Since.IsZero():
-		return problem.Errorf("{nothing changed since}%[1]w", err, unchangedErr.Reporter, cli.TimeWithZone(unchangedErr.Since))
-	case !unchangedErr.OtherReporter.IsZero():
-		return problem.Errorf("{changed by another reporter}%[1]w",
-			err, unchangedErr.From, unchangedErr.To, unchangedErr.OtherReporter)
-	}
-	return problem.Errorf("{nothing changed in range}%[1]w", err, unchangedErr.Reporter, unchangedErr.From, unchangedErr.To)
 }
 
 // noteUndoCommand is like shared.PrintUndoCommand, but writes to standard error. It is used after an
@@ -208,33 +184,8 @@ func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
 	shared.PrintUndoCommand(cmd.ErrOrStderr(), result)
 }
 
-// undoRefusals explains why the network refuses to undo the change to a listing.
-var undoRefusals = map[risk.Refusal]i18n.Text{
-	risk.Ended:         i18n.Textf("they were ended by a complaint, the hub or an erasure"),
-	risk.NotFound:      i18n.Textf("their records expired and were deleted"),
-	risk.TooOld:        i18n.Textf("their earlier versions are not stored or have expired; versions are kept for 7 days, and only of changes made since protocol 8"),
-	risk.AlreadyExists: i18n.Textf("the reporter later reported or changed these listings again; undo the later change first"),
-	risk.NotPermitted:  i18n.Textf("a complaint about them is open, or their reporter is quarantined"),
-	risk.TooMany:       i18n.Textf("their cases have too many identifiers for one command; run the same command again"),
-}
-
 // maxPrintedListings limits the listings to report again that are printed for a person.
 const maxPrintedListings = 200
-
-// printRefusals prints one line for each reason.
-func printRefusals(w io.Writer, format string, refusals []client.UndoRefusal) {
-	counts := map[risk.Refusal]int{}
-	for _, refusal := range refusals {
-		counts[refusal.Reason]++
-	}
-	for _, reason := range slices.Sorted(maps.Keys(counts)) {
-		text, ok := undoRefusals[reason]
-		if !ok {
-			text = i18n.Textf("%s", reason.String())
-		}
-		fmt.Fprintf(w, format, cli.FormatCount(counts[reason]), cli.Tr("%s", text))
-	}
-}
 
 // listingsToReportAgain returns the ids of the listings whose earlier versions are gone.
 func listingsToReportAgain(refusals []client.UndoRefusal) (ids []string) {
