@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // Exception is an institution's private, temporary override of the advice for one identifier. The
@@ -34,6 +35,25 @@ type Exception struct {
 	Anybody bool
 }
 
+// ValidateValue returns the error that [Client.PutOverride] would return for the identifier.
+func (e Exception) ValidateValue() error {
+	_, err := e.normalise()
+	return err
+}
+
+func (e Exception) normalise() (token.Subject, error) {
+	subject, err := normaliseListed(e.Kind, e.Value)
+	if err != nil {
+		return subject, asFieldError(err)
+	}
+	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
+		return subject, problem.Errorf("%w; %s", sharedErr,
+			problem.Remedy("or give --anybody if the exception is for everybody who has it",
+				"an exception for it would apply to everybody who has it"))
+	}
+	return subject, nil
+}
+
 // makeOverrides returns the override for the identifier as it is spelt. If the identifier has another plain
 // spelling, the override for that follows.
 func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.Override, err error) {
@@ -41,14 +61,9 @@ func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.
 	if err != nil {
 		return nil, err
 	}
-	subject, err := normaliseListed(e.Kind, e.Value)
+	subject, err := e.normalise()
 	if err != nil {
-		return nil, asFieldError(err)
-	}
-	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
-		return nil, problem.Errorf("%w; %s", sharedErr,
-			problem.Remedy("or give --anybody if the exception is for everybody who has it",
-				"an exception for it would apply to everybody who has it"))
+		return nil, err
 	}
 	for tokens := range slices.Chunk(keys.findingTokens(subject), len(keys.ring.Epochs())) {
 		override := &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(tokens), Advice: e.Advice.String(),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -277,9 +278,11 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	node.overrides = node.overrides[1:2]
 	subjectQuery := "?subject=" + testSubject
 	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "use the listings for this subject again")
-	web.post(200, "exceptions/extend"+subjectQuery, "until", "2035-01-31")
+	node.overrides[0].ExpiresAtMs = time.Now().UnixMilli()
+	wantTexts(t, web.post(400, "exceptions/extend"+subjectQuery, "until", "2099-01-31"), "Until the end of", "more than 180 days away")
+	web.post(200, "exceptions/extend"+subjectQuery, "until", dateInAMonth())
 	web.post(200, "exceptions/end"+subjectQuery)
-	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < 2_000_000_000_000 || len(node.endedOverrides) != 1 {
+	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < time.Now().AddDate(0, 0, 20).UnixMilli() || len(node.endedOverrides) != 1 {
 		t.Errorf("got saved %v and ended %v; want 1 extended and 1 ended", node.savedOverrides, node.endedOverrides)
 	}
 	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Reason” is missing", `value="13800138000"`)

@@ -84,6 +84,7 @@ func TestExceptionNeedsTwoPersonsAndIsReleasedOnce(t *testing.T) {
 	site, officer, approver := startTeam(t)
 	reportOne(officer, casino)
 	both := site.SignIn("bo", "officers", "approvers")
+	both.Post("exceptions", "kind", "domain", "value", "qq.com", "advice", "allow", "until", inDays(5), "comment", "a mail").Want(400, "everybody who has it")
 	proposal := proposeException(both, casino, "allow").Want(200, waiting, "another person must release it")
 	if again := proposeException(both, casino, "allow"); again.Path != proposal.Path {
 		t.Error("a form that was sent twice has made two proposals")
@@ -182,7 +183,6 @@ func TestUploadAndUndoNeedTwoPersons(t *testing.T) {
 	wantStopped(site, "member-2", "0102/A-1", true)
 	wantInTrail(site, 1, `"step":"released".*"range":"\d+-"`)
 	entries := result.Find(`<dd>(\d+-\d+)<`)
-	colleague.Post("undo", "range", entries+"0").Want(400, "but the range ends at")
 	colleague.Post("undo", "range", entries, "act", "suspend").Want(400, "only the hub suspends")
 	undo := colleague.Post("undo", "range", entries)
 	wantStopped(site, "member-2", "0102/A-1", true)

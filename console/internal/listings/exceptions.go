@@ -15,17 +15,13 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
-const (
-	// MaxExceptionsToRead limits how many exceptions a page reads. An exception overrides the
-	// network's advice about one identifier, on the institution's own nodes only.
-	MaxExceptionsToRead = 10_000
-	// maxComparedExceptions limits how many exceptions a page compares with the current listings.
-	maxComparedExceptions = 200
-)
+// maxComparedExceptions limits how many exceptions a page compares with the current listings.
+const maxComparedExceptions = 200
 
 type exceptionsView struct {
 	web.Table[exceptionRow]
@@ -57,7 +53,7 @@ type exceptionRow struct {
 // those created by an import, because they expire with their listings.
 func (h *Handlers) readExceptions(pc *web.Page) (rows []exceptionRow, hasMore, isPartial bool, err error) {
 	// Skips exceptions created by imports.
-	exceptions, hasMore, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead)
+	exceptions, hasMore, err := h.Node.OverridesWithoutListing(pc.Context(), usecase.MaxExceptionsToRead)
 	if err != nil {
 		return nil, false, false, err
 	}
@@ -218,20 +214,21 @@ func exceptionForm(l web.Locale) []web.Field {
 	}
 }
 
-func submittedException(pc *web.Page) (client.Exception, error) {
-	exception := client.Exception{
-		Value:   strings.TrimSpace(pc.PostForm.Get("value")),
-		Comment: strings.TrimSpace(pc.PostForm.Get("comment")),
-	}
+// readException plans the exception that the form asks for.
+func (h *Handlers) readException(pc *web.Page) (_ *usecase.PutExceptionPlan, err error) {
+	var request usecase.PutException
+	request.Value, request.Comment = strings.TrimSpace(pc.PostForm.Get("value")), pc.PostForm.Get("comment")
 	var errs [3]error
-	exception.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
-	exception.Advice, errs[1] = risk.ParseAdvice(pc.PostForm.Get("advice"))
-	exception.Until, errs[2] = web.EndOfDay(pc.PostForm.Get("until"))
-	err := errors.Join(errs[:]...)
-	if err == nil && exception.Comment == "" {
-		err = web.Errorf("comment: is missing; enter a reason, which will be shown with the check result")
+	request.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
+	request.Advice, errs[1] = risk.ParseAdvice(pc.PostForm.Get("advice"))
+	request.Until, errs[2] = web.EndOfDay(pc.PostForm.Get("until"))
+	if err := errors.Join(errs[:]...); err != nil {
+		return nil, err
 	}
-	return exception, err
+	if request.Subject, err = pc.TypedSubject(request.Kind.String(), request.Value); err != nil {
+		return nil, err
+	}
+	return request.Plan(pc.Context(), h.Node)
 }
 
 // withAuthor names the user to the node. A desk has already named its two persons.
@@ -243,14 +240,14 @@ func (h *Handlers) withAuthor(pc *web.Page) context.Context {
 }
 
 func (h *Handlers) addException(pc *web.Page) error {
-	exception, err := submittedException(pc)
-	if err == nil {
-		_, err = h.Node.PutOverride(h.withAuthor(pc), exception)
-	}
+	exception, err := h.readException(pc)
 	if err != nil {
 		return err
 	}
-	h.rememberTypedIdentifier(pc.Context(), exception.Kind, exception.Value)
+	if _, err := exception.Apply(h.withAuthor(pc), h.Node); err != nil {
+		return err
+	}
+	h.RememberIdentifier(exception.Subject, exception.Value) // for an approver
 	return pc.Redirect("exceptions")
 }
 
@@ -260,7 +257,7 @@ func (h *Handlers) exceptionFromURL(pc *web.Page) (*apiv1.Override, error) {
 	if _, err := web.ParseSubject(subject); err != nil || subject == "" {
 		return nil, web.ErrInvalidSubject
 	}
-	exceptions, _, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead)
+	exceptions, _, err := h.Node.OverridesWithoutListing(pc.Context(), usecase.MaxExceptionsToRead)
 	if err != nil {
 		return nil, err
 	}
@@ -298,12 +295,12 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 	}, formErr)
 }
 
-func laterEndOf(pc *web.Page, exception *apiv1.Override) (time.Time, error) {
+func readExceptionExtension(pc *web.Page, exception *apiv1.Override) (*usecase.ExtendExceptionPlan, error) {
 	until, err := web.EndOfDay(pc.PostForm.Get("until"))
-	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
-		err = web.Errorf("until: the exception already lasts that long; choose a later date")
+	if err != nil {
+		return nil, err
 	}
-	return until, err
+	return usecase.ExtendException{Exception: exception, Until: until}.Plan()
 }
 
 func (h *Handlers) extendException(pc *web.Page) error {
@@ -311,12 +308,11 @@ func (h *Handlers) extendException(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	until, err := laterEndOf(pc, exception)
-	if err == nil {
-		exception.ExpiresAtMs = until.UnixMilli()
-		_, err = h.Node.PutOverrides(h.withAuthor(pc), []*apiv1.Override{exception})
-	}
+	extension, err := readExceptionExtension(pc, exception)
 	if err != nil {
+		return err
+	}
+	if err := extension.Apply(h.withAuthor(pc), h.Node); err != nil {
 		return err
 	}
 	return pc.Redirect("exceptions")

@@ -1,52 +1,27 @@
 package listings
 
 import (
-	"bytes"
 	"slices"
-	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/risk"
 )
 
 func (h *Handlers) planException(pc *web.Page) (*web.Plan, error) {
-	exception, err := submittedException(pc)
+	exception, err := h.readException(pc)
 	if err != nil {
 		return nil, err
 	}
-	if err := validateExceptionEnd(pc, exception.Until); err != nil {
-		return nil, err
-	}
-	plan := &web.Plan{Fields: []string{"kind", "advice", "until"}, Notes: []string{"comment"}}
-	if plan.Subject, err = pc.TypedSubject(exception.Kind.String(), exception.Value); err != nil {
-		return nil, err
-	}
+	plan := &web.Plan{Subject: exception.Subject, Fields: []string{"kind", "advice", "until"}, Notes: []string{"comment"}}
 	plan.Add(pc.Translate("Advice at your own nodes"), pc.TermLabel(exception.Advice.String()))
 	plan.Add(pc.Translate("Until the end of"), pc.PostForm.Get("until"))
 	plan.Add(pc.Translate("Why"), exception.Comment)
 	plan.Lines = []string{pc.Translate("With an exception, your own nodes give the advice that you choose for this identifier, whether it is listed or not. Other institutions do not see the exception.")}
-	existing, _, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead)
-	for _, other := range existing {
-		if isAbout(other, plan.Subject) {
-			plan.Add(pc.Translate("The exception until now"), describeException(pc.Locale, other))
-		}
+	plan.Lines = append(plan.Lines, pc.WarningLines(exception.Warnings)...)
+	for _, other := range exception.Replaced {
+		plan.Add(pc.Translate("The exception until now"), describeException(pc.Locale, other))
 	}
-	return plan, err
-}
-
-// validateExceptionEnd tells the proposer what the node would tell the approver.
-func validateExceptionEnd(pc *web.Page, until time.Time) error {
-	if left := until.Sub(pc.Now()).Milliseconds(); left <= 0 || left > risk.RetentionMillis {
-		return web.Errorf("until: must be within the next 180 days; choose another day")
-	}
-	return nil
-}
-
-func isAbout(exception *apiv1.Override, subject *apiv1.Subject) bool {
-	return slices.ContainsFunc(exception.Tokens, func(a *apiv1.AskedListing) bool {
-		return slices.ContainsFunc(subject.Tokens, func(b *apiv1.AskedToken) bool { return bytes.Equal(a.Token, b.Token) })
-	})
+	return plan, nil
 }
 
 func describeException(l web.Locale, e *apiv1.Override) string {
@@ -70,13 +45,12 @@ func (h *Handlers) planExceptionExtension(pc *web.Page) (*web.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	until, err := laterEndOf(pc, exception)
-	if err != nil {
+	if _, err := readExceptionExtension(pc, exception); err != nil {
 		return nil, err
 	}
 	plan.Fields = []string{"until"}
 	plan.Add(pc.Translate("Until the end of"), pc.PostForm.Get("until"))
-	return plan, validateExceptionEnd(pc, until)
+	return plan, nil
 }
 
 func (h *Handlers) planExceptionEnd(pc *web.Page) (*web.Plan, error) {

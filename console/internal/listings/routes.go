@@ -91,6 +91,7 @@ var labels = web.Labels{
 		"kind":    "Kind",
 		"advice":  "Advice at your own nodes",
 		"until":   "Until the end of",
+		"expires": "Until the end of",
 		"comment": "{field}Reason",
 	},
 	"found": {"kind": "Kind"},

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/console/internal/listings"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -97,7 +98,7 @@ func (h *Handlers) readActivity(ctx context.Context, subject *apiv1.Subject) *ac
 	if len(orderIDs) > 0 {
 		result.errs = append(result.errs, h.addHolds(ctx, orderIDs, result))
 	}
-	exceptions, _, err := h.Node.OverridesWithoutListing(ctx, listings.MaxExceptionsToRead)
+	exceptions, _, err := h.Node.OverridesWithoutListing(ctx, usecase.MaxExceptionsToRead)
 	for _, exception := range exceptions {
 		if exception.Kind == subject.Kind &&
 			slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) }) {

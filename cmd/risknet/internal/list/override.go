@@ -11,8 +11,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -70,7 +72,7 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 		}
 		if at := client.LastWithdrawalTime(listings); at > 0 {
 			out[i].ListingWithdrawnAt = cli.TimeText(at)
-			unneeded = unneeded + 1
+			unneeded++
 		}
 	}
 	if unneeded > 0 {
@@ -186,10 +188,15 @@ it when it comes back. Other institutions never receive it.`,
 		if *expires <= 0 {
 			return cli.Usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
 		}
+		exception := client.Exception{Kind: kind, Value: args[0], Advice: advice, Comment: *comment, Anybody: *allowBroad}
+		exception.Until = wallclock.Now().Add(time.Duration(*expires))
 		return cli.WithNode(cmd, func(c *client.Client) error {
-			ctx := client.WithPerson(cmd.Context(), *person)
-			list, err := c.PutOverride(ctx, client.Exception{Kind: kind, Value: args[0], Advice: advice,
-				Until: wallclock.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *allowBroad})
+			plan, err := usecase.PutException{Exception: exception}.Plan(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			shared.NoteWarnings(cmd, plan.Warnings)
+			list, err := plan.Apply(client.WithPerson(cmd.Context(), *person), c)
 			if err != nil {
 				return err
 			}
