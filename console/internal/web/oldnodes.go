@@ -205,6 +205,7 @@ func (l Locale) explainOldFieldErrors(text string) string {
 }
 
 // fieldsInText returns the fields of errors that have them only in their text, at the start of a line.
+// Nodes of all releases send the error of an outcome or of a rejected record like that.
 func fieldsInText(err error) (fields []string) {
 	for line := range strings.Lines(err.Error()) {
 		if name, _, hasColon := strings.Cut(line, ": "); hasColon && problem.IsFieldName(name) {

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,4 +30,14 @@ func ErrorInEnglish(err error) string {
 // field of a note only in its text.
 func IsAboutFacts(r *apiv1.Reason) bool {
 	return r.Rule == risk.ReasonInput && strings.HasPrefix(r.Text, "facts:")
+}
+
+// OutcomeError returns the error of an outcome that a node has not recorded. Nodes of all releases send
+// only its text, which begins with the field.
+func OutcomeError(text string) error {
+	field, fault, hasColon := strings.Cut(text, ": ")
+	if !hasColon || !problem.IsFieldName(field) {
+		return errors.New(text)
+	}
+	return problem.InField(field, errors.New(fault))
 }

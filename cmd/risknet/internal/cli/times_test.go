@@ -54,7 +54,7 @@ func TestParseTimeFlags(t *testing.T) {
 }
 
 func TestRefusedTimeIsRecognisedByItsField(t *testing.T) {
-	refusal := errors.New("at_ms: any wording")
+	refusal := OutcomeError("at_ms: any wording")
 	for millis, want := range map[int64]string{
 		0:                 refusal.Error(), // no time was typed
 		915_148_800_000:   "is too long ago",

@@ -99,7 +99,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 				return err
 			}
 			if results[0].Error != "" {
-				return cli.RewordRefusedTime(errors.New(results[0].Error), "at_ms", o.outcome.AtMs)
+				return cli.RewordRefusedTime(cli.OutcomeError(results[0].Error), "at_ms", o.outcome.AtMs)
 			}
 			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []shared.FailedCheckJSON{}}
 			return cli.Emit(cmd, out, func(w io.Writer) {
