@@ -314,7 +314,11 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		if item.List == risk.ListWatch && run.Template.Item.List != risk.ListWatch {
 			continue // an uncertain alias from a sanctions list may match the wrong person
 		}
-		if risk.IsVictimType(item.Code) {
+		content, err := risk.DecodeListingBody(command.bodies[i].Data)
+		if err != nil {
+			return err
+		}
+		if content.Part == risk.CaseRoleVictim { // also set for the risk types of victims
 			continue // the listing is about a victim, and already warns the payer
 		}
 		override := &apiv1.Override{

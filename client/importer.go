@@ -165,6 +165,8 @@ type importRun struct {
 	sources         currentOriginByFormer // maps the list's former origins to its current one; may be nil
 	isPublicList    bool                  // the file is a public list, compiled from other lists
 
+	firstIdentifiers string // see startMarking
+
 	mu              sync.Mutex
 	addedToDraftErr error // an [AddedToDraftError] if commands are drafted, not sent
 	result          ImportResult
@@ -172,6 +174,7 @@ type importRun struct {
 	// ledgerSizeAfterExtend is the size of the ledger after the last [risk.Extend] command; zero if there was none.
 	ledgerSizeAfterExtend uint64
 	importID              risk.ID // see [risk.Listings.Import]; zero while the import needs no marks
+	firstChange           uint64  // the first leaf at which this run has changed a listing; zero if there is none
 }
 
 // Run reads all records, and waits for their outcomes. The result is valid even if Run returns an error. If To
@@ -192,6 +195,9 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		im.To = positionRecorder{im.To, run}
 	}
 	run.markSource()
+	if run.marksLedger {
+		run.firstIdentifiers = firstIdentifiersOf(rows)
+	}
 	if im.Standing != nil { // lifts may follow the reports
 		run.startMarking()
 	}
@@ -532,7 +538,10 @@ func (r positionRecorder) Do(
 		return receipt, nil
 	}
 	r.run.result.includeLedgerIndex(receipt.Leaf)
-	r.run.result.CanUndo = r.run.result.CanUndo || slices.ContainsFunc(receipt.Outcomes, canBeUndone)
+	if slices.ContainsFunc(receipt.Outcomes, canBeUndone) {
+		r.run.result.CanUndo = true
+		r.run.firstChange = min(receipt.Leaf, cmp.Or(r.run.firstChange, receipt.Leaf))
+	}
 	return receipt, nil
 }
 
@@ -572,19 +581,37 @@ func canBeUndone(outcome *apiv1.Outcome) bool {
 
 const importMarksProtocol = 9
 
-// startMarking is called before the first command, as soon as the import may need more than one. Runs
-// with the same origin, kind, list and code import the same list, as for [Importer.Sync].
+// startMarking is called before the first command, as soon as the import may need more than one. A run
+// repeats an interrupted one if it has the same origin, kind, list and code, as for [Importer.Sync], and
+// begins with the same identifiers. The name alone would join branch-01.txt and branch-02.txt.
 func (run *importRun) startMarking() {
 	if !run.marksLedger {
 		return
 	}
 	item := &run.Template.Item
-	sum := sha256.Sum256(fmt.Appendf(
-		nil, "%d %x %d %d %d", item.Origin.Kind, item.Origin.Ref[:], run.Template.Kind, item.List, item.Code,
-	))
+	name := fmt.Sprintf(
+		"%d %x %d %d %d %s", item.Origin.Kind, item.Origin.Ref[:], run.Template.Kind, item.List, item.Code, run.firstIdentifiers,
+	)
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	run.importID = risk.ID(sum[:])
+	run.importID = run.Keys.ring.Marks(name)[0] // keyed, because the ledger shows it
+}
+
+// identifyingRows is small, so that a file in which later lines were mended still counts as a repetition.
+const identifyingRows = 3
+
+func firstIdentifiersOf(rows *RowReader) string {
+	var identifiers []string
+	peeked := rows.Peek()
+	for _, row := range peeked[:min(len(peeked), identifyingRows)] {
+		for i, cell := range row.Cells {
+			field := rows.Columns[i].Field
+			if _, err := risk.ParseKind(field); err == nil || field == "value" {
+				identifiers = append(identifiers, cell)
+			}
+		}
+	}
+	return fmt.Sprintf("%q", identifiers)
 }
 
 // withMark returns the parameters to send in place of params.
@@ -610,7 +637,8 @@ func (run *importRun) markEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	run.result.includeLedgerIndex(firstChange.Leaf)
+	// Between a command that changed nothing and the first change, another import may have begun.
+	run.result.From = min(firstChange.Leaf, cmp.Or(run.firstChange, firstChange.Leaf))
 	run.result.CanUndo = true
 	return nil
 }

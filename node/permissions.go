@@ -267,6 +267,7 @@ var permissions = []Permission{
 	{"/risknet.v1.OwnRules/GetOwnRules", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.OwnRules/ChangeOwnRules", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
 	{"/risknet.v1.OwnLists/ListOwnLists", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.OwnLists/ListOwnListEntries", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.OwnLists/ImportOwnList", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.OwnLists/UndoOwnList", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 

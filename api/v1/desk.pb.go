@@ -42,9 +42,12 @@ type DeskReportRequest struct {
 	// suspect, victim or linked. The default follows from the code.
 	Role string `protobuf:"bytes,8,opt,name=role,proto3" json:"role,omitempty"`
 	// The number of the case. All members can read it and the notes. Personal numbers in them are masked.
-	Reference     string `protobuf:"bytes,9,opt,name=reference,proto3" json:"reference,omitempty"`
-	Note          string `protobuf:"bytes,10,opt,name=note,proto3" json:"note,omitempty"`
-	NoteZh        string `protobuf:"bytes,11,opt,name=note_zh,json=noteZh,proto3" json:"note_zh,omitempty"`
+	Reference string `protobuf:"bytes,9,opt,name=reference,proto3" json:"reference,omitempty"`
+	Note      string `protobuf:"bytes,10,opt,name=note,proto3" json:"note,omitempty"`
+	NoteZh    string `protobuf:"bytes,11,opt,name=note_zh,json=noteZh,proto3" json:"note_zh,omitempty"`
+	// Accept identifiers that look damaged, as --exact of an import does: a UnionPay card without a Luhn digit,
+	// a number with only zeros after the 15th digit, or a value that seems to have several identifiers.
+	Exact         bool `protobuf:"varint,12,opt,name=exact,proto3" json:"exact,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -154,6 +157,13 @@ func (x *DeskReportRequest) GetNoteZh() string {
 		return x.NoteZh
 	}
 	return ""
+}
+
+func (x *DeskReportRequest) GetExact() bool {
+	if x != nil {
+		return x.Exact
+	}
+	return false
 }
 
 type DeskSubject struct {
@@ -403,7 +413,7 @@ var File_risknet_v1_desk_proto protoreflect.FileDescriptor
 const file_risknet_v1_desk_proto_rawDesc = "" +
 	"\n" +
 	"\x15risknet/v1/desk.proto\x12\n" +
-	"risknet.v1\"\xb3\x02\n" +
+	"risknet.v1\"\xc9\x02\n" +
 	"\x11DeskReportRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x123\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x17.risknet.v1.DeskSubjectR\bsubjects\x12\x12\n" +
@@ -416,7 +426,8 @@ const file_risknet_v1_desk_proto_rawDesc = "" +
 	"\treference\x18\t \x01(\tR\treference\x12\x12\n" +
 	"\x04note\x18\n" +
 	" \x01(\tR\x04note\x12\x17\n" +
-	"\anote_zh\x18\v \x01(\tR\x06noteZhB\a\n" +
+	"\anote_zh\x18\v \x01(\tR\x06noteZh\x12\x14\n" +
+	"\x05exact\x18\f \x01(\bR\x05exactB\a\n" +
 	"\x05_tier\"7\n" +
 	"\vDeskSubject\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +

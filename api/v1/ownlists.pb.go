@@ -28,13 +28,14 @@ type OwnList struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// here- and eight hex digits.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The name of the list.
+	// The name of the list, a colon, and the kinds for which its file has a column, as in "blocked: email, phone".
 	Source  string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
 	Advice  string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
 	Entries uint32 `protobuf:"varint,4,opt,name=entries,proto3" json:"entries,omitempty"`
 	// Of the key that has made the tokens.
 	Epoch uint32 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// It replaces the imports of the same source that are in force.
+	// It replaces the entries of its kinds in the imports of the same name. An import that has other kinds too
+	// is split first, and both halves get new ids.
 	Sync     bool     `protobuf:"varint,6,opt,name=sync,proto3" json:"sync,omitempty"`
 	Replaces []string `protobuf:"bytes,7,rep,name=replaces,proto3" json:"replaces,omitempty"`
 	AtMs     int64    `protobuf:"varint,8,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
@@ -356,6 +357,50 @@ func (*ListOwnListsRequest) Descriptor() ([]byte, []int) {
 	return file_risknet_v1_ownlists_proto_rawDescGZIP(), []int{4}
 }
 
+type ListOwnListEntriesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOwnListEntriesRequest) Reset() {
+	*x = ListOwnListEntriesRequest{}
+	mi := &file_risknet_v1_ownlists_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOwnListEntriesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOwnListEntriesRequest) ProtoMessage() {}
+
+func (x *ListOwnListEntriesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_ownlists_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOwnListEntriesRequest.ProtoReflect.Descriptor instead.
+func (*ListOwnListEntriesRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_ownlists_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListOwnListEntriesRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 type OwnListsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The imports in force, the oldest first.
@@ -369,7 +414,7 @@ type OwnListsResponse struct {
 
 func (x *OwnListsResponse) Reset() {
 	*x = OwnListsResponse{}
-	mi := &file_risknet_v1_ownlists_proto_msgTypes[5]
+	mi := &file_risknet_v1_ownlists_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +426,7 @@ func (x *OwnListsResponse) String() string {
 func (*OwnListsResponse) ProtoMessage() {}
 
 func (x *OwnListsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_ownlists_proto_msgTypes[5]
+	mi := &file_risknet_v1_ownlists_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +439,7 @@ func (x *OwnListsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnListsResponse.ProtoReflect.Descriptor instead.
 func (*OwnListsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_ownlists_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_ownlists_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OwnListsResponse) GetLists() []*OwnList {
@@ -447,15 +492,18 @@ const file_risknet_v1_ownlists_proto_rawDesc = "" +
 	"\x06tokens\x18\x04 \x01(\fR\x06tokens\"$\n" +
 	"\x12UndoOwnListRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x15\n" +
-	"\x13ListOwnListsRequest\"\x91\x01\n" +
+	"\x13ListOwnListsRequest\"+\n" +
+	"\x19ListOwnListEntriesRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x91\x01\n" +
 	"\x10OwnListsResponse\x12)\n" +
 	"\x05lists\x18\x01 \x03(\v2\x13.risknet.v1.OwnListR\x05lists\x12-\n" +
 	"\achanged\x18\x02 \x01(\v2\x13.risknet.v1.OwnListR\achanged\x12#\n" +
-	"\rlagging_nodes\x18\x03 \x03(\tR\flaggingNodes2\xf0\x01\n" +
+	"\rlagging_nodes\x18\x03 \x03(\tR\flaggingNodes2\xc8\x02\n" +
 	"\bOwnLists\x12H\n" +
 	"\rImportOwnList\x12\x17.risknet.v1.OwnListPart\x1a\x1c.risknet.v1.OwnListsResponse(\x01\x12K\n" +
 	"\vUndoOwnList\x12\x1e.risknet.v1.UndoOwnListRequest\x1a\x1c.risknet.v1.OwnListsResponse\x12M\n" +
-	"\fListOwnLists\x12\x1f.risknet.v1.ListOwnListsRequest\x1a\x1c.risknet.v1.OwnListsResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
+	"\fListOwnLists\x12\x1f.risknet.v1.ListOwnListsRequest\x1a\x1c.risknet.v1.OwnListsResponse\x12V\n" +
+	"\x12ListOwnListEntries\x12%.risknet.v1.ListOwnListEntriesRequest\x1a\x17.risknet.v1.OwnListPart0\x01B)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
 var (
 	file_risknet_v1_ownlists_proto_rawDescOnce sync.Once
@@ -469,30 +517,33 @@ func file_risknet_v1_ownlists_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_ownlists_proto_rawDescData
 }
 
-var file_risknet_v1_ownlists_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_risknet_v1_ownlists_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_risknet_v1_ownlists_proto_goTypes = []any{
-	(*OwnList)(nil),             // 0: risknet.v1.OwnList
-	(*OwnListPart)(nil),         // 1: risknet.v1.OwnListPart
-	(*OwnListGroup)(nil),        // 2: risknet.v1.OwnListGroup
-	(*UndoOwnListRequest)(nil),  // 3: risknet.v1.UndoOwnListRequest
-	(*ListOwnListsRequest)(nil), // 4: risknet.v1.ListOwnListsRequest
-	(*OwnListsResponse)(nil),    // 5: risknet.v1.OwnListsResponse
-	(*Scope)(nil),               // 6: risknet.v1.Scope
+	(*OwnList)(nil),                   // 0: risknet.v1.OwnList
+	(*OwnListPart)(nil),               // 1: risknet.v1.OwnListPart
+	(*OwnListGroup)(nil),              // 2: risknet.v1.OwnListGroup
+	(*UndoOwnListRequest)(nil),        // 3: risknet.v1.UndoOwnListRequest
+	(*ListOwnListsRequest)(nil),       // 4: risknet.v1.ListOwnListsRequest
+	(*ListOwnListEntriesRequest)(nil), // 5: risknet.v1.ListOwnListEntriesRequest
+	(*OwnListsResponse)(nil),          // 6: risknet.v1.OwnListsResponse
+	(*Scope)(nil),                     // 7: risknet.v1.Scope
 }
 var file_risknet_v1_ownlists_proto_depIdxs = []int32{
 	0, // 0: risknet.v1.OwnListPart.list:type_name -> risknet.v1.OwnList
 	2, // 1: risknet.v1.OwnListPart.groups:type_name -> risknet.v1.OwnListGroup
-	6, // 2: risknet.v1.OwnListGroup.scope:type_name -> risknet.v1.Scope
+	7, // 2: risknet.v1.OwnListGroup.scope:type_name -> risknet.v1.Scope
 	0, // 3: risknet.v1.OwnListsResponse.lists:type_name -> risknet.v1.OwnList
 	0, // 4: risknet.v1.OwnListsResponse.changed:type_name -> risknet.v1.OwnList
 	1, // 5: risknet.v1.OwnLists.ImportOwnList:input_type -> risknet.v1.OwnListPart
 	3, // 6: risknet.v1.OwnLists.UndoOwnList:input_type -> risknet.v1.UndoOwnListRequest
 	4, // 7: risknet.v1.OwnLists.ListOwnLists:input_type -> risknet.v1.ListOwnListsRequest
-	5, // 8: risknet.v1.OwnLists.ImportOwnList:output_type -> risknet.v1.OwnListsResponse
-	5, // 9: risknet.v1.OwnLists.UndoOwnList:output_type -> risknet.v1.OwnListsResponse
-	5, // 10: risknet.v1.OwnLists.ListOwnLists:output_type -> risknet.v1.OwnListsResponse
-	8, // [8:11] is the sub-list for method output_type
-	5, // [5:8] is the sub-list for method input_type
+	5, // 8: risknet.v1.OwnLists.ListOwnListEntries:input_type -> risknet.v1.ListOwnListEntriesRequest
+	6, // 9: risknet.v1.OwnLists.ImportOwnList:output_type -> risknet.v1.OwnListsResponse
+	6, // 10: risknet.v1.OwnLists.UndoOwnList:output_type -> risknet.v1.OwnListsResponse
+	6, // 11: risknet.v1.OwnLists.ListOwnLists:output_type -> risknet.v1.OwnListsResponse
+	1, // 12: risknet.v1.OwnLists.ListOwnListEntries:output_type -> risknet.v1.OwnListPart
+	9, // [9:13] is the sub-list for method output_type
+	5, // [5:9] is the sub-list for method input_type
 	5, // [5:5] is the sub-list for extension type_name
 	5, // [5:5] is the sub-list for extension extendee
 	0, // [0:5] is the sub-list for field type_name
@@ -510,7 +561,7 @@ func file_risknet_v1_ownlists_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_ownlists_proto_rawDesc), len(file_risknet_v1_ownlists_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

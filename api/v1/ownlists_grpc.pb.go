@@ -21,9 +21,10 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	OwnLists_ImportOwnList_FullMethodName = "/risknet.v1.OwnLists/ImportOwnList"
-	OwnLists_UndoOwnList_FullMethodName   = "/risknet.v1.OwnLists/UndoOwnList"
-	OwnLists_ListOwnLists_FullMethodName  = "/risknet.v1.OwnLists/ListOwnLists"
+	OwnLists_ImportOwnList_FullMethodName      = "/risknet.v1.OwnLists/ImportOwnList"
+	OwnLists_UndoOwnList_FullMethodName        = "/risknet.v1.OwnLists/UndoOwnList"
+	OwnLists_ListOwnLists_FullMethodName       = "/risknet.v1.OwnLists/ListOwnLists"
+	OwnLists_ListOwnListEntries_FullMethodName = "/risknet.v1.OwnLists/ListOwnListEntries"
 )
 
 // OwnListsClient is the client API for OwnLists service.
@@ -37,6 +38,8 @@ type OwnListsClient interface {
 	// UndoOwnList takes an import back. The imports that it has replaced return.
 	UndoOwnList(ctx context.Context, in *UndoOwnListRequest, opts ...grpc.CallOption) (*OwnListsResponse, error)
 	ListOwnLists(ctx context.Context, in *ListOwnListsRequest, opts ...grpc.CallOption) (*OwnListsResponse, error)
+	// ListOwnListEntries returns the tokens of an import, so that a new file can be compared with it.
+	ListOwnListEntries(ctx context.Context, in *ListOwnListEntriesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[OwnListPart], error)
 }
 
 type ownListsClient struct {
@@ -80,6 +83,25 @@ func (c *ownListsClient) ListOwnLists(ctx context.Context, in *ListOwnListsReque
 	return out, nil
 }
 
+func (c *ownListsClient) ListOwnListEntries(ctx context.Context, in *ListOwnListEntriesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[OwnListPart], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &OwnLists_ServiceDesc.Streams[1], OwnLists_ListOwnListEntries_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ListOwnListEntriesRequest, OwnListPart]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type OwnLists_ListOwnListEntriesClient = grpc.ServerStreamingClient[OwnListPart]
+
 // OwnListsServer is the server API for OwnLists service.
 // All implementations must embed UnimplementedOwnListsServer
 // for forward compatibility.
@@ -91,6 +113,8 @@ type OwnListsServer interface {
 	// UndoOwnList takes an import back. The imports that it has replaced return.
 	UndoOwnList(context.Context, *UndoOwnListRequest) (*OwnListsResponse, error)
 	ListOwnLists(context.Context, *ListOwnListsRequest) (*OwnListsResponse, error)
+	// ListOwnListEntries returns the tokens of an import, so that a new file can be compared with it.
+	ListOwnListEntries(*ListOwnListEntriesRequest, grpc.ServerStreamingServer[OwnListPart]) error
 	mustEmbedUnimplementedOwnListsServer()
 }
 
@@ -109,6 +133,9 @@ func (UnimplementedOwnListsServer) UndoOwnList(context.Context, *UndoOwnListRequ
 }
 func (UnimplementedOwnListsServer) ListOwnLists(context.Context, *ListOwnListsRequest) (*OwnListsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListOwnLists not implemented")
+}
+func (UnimplementedOwnListsServer) ListOwnListEntries(*ListOwnListEntriesRequest, grpc.ServerStreamingServer[OwnListPart]) error {
+	return status.Error(codes.Unimplemented, "method ListOwnListEntries not implemented")
 }
 func (UnimplementedOwnListsServer) mustEmbedUnimplementedOwnListsServer() {}
 func (UnimplementedOwnListsServer) testEmbeddedByValue()                  {}
@@ -174,6 +201,17 @@ func _OwnLists_ListOwnLists_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _OwnLists_ListOwnListEntries_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ListOwnListEntriesRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(OwnListsServer).ListOwnListEntries(m, &grpc.GenericServerStream[ListOwnListEntriesRequest, OwnListPart]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type OwnLists_ListOwnListEntriesServer = grpc.ServerStreamingServer[OwnListPart]
+
 // OwnLists_ServiceDesc is the grpc.ServiceDesc for OwnLists service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -195,6 +233,11 @@ var OwnLists_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "ImportOwnList",
 			Handler:       _OwnLists_ImportOwnList_Handler,
 			ClientStreams: true,
+		},
+		{
+			StreamName:    "ListOwnListEntries",
+			Handler:       _OwnLists_ListOwnListEntries_Handler,
+			ServerStreams: true,
 		},
 	},
 	Metadata: "risknet/v1/ownlists.proto",

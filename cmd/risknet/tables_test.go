@@ -18,7 +18,6 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/decision"
 	"github.com/risknet/risknet/cmd/risknet/internal/hold"
-	"github.com/risknet/risknet/cmd/risknet/internal/list"
 	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/history"
@@ -58,7 +57,7 @@ var tableReaders = func() map[string]tableReader {
 			return client.NewRowReader(in, client.SettlementRowOptions(o))
 		}, false, []string{"交易时间,订单号,交易金额(元),币种,店员", "2026-12-20 16:33:45,K-101,12.50,CNY,王", "2026-12-20 16:46:14,K-102,88.00,CNY,李"}},
 		"risknet report earlier": {report.NewEarlierTotalsReader, false, []string{"清算渠道,支付方式,累计笔数,累计金额(元),填表人员", "银联,小程序,1200,12.50,王", "网联,app,3400,88.00,李"}},
-		"risknet attest add":     {list.OpenInspections, false, []string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格,2028-01-15,王", "0102/7102,合格,,李"}},
+		"risknet attest add":     {client.OpenInspections, false, []string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格,2028-01-15,王", "0102/7102,合格,,李"}},
 		"risknet escrow add":     {(&hold.EscrowAddOptions{}).OpenRows, false, []string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,member-1,500.00,CNY,王", "T-4200002,member-1,80.50,CNY,李"}},
 		"risknet hold ask":       {(&hold.HoldDefaults{}).OpenRows, false, []string{"订单号,合作机构,金额,币种,风险类型,经办人员", "T-4200001,member-2,500.00,CNY,12,王", "T-4200002,member-2,80.50,CNY,12,李"}},
 	}

@@ -78,6 +78,18 @@ func TestProgramReportsOnceAndLiftsOnlyItsOwn(t *testing.T) {
 	wantStopped(site, "member-2", "0102/CASE", false)
 }
 
+func TestKeyOfAnEndedReportLiftsNoLaterOne(t *testing.T) {
+	t.Parallel()
+	site := desktest.New(t).Start()
+	cases := newProgram(site, "member-1", "cases")
+	cases.report("first", casino).Want(200, "created")
+	cases.report("repeated", casino).Want(200)
+	cases.call("Lift", `{"key":"repeated","reason":"withdrawn"}`).Want(200, "withdrawn")
+	cases.report("later", casino).Want(200, "created")
+	cases.call("Lift", `{"key":"first","reason":"withdrawn"}`).Want(200, "withdrawn")
+	wantStopped(site, "member-2", casino, true)
+}
+
 func TestProgramCannotTakeOverAListingWithoutSource(t *testing.T) {
 	t.Parallel()
 	site := desktest.New(t).Start()

@@ -2,13 +2,12 @@ package listings
 
 import (
 	"bytes"
-	"errors"
 	"io"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 // maxInspectionRejects limits how many rejected lines the page shows.
@@ -38,12 +37,8 @@ func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 		shownResult := *sent
 		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes' text for these counts does not apply to inspections
 		page.Notes = importNotes(pc.Locale, &shownResult)
-		if len(sent.Preview) > 0 && sent.Undated > 0 {
-			page.Notes = append(page.Notes,
-				pc.Translate("Results without a date: %d. They are treated as if the inspection took place now. So send older files before newer ones, or add a column with the day of each inspection.", sent.Undated))
-		}
-		page.OmittedRejects = max(0, len(sent.Rejects)-maxInspectionRejects)
-		sent.Rejects = sent.Rejects[:len(sent.Rejects)-page.OmittedRejects]
+		page.OmittedRejects = max(0, sent.Rejected-maxInspectionRejects)
+		sent.Rejects = sent.Rejects[:min(len(sent.Rejects), maxInspectionRejects)]
 		for i := range sent.Rejects {
 			sent.Rejects[i].Reason = pc.RejectReason(&sent.Rejects[i])
 		}
@@ -75,46 +70,31 @@ func submittedInspection(pc *web.Page) *inspectionsView {
 	}
 }
 
-// inspectionRows returns a reader for file or, if file is empty, for the single inspection typed
-// into the form.
-func inspectionRows(pc *web.Page, inspection client.Inspection, file []byte) (*client.RowReader, error) {
+func inspectionsRequest(pc *web.Page, typed client.Inspection) (request usecase.Inspections, err error) {
+	request.Typed = typed
+	file := pc.File.Content
+	if len(file) == 0 && typed.Merchant == "" {
+		return request, web.Errorf("file: is missing; choose a file or enter a merchant number")
+	}
 	if len(file) == 0 {
-		return client.InspectionRows([]client.Inspection{inspection})
+		return request, nil
 	}
-	columns, err := web.ParseColumns(pc.PostForm.Get(web.ColumnsField.Name))
-	if err != nil {
-		return nil, err
-	}
-	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{
-		Format:  client.FormatCSV,
-		Guess:   true,
-		Columns: columns,
-		Sheet:   pc.PostForm.Get(web.SheetField.Name),
-	})
-	if problem.FieldOf(err) == "column" {
-		return nil, web.Errorf("%w. A file of inspections has the headers merchant, result, next and note", err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	rows.Peek() // detects whether dates are day-first or month-first
-	return rows, nil
+	request.File.Open = func() (io.Reader, error) { return bytes.NewReader(file), nil }
+	request.File.Options = client.RowOptions{Format: client.FormatCSV, Guess: true, Sheet: pc.PostForm.Get(web.SheetField.Name)}
+	request.File.Options.Columns, err = web.ParseColumns(pc.PostForm.Get(web.ColumnsField.Name))
+	return request, err
 }
 
 func (h *Handlers) importInspections(pc *web.Page, page *inspectionsView, isDryRun bool) error {
-	file := pc.File.Content
-	if len(file) == 0 && page.Merchant == "" {
-		return web.Errorf("file: is missing; choose a file or enter a merchant number")
-	}
-	baseReport := client.NewInspectionReport(wallclock.Now(), page.Note)
-	firstPassRows, err := inspectionRows(pc, page.Inspection, file)
-	if err == nil {
-		err = baseReport.ScanLatestInspections(firstPassRows)
-	}
+	request, err := inspectionsRequest(pc, page.Inspection)
 	if err != nil {
 		return err
 	}
-	rows, err := inspectionRows(pc, page.Inspection, file)
+	request.DryRun = isDryRun
+	plan, err := request.Plan()
+	if problem.FieldOf(err) == "column" {
+		return web.Errorf("%w. A file of inspections has the headers merchant, result, next and note", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -122,28 +102,17 @@ func (h *Handlers) importInspections(pc *web.Page, page *inspectionsView, isDryR
 	if err != nil {
 		return err
 	}
-	result := &importResult{}
-	importer := &client.Importer{Template: baseReport, Reject: func(r client.Reject) error {
-		result.Rejects = append(result.Rejects, r)
-		return nil
-	}}
-	if !isDryRun {
-		importer.To = author
+	result, hasFile := &importResult{}, request.File.Open != nil
+	if hasFile {
+		result.Preview = previewRows(pc.Locale, plan.Rows)
 	}
-	if err := h.Node.PrepareInspections(pc.Context(), importer, author.Reporter); err != nil {
+	result.ImportResult, err = plan.Apply(pc.Context(), h.Node, author, usecase.ImportWatcher{Reject: result.addReject})
+	if err != nil {
 		return err
 	}
-	if len(file) > 0 {
-		result.Preview = previewRows(pc.Locale, rows)
-	}
-	result.ImportResult, err = importer.Run(pc.Context(), rows)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	result.recordFormat(rows)
-	result.Unnamed = nil // the code of a failed inspection is not one that the user has chosen
+	result.recordFormat(plan.Rows)
 	page.Imported = result
-	if len(file) == 0 && len(result.Rejects) == 0 {
+	if !hasFile && len(result.Rejects) == 0 {
 		page.Inspection = client.Inspection{} // clear the form for the next inspection
 	}
 	return nil

@@ -2,12 +2,15 @@ package listings
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"net/url"
 	"slices"
 	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -144,6 +147,30 @@ func channelOptions(l web.Locale) []web.Option {
 type submittedReport struct {
 	values url.Values
 	file   *upload // nil if a single identifier was typed
+}
+
+// request reads the form, which was shown with the default expiry of triedAt.
+func (r *submittedReport) request(triedAt, now time.Time) (request usecase.Import, err error) {
+	if request.Template, request.Input.Options, err = r.recordDefaults(now); err != nil {
+		return request, err
+	}
+	request.Input.Value = r.values.Get("value")
+	if r.file != nil {
+		request.Input.Name = r.file.Name
+		request.Input.Open = func() (io.Reader, error) { return r.file.open(), nil }
+	}
+	request.HasChosenExpiry = r.values.Get("expires") != triedAt.Add(defaultListingPeriod).Format(time.DateOnly)
+	request.Exact = r.values.Get("exact") != ""
+	// A task cannot ask, so it fails, and the user chooses the table in the form.
+	request.AskCodeTable = func(ambiguous *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, ambiguous }
+	if name := r.values.Get("here"); name != "" {
+		advice, err := risk.ParseAdvice(name)
+		if err != nil {
+			return request, fmt.Errorf("here: %w", err)
+		}
+		request.Here = &advice
+	}
+	return request, nil
 }
 
 // recordDefaults converts the form into default values for all records. Columns in the file

@@ -30,7 +30,7 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 			return nil, err
 		}
 		found, err := h.Node.ListingsOf(pc.Context(), plan.Subject.Kind, plan.Subject.Tokens)
-		isPlain := tried.Read == 1 && r.values.Get("here") == "" && !slices.ContainsFunc(found, h.isOursAndCurrent)
+		isPlain := !tried.NeedsSecondPerson && !slices.ContainsFunc(found, h.isOursAndCurrent)
 		if err != nil || isPlain && pc.Proposal == nil {
 			return nil, err
 		}

@@ -2,37 +2,23 @@ package programs
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
-
-// signer is a [client.Sender] that signs one command, and sends nothing.
-type signer struct {
-	author *client.Author
-	signed *risk.Signed
-}
-
-var errSigned = errors.New("signed, but not sent")
-
-func (s *signer) Do(_ context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (_ *apiv1.Receipt, err error) {
-	s.signed, err = s.author.Sign(params, items, bodies)
-	return nil, cmp.Or(err, errSigned)
-}
 
 // identifyReport returns what a record keeps of a request.
 func (s *Service) identifyReport(ctx context.Context, request *apiv1.DeskReportRequest) (digest string, subjects []*apiv1.Subject, err error) {
@@ -97,56 +83,50 @@ func templateOf(request *apiv1.DeskReportRequest) (client.Report, error) {
 	return template, nil
 }
 
-// signReport imports one row, so a program's report is validated like all others.
-func (s *Service) signReport(ctx context.Context, request *apiv1.DeskReportRequest, r *record, signer *signer) error {
-	importer, err := s.newImporter(ctx, request, signer)
-	if err != nil {
-		return err
-	}
-	if err := s.refuseTakeover(ctx, r, &importer.Template.Item); err != nil {
-		return err
-	}
-	row := map[string]string{}
-	for _, subject := range request.Subjects {
-		row[subject.Kind] = subject.Value
-	}
-	line, _ := json.Marshal(row) // texts cannot fail
-	rows, err := importer.Template.OpenRows(bytes.NewReader(line), time.Time{}, client.RowOptions{Format: client.FormatNDJSON})
-	if err != nil {
-		return err
-	}
-	rejection := problem.Errorf("subjects: has nothing that can be listed; check the values")
-	importer.Reject = func(reject client.Reject) error {
-		rejection = errors.New(reject.Reason)
-		return nil
-	}
-	r.ExpiresAtMs = importer.Template.Item.Expiry
-	if _, err := importer.Run(ctx, rows); !errors.Is(err, errSigned) {
-		return cmp.Or(err, rejection)
-	}
-	return nil
-}
-
-// newImporter gives each program a source of its own. So it can neither revise nor lift the listing that an
+// reportCommand gives each program a source of its own. So it can neither revise nor lift the listing that an
 // officer or another program has made of the same subject.
-func (s *Service) newImporter(ctx context.Context, request *apiv1.DeskReportRequest, signer *signer) (*client.Importer, error) {
+func (s *Service) reportCommand(ctx context.Context, request *apiv1.DeskReportRequest, r *record) (*usecase.Command, error) {
 	template, err := templateOf(request)
 	if err != nil {
 		return nil, err
 	}
-	importer := &client.Importer{Template: template, To: signer, Source: "program/" + callerOf(ctx).Name, Exact: true}
-	err = s.Node.FitLife(ctx, &importer.Template, request.Expires != "")
+	job := usecase.Import{
+		Input: usecase.Input{Case: map[string]string{}}, Template: template, HasChosenExpiry: request.Expires != "",
+		Source: "program/" + callerOf(ctx).Name, Exact: request.Exact,
+	}
+	for _, subject := range request.Subjects {
+		job.Input.Case[subject.Kind] = subject.Value
+	}
+	plan, err := job.Plan(ctx, s.Node)
+	if err != nil {
+		return nil, asNodeError(err)
+	}
+	if err := s.refuseTakeover(ctx, r, &plan.Template.Item); err != nil {
+		return nil, err
+	}
+	r.ExpiresAtMs = plan.Template.Item.Expiry
+	command, err := plan.Command(ctx)
+	if _, isRejected := errors.AsType[usecase.RejectError](err); isRejected && s.acceptsAsExact(ctx, job) {
+		return nil, problem.Errorf("subjects: %w; in place of that flag, a program sends \"exact\": true", err)
+	}
+	return command, asNodeError(err)
+}
+
+func (s *Service) acceptsAsExact(ctx context.Context, job usecase.Import) bool {
+	job.Exact = true
+	plan, err := job.Plan(ctx, s.Node)
 	if err == nil {
-		err = s.Node.PrepareImport(ctx, importer, signer.author.Reporter)
+		_, err = plan.Command(ctx)
 	}
+	return err == nil
+}
+
+// asNodeError leaves the faults of a request as they are.
+func asNodeError(err error) error {
 	if _, isOfNode := errors.AsType[*client.CallError](err); isOfNode {
-		return nil, nodeError(err)
+		return nodeError(err)
 	}
-	if err == nil && importer.Source == "" {
-		err = problem.WrongState.Errorf("protocol: programs can report from protocol %d on; ask the hub to raise it", client.SourcesProtocol)
-	}
-	importer.Past = nil
-	return importer, err
+	return err
 }
 
 // refuseTakeover protects listings that name no source, because the ledger gives them to the first report that does.
@@ -167,22 +147,22 @@ func (s *Service) refuseTakeover(ctx context.Context, r *record, item *risk.Item
 	return nil
 }
 
-func (s *Service) signLift(ctx context.Context, request *apiv1.DeskLiftRequest, r *record, signer *signer) error {
-	reason, reasonErr := risk.ParseLiftReason(request.Reason)
-	listings, err := s.listingsOf(r)
-	if err := cmp.Or(reasonErr, err); err != nil {
-		return err
+func (s *Service) liftCommand(ctx context.Context, request *apiv1.DeskLiftRequest, r *record) (*usecase.Command, error) {
+	reason, err := risk.ParseLiftReason(request.Reason)
+	if err != nil {
+		return nil, err
 	}
-	ids := make([]risk.ListingID, len(listings))
-	for i, listing := range listings {
-		if ids[i], err = risk.ParseItemID(listing); err != nil {
-			return err
-		}
+	ids, err := s.listingsOf(ctx, r)
+	if err != nil {
+		return nil, err
 	}
-	if _, err := client.Lift(ctx, signer, reason, team.MaskNote(request.Note, ""), ids...); !errors.Is(err, errSigned) {
-		return err
+	plan, err := usecase.Lift{IDs: ids, AreOwn: true, Reason: reason, Note: team.MaskNote(request.Note, "")}.Plan(ctx, s.Node)
+	if err != nil {
+		return nil, asNodeError(err)
 	}
-	return nil
+	command := &usecase.Command{}
+	_, err = plan.Apply(ctx, command, nil)
+	return command, err
 }
 
 // send returns the answer to a pending command, or the network's refusal. After err, the outcome is not known.
@@ -210,12 +190,12 @@ func send(ctx context.Context, author *client.Author, pending *command, isLift b
 	return &command{Outcome: first.Status, Listing: first.Listing, Size: receipt.Leaf + 1}, nil, nil
 }
 
-// isRefusal also knows the refusals that a node gives without a receipt, whose text begins with their kind.
+// refusalCodes are those of the refusals that a node gives without a receipt.
+var refusalCodes = []codes.Code{codes.InvalidArgument, codes.FailedPrecondition, codes.PermissionDenied, codes.Unauthenticated}
+
 func isRefusal(err error) bool {
-	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
-		kind, _, _ := strings.Cut(call.Status.Message(), ":")
-		_, err := risk.ParseRefusal(kind)
-		return err == nil
+	if call, ok := errors.AsType[*client.CallError](err); ok {
+		return slices.Contains(refusalCodes, call.Status.Code())
 	}
 	_, ok := errors.AsType[*client.RefusedError](err)
 	return ok

@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -71,7 +72,7 @@ func (s *Service) Report(ctx context.Context, request *apiv1.DeskReportRequest) 
 		case r.Digest != digest || !slices.EqualFunc(r.Subjects, subjects, isSameSubject):
 			return problem.Exists.Errorf("key: belongs to a report with other content; repeat that request exactly, or use a new key")
 		}
-		return s.carryOut(ctx, "report", r, &r.Report, func(signer *signer) error { return s.signReport(ctx, request, r, signer) })
+		return s.carryOut(ctx, "report", r, &r.Report, func() (*usecase.Command, error) { return s.reportCommand(ctx, request, r) })
 	})
 }
 
@@ -94,14 +95,14 @@ func (s *Service) Lift(ctx context.Context, request *apiv1.DeskLiftRequest) (*ap
 		case r.Report.isPending():
 			return problem.WrongState.Errorf("key: the outcome of this report is not known; send the report again, then lift it")
 		}
-		return s.carryOut(ctx, "listing.lift", r, &r.Lift, func(signer *signer) error { return s.signLift(ctx, request, r, signer) })
+		return s.carryOut(ctx, "listing.lift", r, &r.Lift, func() (*usecase.Command, error) { return s.liftCommand(ctx, request, r) })
 	})
 }
 
 // carryOut signs a command into its slot of a record unless it is there, and sends it until it has an
 // answer. A refusal empties the slot, because nothing has changed. A stored command that is refused is
 // signed anew, because it may have expired, or the desk may have another key by now.
-func (s *Service) carryOut(ctx context.Context, act string, r *record, slot **command, sign func(*signer) error) error {
+func (s *Service) carryOut(ctx context.Context, act string, r *record, slot **command, build func() (*usecase.Command, error)) error {
 	if *slot != nil && !(*slot).isPending() {
 		return nil
 	}
@@ -113,14 +114,18 @@ func (s *Service) carryOut(ctx context.Context, act string, r *record, slot **co
 	entry := trail.Entry{Who: "program/" + program.Name, Name: program.Name, Act: act, Details: trail.Details{"report": r.id}}
 	isRetry := *slot != nil
 	if !isRetry {
-		signer := &signer{author: author}
-		if err := sign(signer); err != nil {
+		unsigned, err := build()
+		if err != nil {
+			return err
+		}
+		signed, err := unsigned.Sign(author)
+		if err != nil {
 			return err
 		}
 		if err := s.spend(program, entry); err != nil {
 			return err
 		}
-		*slot = &command{Signed: signer.signed.Encode()}
+		*slot = &command{Signed: signed.Encode()}
 		if err := s.save(r); err != nil {
 			return err
 		}
@@ -140,7 +145,7 @@ func (s *Service) carryOut(ctx context.Context, act string, r *record, slot **co
 	if err := s.save(r); err != nil || refusal == nil || !isRetry {
 		return cmp.Or(err, refusal)
 	}
-	return s.carryOut(ctx, act, r, slot, sign)
+	return s.carryOut(ctx, act, r, slot, build)
 }
 
 func (s *Service) spend(program Program, entry trail.Entry) error {

@@ -2,10 +2,12 @@ package programs
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
 )
 
 // After a change of the token key, a repeated report makes a second listing. A lift must end both. So
@@ -48,16 +50,35 @@ func (s *Service) addTwin(r *record) error {
 	return nil
 }
 
-// listingsOf returns the listing of a report, and its twins.
-func (s *Service) listingsOf(r *record) ([]string, error) {
-	listings := []string{r.Report.Listing}
-	for _, id := range r.TwinIDs {
-		twins, err := s.load(id)
+// listingsOf returns the listing of a report, and its twins. Once that listing has ended, a later one
+// belongs to another report.
+func (s *Service) listingsOf(ctx context.Context, r *record) ([]risk.ListingID, error) {
+	own, err := risk.ParseItemID(r.Report.Listing)
+	if err != nil {
+		return nil, err
+	}
+	report, err := s.describe(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	state, err := risk.ParseListingState(report.State)
+	hasEnded := err != nil || state.Terminal() // a deleted listing has no state
+	ids := []risk.ListingID{own}
+	for _, twinID := range r.TwinIDs {
+		twins, err := s.load(twinID)
 		if err != nil {
 			return nil, err
 		}
-		listings = append(listings, twins.Listings...)
+		for _, listing := range twins.Listings {
+			id, err := risk.ParseItemID(listing)
+			if err != nil {
+				return nil, err
+			}
+			isOfLaterReport := hasEnded && id.Leaf > own.Leaf
+			if !isOfLaterReport && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
 	}
-	slices.Sort(listings)
-	return slices.Compact(listings), nil
+	return ids, nil
 }

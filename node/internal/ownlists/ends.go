@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/listname"
 	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/risk"
 )
@@ -35,7 +36,12 @@ func (k *Keeper) Parts() []endings.Part {
 // IsImportedAgain reports whether an import after a time has synced this source, or has this identifier.
 func (k *Keeper) IsImportedAgain(after int64, source string, example check.Key) bool {
 	lists, cache := k.appliedEnds()
-	if slices.ContainsFunc(lists, func(l *apiv1.OwnList) bool { return l.AtMs > after && l.Sync && l.Source == source }) {
+	hasSynced := func(l *apiv1.OwnList) bool {
+		_, rest := listname.Parse(source).Split(listname.Parse(l.Source))
+		isSameList := listname.Parse(source).Overlaps(listname.Parse(l.Source)) && len(rest.Kinds) == 0
+		return l.AtMs > after && l.Sync && isSameList
+	}
+	if slices.ContainsFunc(lists, hasSynced) {
 		return true
 	}
 	importedAt, isKnown := cache.importedAt[example]

@@ -3,7 +3,6 @@ package ownlists
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -26,6 +24,27 @@ import (
 func (k *Keeper) ListOwnLists(ctx context.Context, _ *apiv1.ListOwnListsRequest) (*apiv1.OwnListsResponse, error) {
 	k.records.Refresh(ctx)
 	return &apiv1.OwnListsResponse{Lists: k.inForce()}, nil
+}
+
+func (k *Keeper) ListOwnListEntries(req *apiv1.ListOwnListEntriesRequest, stream grpc.ServerStreamingServer[apiv1.OwnListPart]) error {
+	s := k.read()
+	if !slices.ContainsFunc(s.lists, func(l *apiv1.OwnList) bool { return l.Id == req.Id }) {
+		return notInForceError(req.Id)
+	}
+	for _, value := range s.parts[req.Id] {
+		part := &apiv1.OwnListPart{}
+		if err := part.UnmarshalVT([]byte(value)); err != nil {
+			return env.InternalError(err)
+		}
+		if err := stream.Send(part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func notInForceError(id string) error {
+	return rpcerror.Errorf(problem.NotFound, "import: %.40q is not in force; see your own lists with risknet override list", id)
 }
 
 // upload is an import that is being received.
@@ -74,7 +93,7 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 		return rpcerror.Errorf(problem.Invalid, "only-here: the list has no entry that would be in force; check the file and its dates")
 	}
 	list := u.list
-	list.Id, list.AtMs = fmt.Sprintf("%s%08x", apiv1.OwnListPrefix, rand.Uint32()), now
+	list.Id, list.AtMs = idOf(rand.Uint32()), now
 	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
 	k.records.Refresh(ctx)
 	err := k.records.Change(func() ([]shared.Record, error) {
@@ -99,26 +118,6 @@ func (s stored) bytes() (total int) {
 		}
 	}
 	return total
-}
-
-// recordsFor keeps the imports that a sync replaces, for an undo. It removes those that these had replaced.
-func (s stored) recordsFor(u *upload) (records []shared.Record, err error) {
-	list, endsAt := u.list, u.list.ExpiresAtMs+endings.Linger.Milliseconds()
-	for _, old := range s.lists {
-		switch {
-		case !list.Sync || old.Source != list.Source:
-		case s.replacerOf(old.Id) != nil:
-			records = append(records, removalsOf(old)...)
-		default:
-			list.Replaces = append(list.Replaces, old.Id)
-			endsAt = max(endsAt, s.ends[old.Id]) // or the old one would return
-		}
-	}
-	for i, part := range u.parts {
-		records = append(records, shared.Record{ID: partID(list.Id, uint32(i)), Value: part, EndsAt: endsAt})
-	}
-	head, err := list.MarshalVT()
-	return append(records, shared.Record{ID: list.Id, Value: string(head), EndsAt: endsAt}), err
 }
 
 // removalsOfEnded frees the space of the imports that have ended. One stays while an import that it has
@@ -150,7 +149,7 @@ func (k *Keeper) UndoOwnList(ctx context.Context, req *apiv1.UndoOwnListRequest)
 		lists := k.read().unreplaced()
 		i := slices.IndexFunc(lists, func(l *apiv1.OwnList) bool { return l.Id == req.Id })
 		if i < 0 {
-			return nil, rpcerror.Errorf(problem.NotFound, "import: %.40q is not in force; see your own lists with risknet override list", req.Id)
+			return nil, notInForceError(req.Id)
 		}
 		list = lists[i]
 		return removalsOf(list), nil

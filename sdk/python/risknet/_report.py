@@ -21,6 +21,7 @@ class Report:
     expires: str = ""  # a date, or a duration such as 90d
     reference: str = ""  # all members can read this and the note
     note: str = ""
+    exact: bool = False  # accept identifiers that look damaged, such as a card without a Luhn digit
 
     def __repr__(self) -> str:
         return f"Report(code {self.code})"
@@ -35,4 +36,7 @@ class ReportStatus:
 
 def report_request(report: Report) -> Request:
     subjects = [{"kind": s.kind, "value": s.value} for s in report.subjects]
-    return Request("Desk/Report", {**vars(report), "subjects": subjects}, subjects)
+    fields = {**vars(report), "subjects": subjects}
+    if not report.exact:
+        del fields["exact"]  # a desk of v0.4.0 does not know it
+    return Request("Desk/Report", fields, subjects)

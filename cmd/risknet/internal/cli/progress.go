@@ -64,9 +64,12 @@ func hideBar() (showAgain func()) {
 	return func() { bar.Set(pb.CleanOnFinish, false).Start() }
 }
 
-// CountBytes returns a reader that measures the progress in bytes read.
+// CountBytes returns a reader that measures the progress in bytes read. Each call begins at zero.
 func (m *ProgressMeter) CountBytes(in io.Reader) io.Reader {
 	m.measuresBytes = true
+	m.bytes.Store(0)
+	m.lines.Store(0)
+	m.earlierBytes.Store(0)
 	if m.bar != nil {
 		m.bar.Set(pb.Bytes, true)
 	}

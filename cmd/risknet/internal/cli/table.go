@@ -72,14 +72,14 @@ func (f *TableFlags) Open(cmd *cobra.Command, in io.Reader, openRows TableOpener
 			}
 		}
 	}
-	noteTable(cmd, rows)
+	NoteTable(cmd, rows)
 	return rows, nil
 }
 
 // OpenQuietly is like Open but prints nothing. Use it for the first pass over a file that is read
 // twice.
 func (f *TableFlags) OpenQuietly(in io.Reader, openRows TableOpener) (*client.RowReader, error) {
-	o, err := f.options()
+	o, err := f.Options()
 	if err != nil {
 		return nil, err
 	}
@@ -90,8 +90,8 @@ func (f *TableFlags) OpenQuietly(in io.Reader, openRows TableOpener) (*client.Ro
 	return rows, err
 }
 
-// options converts the flags to reader options.
-func (f *TableFlags) options() (options client.RowOptions, err error) {
+// Options converts the flags to reader options.
+func (f *TableFlags) Options() (options client.RowOptions, err error) {
 	options.Guess = f.Format == ""
 	if options.Guess {
 		options.Format = cmp.Or(f.DefaultFormat, client.FormatCSV)
@@ -117,9 +117,9 @@ func (f *TableFlags) options() (options client.RowOptions, err error) {
 	return options, nil
 }
 
-// noteTable prints one line about how the file is interpreted. In a dry run, it also prints the
+// NoteTable prints one line about how the file is interpreted. In a dry run, it also prints the
 // first rows.
-func noteTable(cmd *cobra.Command, rows *client.RowReader) {
+func NoteTable(cmd *cobra.Command, rows *client.RowReader) {
 	var parts []string
 	if layout := rows.LayoutText(); layout.String() != "" {
 		parts = append(parts, Tr("read as %s", layout))

@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -224,27 +226,25 @@ const fraudSource = "confirmed-frauds"
 
 func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
 	started := time.Now()
-	rows, err := template.OpenRows(finder.Rows(), started, client.RowOptions{Format: client.FormatNDJSON})
-	if err != nil {
-		return err
-	}
+	records := finder.Rows().Bytes()
+	request := usecase.Import{Template: template, NamesOwnPayees: true, Input: usecase.Input{
+		Open: func() (io.Reader, error) { return bytes.NewReader(records), nil },
+		Name: fraudSource, ModTime: started, Options: client.RowOptions{Format: client.FormatNDJSON},
+	}}
 	var rejectErrs []error
-	importer := &client.Importer{Template: template, Reject: func(r client.Reject) error {
-		rejectErrs = append(rejectErrs, shared.RejectedRecordError(r))
+	watcher := usecase.ImportWatcher{Reject: func(r client.Reject) error {
+		rejectErrs = append(rejectErrs, usecase.RejectError(r))
 		return nil
 	}}
-	c, err := shared.PrepareImport(cmd, shared.ImportMode{Yes: true, Format: client.FormatNDJSON}, fraudSource, importer)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	importer.Template.Item.SourceDate = template.Item.SourceDate
-	result, err := importer.Run(cmd.Context(), rows)
-	importSummary := shared.NewImportJSON(result, &shared.RejectsFile{}, time.Since(started))
-	out.Import = &importSummary
-	return errors.Join(cli.Emit(cmd, out, func(w io.Writer) {
-		shared.PrintImport(w, result, &shared.RejectsFile{}, false)
-	}), err, errors.Join(rejectErrs...))
+	return shared.WithImportPlan(cmd, request, func(plan *usecase.ImportPlan, _ *client.Client, author *client.Author) error {
+		result, err := plan.Apply(cmd.Context(), author, watcher)
+		shared.NoteWarnings(cmd, result.Warnings)
+		importSummary := shared.NewImportJSON(result.ImportResult, &shared.RejectsFile{}, time.Since(started))
+		out.Import = &importSummary
+		return errors.Join(cli.Emit(cmd, out, func(w io.Writer) {
+			shared.PrintImport(w, result.ImportResult, &shared.RejectsFile{}, false)
+		}), err, errors.Join(rejectErrs...))
+	})
 }
 
 // cleanPlacesJSON is the output of `decision rest`: the listings whose terminals or shops this

@@ -1,9 +1,6 @@
 package list
 
 import (
-	"io"
-	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,10 +8,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/blame"
-	"github.com/risknet/risknet/internal/payers"
-	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 func newListAddCommand() *cobra.Command {
@@ -36,12 +30,11 @@ JSON: the same as for "risknet list import".`,
 		Args: cobra.ExactArgs(1),
 	}
 	var o importOptions
-	o.Source = client.SingleReportsSource
-	o.Format = client.FormatValues
+	o.request.Source = client.SingleReportsSource
 	kind := cli.KindFlag(cmd, "kind of the identifier")
 	flags := cmd.Flags()
-	flags.BoolVar(&o.DryRun, "dry-run", false, "validate the identifier, but report nothing")
-	flags.BoolVar(&o.Yes, "yes", false, "do not ask for confirmation")
+	flags.BoolVar(&o.request.DryRun, "dry-run", false, "validate the identifier, but report nothing")
+	flags.BoolVar(&o.request.Anyway, "yes", false, "do not ask for confirmation")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		// With --origin, the listing would belong to another list, whose --sync would lift it.
@@ -58,88 +51,32 @@ JSON: the same as for "risknet list import".`,
 
 // runAdd imports a list that consists of one value.
 func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
-	importer, err := newSingleImporter(cmd, o)
-	if err != nil {
-		return err
-	}
-	var rejectErr error
-	importer.Reject = func(r client.Reject) error {
-		rejectErr = shared.RejectedRecordError(r)
-		return nil
-	}
-	input := strings.NewReader(value)
-	rows, err := importer.Template.OpenRows(input, time.Time{}, client.RowOptions{Format: o.Format})
-	if err != nil {
-		return problem.Usage.Wrap(err)
-	}
-	if len(rows.Peek()) != 1 || strings.ContainsAny(strings.TrimSpace(value), "\r\n") {
-		return cli.Usagef("value: must be exactly one identifier; for several, use risknet list import")
-	}
-	notePayers(cmd, importer.Template.Kind, value)
-	if err := confirmAdd(cmd, o, value, importer.Template.Item.List); err != nil {
-		return err
-	}
-	c, _, err := o.connect(cmd, "-", importer, rows, input)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-
-	start := time.Now()
-	result, err := importer.Run(cmd.Context(), rows)
-	noteInterpretation(cmd, "-", importer, result)
-	noteSuspended(cmd, result)
-	if err != nil {
-		noteUndoCommand(cmd, result)
-		return suggestOnlyHere(err)
-	}
-	if rejectErr != nil {
-		return rejectErr
-	}
-	noRejects := &shared.RejectsFile{}
-	out := shared.NewImportJSON(result, noRejects, time.Since(start))
-	return cli.Emit(cmd, out, func(w io.Writer) { shared.PrintImport(w, result, noRejects, o.DryRun) })
-}
-
-func newSingleImporter(cmd *cobra.Command, o *importOptions) (*client.Importer, error) {
 	if _, err := cli.ParseKind(o.kind); err != nil {
-		return nil, err
+		return err
 	}
-	template, err := shared.ReportTemplate(cmd, o.kind)
-	if err != nil {
-		return nil, err
+	if err := o.readFlags(cmd); err != nil {
+		return err
 	}
-	template.Anybody = o.acceptsBroadValues
-	ownExceptions, err := parseOwnAdvice(o.OwnAdvice)
-	if err != nil {
-		return nil, err
-	}
-	return &client.Importer{
-		Template: template,
-		Exact:    o.acceptsRoundedNumbers,
-		Strict:   o.rejectsPersonalNumbers,
-		Own:      ownExceptions,
-	}, nil
-}
-
-// notePayers says how many payers of a terminal, store or merchant had a fraud. If no node answers, the
-// report itself says so.
-func notePayers(cmd *cobra.Command, kind risk.Kind, value string) {
-	if !blame.HasPayers(kind) {
-		return
-	}
-	_ = cli.WithNode(cmd, func(c *client.Client) error {
-		if count, ok := payers.CountForPerson(cmd.Context(), c, kind, value); ok {
-			cli.Note(cmd, "%s", count.Text())
+	o.request.Input.Value = value
+	return shared.WithImportPlan(cmd, o.request, func(plan *usecase.ImportPlan, _ *client.Client, author *client.Author) error {
+		if err := o.confirm(cmd, plan); err != nil {
+			return err
 		}
-		return nil
+		var rejectErr error
+		start := time.Now()
+		result, err := plan.Apply(cmd.Context(), author, usecase.ImportWatcher{Reject: func(r client.Reject) error {
+			rejectErr = usecase.RejectError(r)
+			return nil
+		}})
+		shared.NoteWarnings(cmd, result.Warnings)
+		cli.NoteAmbiguousTypes(cmd, "-", result.ImportResult)
+		if err != nil {
+			noteUndoCommand(cmd, result.ImportResult)
+			return err
+		}
+		if rejectErr != nil {
+			return rejectErr
+		}
+		return o.emit(cmd, plan, &result, &shared.RejectsFile{}, time.Since(start))
 	})
-}
-
-// confirmAdd asks only at a terminal, as an import does.
-func confirmAdd(cmd *cobra.Command, o *importOptions, value string, list risk.List) error {
-	if o.DryRun || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) {
-		return nil
-	}
-	return cli.Confirm(cmd, o.Yes, "Add %s to the network's shared %s list?", value, cli.GlossedLists.Text(list.String()))
 }

@@ -1,9 +1,7 @@
 package list
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 func NewAttestCommand() *cobra.Command {
@@ -240,38 +238,48 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	if err := verifyRejectsPath(cmd, []string{o.file}, rejects.Path); err != nil {
 		return err
 	}
-	template := client.NewInspectionReport(wallclock.Now(), o.note)
-	rows, err := o.openInspectionRows(cmd, &template)
+	request := usecase.Inspections{Strict: o.strict}
+	rowOptions, err := o.table.Options()
+	if err != nil {
+		return err
+	}
+	request.File.Options = rowOptions
+	if o.file == "" {
+		if request.Typed, err = o.inspectionFromFlags(); err != nil {
+			return err
+		}
+	} else {
+		file, err := cli.OpenSeekable(cmd, o.file)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		request.File.Open = func() (io.Reader, error) {
+			_, err := file.Seek(0, io.SeekStart)
+			return file, err
+		}
+	}
+	plan, err := request.Plan()
 	if err != nil {
 		return err
 	}
 	var flagErr error // set if an inspection specified with flags is rejected
-	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(result client.Reject) error {
-		if o.file != "" {
-			return rejects.Add(result)
-		}
-		flagErr = shared.RejectedRecordError(result)
+	watcher := usecase.ImportWatcher{Reject: func(reject client.Reject) error {
+		flagErr = usecase.RejectError(reject)
 		return nil
 	}}
+	if o.file != "" {
+		cli.NoteTable(cmd, plan.Rows)
+		watcher.Reject = rejects.Add
+	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		importer.To = signer
-		if err := c.PrepareInspections(cmd.Context(), importer, signer.Reporter); err != nil {
-			return err
-		}
-		result, err := importer.Run(cmd.Context(), rows)
-		cli.NoteSkippedRows(cmd, rows)
-		cli.NoteZone(cmd, c, rows.AssumedZone())
-		if o.file != "" {
-			cli.NoteUndated(cmd, result.Undated, "time (巡检日期)")
-		}
+		applied, err := plan.Apply(cmd.Context(), c, signer, watcher)
+		result := applied.ImportResult
+		shared.NoteWarnings(cmd, applied.Warnings)
+		cli.NoteZone(cmd, c, plan.Rows.AssumedZone())
 		if err := errors.Join(err, rejects.Close(), flagErr); err != nil {
 			noteUndoCommand(cmd, result)
 			return err
-		}
-		if result.Unlisted != nil { // some rows have unknown institution codes
-			for _, line := range result.Unlisted.LineTexts(importer.Keys) {
-				cli.Note(cmd, "%s", line)
-			}
 		}
 		// A passed inspection counts in result.Ended. If it ended a listing, it also counts in result.Lifted.
 		out := inspectionsJSON{
@@ -303,68 +311,22 @@ func printInspections(w io.Writer, result *inspectionsJSON, rejects *shared.Reje
 	rejects.Print(w)
 }
 
-// openInspectionRows opens the file of inspections. If there is no file, it returns a single row
-// built from the flags.
-func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.Report) (*client.RowReader, error) {
-	if o.file == "" {
-		rows, err := o.inspectionFromFlags()
-		if err == nil {
-			template.SetZone(rows.Zone())
-		}
-		return rows, err
-	}
-	file, _, _, err := cli.OpenInputUpTo(cmd, o.file, cli.MaxBytesInMemory)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(file) // the rows are read twice
-	if err != nil {
-		return nil, err
-	}
-	rows, err := o.table.OpenQuietly(bytes.NewReader(text), OpenInspections)
-	if err == nil {
-		err = template.ScanLatestInspections(rows)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return o.table.Open(cmd, bytes.NewReader(text), OpenInspections)
-}
-
-func OpenInspections(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-	rows, err := client.OpenInspections(in, options)
-	if err == nil {
-		rows.Peek() // look ahead to detect the order of day and month
-	}
-	return rows, err
-}
-
-func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
+func (o *attestOptions) inspectionFromFlags() (none client.Inspection, err error) {
 	passed, err := parsePassedOrFailed("inspection", o.inspection)
 	switch {
 	case err != nil:
-		return nil, err
+		return none, err
 	case len(o.subjects) != 1:
-		return nil, cli.Usagef("subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
+		return none, cli.Usagef("subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
 	case !passed && o.nextInspection == "":
-		return nil, cli.Usagef("next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
+		return none, cli.Usagef("next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
 	case passed && o.nextInspection != "":
-		return nil, cli.Usagef("next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
+		return none, cli.Usagef("next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
 	}
 	field, value, ok := strings.Cut(o.subjects[0], "=")
 	field = strings.TrimPrefix(field, "payee.")
 	if !ok || value == "" || field != "merchant" {
-		return nil, cli.Usagef("subject: only merchants are inspected; use the form --subject merchant=0102/4711")
+		return none, cli.Usagef("subject: only merchants are inspected; use the form --subject merchant=0102/4711")
 	}
-	record, err := json.Marshal(client.Inspection{
-		Merchant: value,
-		Result:   o.inspection,
-		Next:     o.nextInspection,
-		Note:     o.note,
-	})
-	if err != nil {
-		return nil, err
-	}
-	return o.table.OpenQuietly(bytes.NewReader(record), client.OpenInspections)
+	return client.Inspection{Merchant: value, Result: o.inspection, Next: o.nextInspection, Note: o.note}, nil
 }

@@ -1,42 +1,30 @@
 package list
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
-	"encoding/csv"
 	"errors"
 	"io"
-	"maps"
 	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 type importOptions struct {
-	shared.ImportMode
-	kind                   string
-	rejects                string
-	onlyHere               string
-	table                  *cli.TableFlags
-	acceptsBroadValues     bool
-	acceptsRoundedNumbers  bool
-	rejectsPersonalNumbers bool
-	acceptsRecentPayees    bool // set by --paid-too
+	request            usecase.Import
+	kind, rejects      string
+	here, onlyHere     string
+	table              *cli.TableFlags
+	acceptsBroadValues bool
 }
 
 func newListImportCommand() *cobra.Command {
@@ -82,12 +70,12 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	o.table = cli.AddTableFlags(cmd, cli.ImportFormatsHelp)
 	o.table.DefaultFormat = client.FormatValues
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
-	flags.BoolVar(&o.DryRun, "dry-run", false, "validate every line, but report nothing")
-	flags.BoolVar(&o.Yes, "yes", false,
+	flags.BoolVar(&o.request.DryRun, "dry-run", false, "validate every line, but report nothing")
+	flags.BoolVar(&o.request.Anyway, "yes", false,
 		"do not ask for confirmation, and allow --sync to end more than half of the source's listings")
-	flags.StringVar(&o.Source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
-	flags.BoolVar(&o.acceptsRecentPayees, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
-	flags.BoolVar(&o.Sync, "sync", false,
+	flags.StringVar(&o.request.Source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
+	flags.BoolVar(&o.request.IsConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
+	flags.BoolVar(&o.request.Sync, "sync", false,
 		"also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
 	flags.StringVar(&o.onlyHere, "only-here", "", "report nothing, and only make your own nodes give at least this `advice`; needs no signing key, and works at every stage")
 	o.addCommonFlags(cmd)
@@ -96,7 +84,7 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.kind = *kind
-		return runImport(cmd, o, args)
+		return runImport(cmd, &o, args)
 	}
 	return cmd
 }
@@ -104,132 +92,132 @@ Your nodes then deny them until the listing expires or is lifted.`,
 // addCommonFlags adds the flags that "list add" has too.
 func (o *importOptions) addCommonFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&o.OwnAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
+	flags.StringVar(&o.here, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
-	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false,
+	flags.BoolVar(&o.request.Exact, "exact", false,
 		"accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
 			"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
-	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false,
+	flags.BoolVar(&o.request.Strict, "strict", false,
 		"reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 }
 
-func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
-	path := paths[0]
-	template, err := shared.ReportTemplate(cmd, o.kind)
+// readFlags completes the request with the flags that need parsing.
+func (o *importOptions) readFlags(cmd *cobra.Command) (err error) {
+	r := &o.request
+	if r.Template, err = shared.ReportTemplate(cmd, o.kind); err != nil {
+		return err
+	}
+	r.Template.Anybody = o.acceptsBroadValues
+	r.HasChosenExpiry = cmd.Flags().Changed("expires")
+	if cmd.Flags().Changed("only-here") {
+		return o.readOnlyHere(cmd)
+	}
+	r.Here, err = parseOwnAdvice(o.here)
+	return err
+}
+
+func runImport(cmd *cobra.Command, o *importOptions, paths []string) error {
+	if err := o.readFlags(cmd); err != nil {
+		return err
+	}
+	rowOptions, err := o.table.Options()
 	if err != nil {
 		return err
 	}
-	ownExceptions, err := o.adviceHere(cmd)
-	if err != nil {
-		return err
-	}
-	template.Anybody = o.acceptsBroadValues
 	file, size, modTime, err := openInputs(cmd, paths)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if o.rejects == "" {
-		o.rejects = defaultRejectsPath(path)
-	}
+	o.rejects = cmp.Or(o.rejects, defaultRejectsPath(paths[0]))
 	if file, err = o.openRejects(cmd, paths, file); err != nil {
 		return err
 	}
-	in, err := o.validateWholeFile(cmd, template, file)
-	if err != nil {
+	meter := cli.NewMeter(cmd, cli.Tr("{progress}import"), size)
+	defer meter.Finish()
+	in := &o.request.Input
+	if *in, err = newInput(file, meter); err != nil {
 		return err
 	}
-	m := cli.NewMeter(cmd, cli.Tr("{progress}import"), size)
-	defer m.Finish()
-	lines, err := o.openRows(cmd, &template, m.CountBytes(in), modTime)
-	if err == nil {
-		err = client.RefuseInspectionFile(lines.Unused)
+	in.ModTime, in.Options = modTime, rowOptions
+	if paths[0] != "-" {
+		in.Name = paths[0]
 	}
-	if err != nil {
-		return err
-	}
-	o.Format = lines.Format()
-	rejects := &shared.RejectsFile{Path: o.rejects, Header: lines.Header()}
-	im := &client.Importer{
-		Template:     template,
-		Reject:       rejects.Add,
-		Progress:     m.Update,
-		Stage:        m.StartStage,
-		Sync:         o.Sync,
-		Anyway:       o.Yes,
-		Exact:        o.acceptsRoundedNumbers,
-		Strict:       o.rejectsPersonalNumbers,
-		Own:          ownExceptions,
-		AskCodeTable: cli.NewCodeTablePrompt(cmd),
-	}
-	if o.onlyHere != "" {
-		own := ownListImport{&o, cmd, im, rejects, m}
-		return cli.WithNode(cmd, func(c *client.Client) error { return own.run(c, path, lines, in) })
-	}
-	c, comparison, err := o.connect(cmd, path, im, lines, in)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	im.HasRead = func() { _ = file.Close() } // called when reading stops; an input left open after Ctrl-C would force an exit
-	start := time.Now()
-	result, err := im.Run(cmd.Context(), lines)
-	m.Finish()
-	comparisonResult := comparison.record(cmd, result)
-	noteInterpretation(cmd, path, im, result)
-	noteSkippedRecordsAndAliases(cmd, lines, result)
-	noteSuspended(cmd, result)
-	var liftErr error // error from lifting the listings that are absent from the file
-	if onlyLiftingFailed(err) {
-		liftErr, err = err, nil
-	}
-	if err := errors.Join(err, rejects.Close()); err != nil {
-		noteUnfinished(cmd, result, rejects)
-		return suggestOnlyHere(err)
-	}
-	noteEarlierRuns(cmd, c, im.Reporter, result)
-	out := shared.NewImportJSON(result, rejects, time.Since(start))
-	out.LeftOut = lines.SkippedByReason()
-	out.Paid = comparisonResult
-	err = cli.Emit(cmd, out, func(w io.Writer) { shared.PrintImport(w, result, rejects, o.DryRun) })
-	notePredictedShrinkage(cmd, result.PredictedShrinkage)
-	if liftErr != nil {
-		return errors.Join(liftErr, err)
-	}
-	return cmp.Or(err, allRejectedError(result, rejects))
+	o.request.AskCodeTable = cli.NewCodeTablePrompt(cmd)
+	return shared.WithImportPlan(cmd, o.request, func(plan *usecase.ImportPlan, c *client.Client, author *client.Author) error {
+		if err := o.confirm(cmd, plan); err != nil {
+			return err
+		}
+		rejects := &shared.RejectsFile{Path: o.rejects, Header: plan.Rows.Header()}
+		start := time.Now()
+		result, err := plan.Apply(cmd.Context(), author, usecase.ImportWatcher{
+			Reject: rejects.Add, Progress: meter.Update, Stage: meter.StartStage,
+			HasRead: func() { _ = file.Close() }, // an input left open after Ctrl-C would force an exit
+		})
+		meter.Finish()
+		shared.NoteWarnings(cmd, result.Warnings)
+		cli.NoteAmbiguousTypes(cmd, paths[0], result.ImportResult)
+		if err := errors.Join(err, rejects.Close()); err != nil {
+			noteUnfinished(cmd, result.ImportResult, rejects)
+			return err
+		}
+		if author != nil {
+			noteEarlierRuns(cmd, c, author.Reporter, result.ImportResult)
+		}
+		err = o.emit(cmd, plan, &result, rejects, time.Since(start))
+		return cmp.Or(errors.Join(result.HeldBack, err), allRejectedError(result.ImportResult, rejects))
+	})
 }
 
-// connect prepares an import. To catch a wrong file, it compares the list with the institution's own recent
-// payments. A dry run without --sync also works offline, in which case the comparison is skipped.
-func (o *importOptions) connect(
-	cmd *cobra.Command, path string, im *client.Importer, lines *client.RowReader, in io.Reader,
-) (*client.Client, *paymentComparison, error) {
-	if o.DryRun && !o.Sync {
-		im.Cases = true // assume that the protocol supports cases; a dry run does not query it
-		im.HubKeys = countHubKeys(cmd)
-		comparison, err := o.compareWithPaymentsInDryRun(cmd, path, im, lines, in)
-		return &client.Client{}, comparison, err
+// confirm asks only at a terminal.
+func (o *importOptions) confirm(cmd *cobra.Command, plan *usecase.ImportPlan) error {
+	r := &o.request
+	if !plan.NeedsConfirmation || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) {
+		return nil
 	}
-	c, err := shared.PrepareImport(cmd, o.ImportMode, path, im)
-	if err != nil {
-		return nil, nil, err
+	list := cli.GlossedLists.Text(plan.Template.Item.List.String())
+	switch {
+	case plan.Warnings.Has(usecase.WarnUnusualList):
+		plan.Confirm()
+		return cli.Confirm(cmd, false, "Report them anyway?")
+	case r.Input.Value != "":
+		return cli.Confirm(cmd, r.Anyway, "Add %s to the network's shared %s list?", r.Input.Value, list)
+	case r.Input.Name != "":
+		return cli.Confirm(cmd, r.Anyway, "Add the identifiers in %s to the network's shared %s list?", r.Input.Name, list)
 	}
-	if o.Sync || lines.HasDelistingDates() {
-		im.Standing = c // provides the current listings, some of which may need lifting
-	}
-	comparison, err := o.compareWithPayments(cmd, c, im, lines, in)
-	if err != nil {
-		c.Close()
-	}
-	return c, comparison, err
+	return nil
 }
 
-// onlyLiftingFailed reports whether err means that the import succeeded, except that it did not lift the listings
-// that are absent from the file.
-func onlyLiftingFailed(err error) bool {
-	_, isShrunk := errors.AsType[*client.ShrunkError](err)
-	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
-	return isShrunk || isUnread
+func (o *importOptions) emit(
+	cmd *cobra.Command, plan *usecase.ImportPlan, result *usecase.ImportResult, rejects *shared.RejectsFile, took time.Duration,
+) error {
+	out := shared.NewImportJSON(result.ImportResult, rejects, took)
+	out.LeftOut = plan.Rows.SkippedByReason()
+	if paid := plan.Payments; paid != nil {
+		out.Paid = &shared.PaymentComparisonJSON{
+			Subjects: paid.Subjects, Paid: paid.PaidSubjects, Since: cli.TimeText(paid.Since.UnixMilli()),
+			Unusual: paid.IsUnusual, Entry: result.InboxEntry,
+		}
+	}
+	counts, own := result.ImportResult, result.OwnList
+	if o.request.OnlyHere {
+		counts.Own = 0 // they are entries, not exceptions
+	}
+	if own != nil {
+		noteLaggingNodes(cmd, &apiv1.OwnListsResponse{LaggingNodes: own.LaggingNodes})
+		out.Undo = own.Id
+	}
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		shared.PrintImport(w, counts, rejects, o.request.DryRun)
+		if own == nil {
+			return
+		}
+		printOwnList(w, own.OwnList)
+		for _, replaced := range own.Replaces {
+			cli.Printf(w, "it replaces the import %s\n", replaced)
+		}
+		cli.Printf(w, "nothing was sent to the network; to take this back: risknet list undo %s\n", own.Id)
+	})
 }
 
 // noteUnfinished prints the result of an import that was interrupted, or that was written as a draft.
@@ -257,52 +245,8 @@ func allRejectedError(r client.ImportResult, rejects *shared.RejectsFile) error 
 		cli.FormatCount(r.Read), rejects.Name())
 }
 
-// openRows begins to read the file. It returns an error if the kind of its identifiers is unknown.
-func (o *importOptions) openRows(
-	cmd *cobra.Command, template *client.Report, in io.Reader, modTime time.Time,
-) (*client.RowReader, error) {
-	return o.table.Open(cmd, in, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-		if options.Zone != nil {
-			template.SetZone(options.Zone)
-		}
-		lines, err := template.OpenRows(in, modTime, options)
-		if err != nil {
-			return nil, err
-		}
-		if template.Kind == 0 && shared.IsOnePerLine(lines.Format()) {
-			return nil, unknownKindError(lines)
-		}
-		return lines, nil
-	})
-}
-
-// unknownKindError returns the error for a file whose kind of identifier is unknown. If the first two lines have
-// the same number of separators, the file is probably a table with unrecognized column titles.
-func unknownKindError(lines *client.RowReader) error {
-	rows := lines.Peek()
-	for _, separator := range []string{",", ";", "\t"} {
-		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) &&
-			strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
-			return cli.Usagef("kind: no column title was recognised; specify which column contains the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
-		}
-	}
-	_, err := cli.ParseKind("")
-	return err
-}
-
-// countHubKeys returns the number of the hub's keys in the profile. It is zero without a profile, which a dry
-// run does not need.
-func countHubKeys(cmd *cobra.Command) int {
-	path, _ := cmd.Flags().GetString("profile")
-	profile, err := client.LoadProfile(path)
-	if path == "" || err != nil {
-		return 0
-	}
-	return profile.HubKeys()
-}
-
 // parseOwnAdvice reads the advice for the institution's own nodes. It returns nil for an empty name.
-func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
+func parseOwnAdvice(name string) (*risk.Advice, error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -311,39 +255,23 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 		return nil, cli.Usagef("here: %q is not known; use one of %s",
 			name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
 	}
-	if advice == risk.Allow {
-		return nil, cli.Usagef("here: \"allow\" has no effect on an identifier that you list; choose stricter advice, or allow an identifier with \"risknet override put\"")
-	}
-	return &client.OwnExceptions{Advice: advice}, nil
+	return &advice, nil
 }
 
-// noteInterpretation prints how the dates and codes in the file were interpreted, and how many records
-// or listings were affected.
-func noteInterpretation(cmd *cobra.Command, path string, im *client.Importer, result client.ImportResult) {
-	sourceDay := time.UnixMilli(im.Template.Item.SourceDate).Format(time.DateOnly)
-	if result.Zone != "" {
-		cli.Note(cmd, "dates are read in the time zone %s", result.Zone)
+// readOnlyHere takes the advice of --only-here, and refuses the flags that mean nothing to an own list.
+func (o *importOptions) readOnlyHere(cmd *cobra.Command) error {
+	// An empty value, as from a variable that is not set, must not publish the list.
+	advice, err := parseOwnAdvice(o.onlyHere)
+	if advice == nil || err != nil || *advice == risk.Allow || o.here != "" || cli.WritesDraft(cmd) {
+		return cli.Usagef("only-here: takes one of observe, step_up, limit, delay_settlement, hold_funds and deny, and neither --here nor --draft")
 	}
-	if result.Unnamed != nil { // unknown risk codes
-		records := result.Unnamed.Records
-		for _, code := range slices.Sorted(maps.Keys(records)) {
-			cli.Note(cmd, "code %d (used in %s) is not a PCAC risk type; the nearest is %d; see risknet codes",
-				code, i18n.Count(records[code], "record"), rules.NearestRiskCode(int64(code)))
+	for _, name := range []string{"effective", "purposes", "phases", "role"} {
+		if cmd.Flags().Changed(name) {
+			return cli.Usagef("%s: an own list applies at once and to every check; leave this flag out", name)
 		}
 	}
-	cli.NoteAmbiguousTypes(cmd, path, result)
-	if result.Unlisted != nil { // institution codes that are not in the directory
-		for _, line := range result.Unlisted.LineTexts(im.Keys) {
-			cli.Note(cmd, "%s", line)
-		}
-	}
-	if result.Stale > 0 {
-		cli.Note(cmd, "%s has not changed since %s, so it is too old to renew its listings; download the file again, or set --source-date if the file is up to date", path, sourceDay)
-	}
-	if result.Kept > 0 {
-		cli.Note(cmd, "kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date",
-			i18n.Count(result.Kept, "listing"), sourceDay)
-	}
+	o.request.Here, o.request.OnlyHere = advice, true
+	return nil
 }
 
 // validateImportArgs accepts one file, or the two files that make up the US Treasury's sanctions
@@ -361,189 +289,4 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	return cobra.ExactArgs(1)(cmd, args)
-}
-
-// openInputs opens one or two import files as a single reader. It separates two files with a DOS
-// end-of-file character, at which the row reader restarts line numbering. It also returns the total
-// size and the earlier of the modification times.
-func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.Time, error) {
-	first, size, modTime, err := cli.OpenInput(cmd, paths[0])
-	if err != nil || len(paths) == 1 {
-		return first, size, modTime, err
-	}
-	second, secondSize, secondModTime, err := cli.OpenInput(cmd, paths[1])
-	if err != nil {
-		_ = first.Close()
-		return nil, 0, time.Time{}, err
-	}
-	if modTime.IsZero() || !secondModTime.IsZero() && secondModTime.Before(modTime) {
-		modTime = secondModTime
-	}
-	return &twoFiles{
-		io.MultiReader(first, strings.NewReader("\n\x1a\n"), second),
-		first,
-		second,
-	}, size + secondSize, modTime, nil
-}
-
-// validateWholeFile scans the whole input before anything is sent. It rejects the file if a heading
-// such as "white list" shows that the rows below it must not be listed.
-// The returned reader is positioned at the start of the input.
-func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
-	if o.DryRun {
-		return file, nil
-	}
-	seeker, ok := file.(io.ReadSeeker)
-	if ok {
-		_, err := seeker.Seek(0, io.SeekCurrent)
-		ok = err == nil
-	}
-	if !ok {
-		text, err := io.ReadAll(io.LimitReader(file, cli.MaxPipedBytes+1))
-		if err != nil {
-			return nil, err
-		}
-		if len(text) > cli.MaxPipedBytes {
-			cli.Note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单 (white list); to enable this check, pass a file name",
-				cli.MaxPipedBytes>>20)
-			return io.MultiReader(bytes.NewReader(text), file), nil
-		}
-		seeker = bytes.NewReader(text)
-	}
-	if _, isTwoFiles := file.(*twoFiles); isTwoFiles {
-		return seeker, nil
-	}
-	rows, err := o.table.OpenQuietly(seeker, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-		return template.OpenRows(in, time.Time{}, options)
-	})
-	if err == nil { // otherwise the import itself reports the error
-		if err := rows.ValidateRest(); err != nil {
-			return nil, err
-		}
-	}
-	_, err = seeker.Seek(0, io.SeekStart)
-	return seeker, err
-}
-
-type twoFiles struct {
-	io.Reader
-	first, second io.Closer
-}
-
-func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close()) }
-
-// noteSkippedRecordsAndAliases reports the skipped records of an imported list. Some lists have a second file with
-// aliases. If that file was not given, noteSkippedRecordsAndAliases warns about it, and reports how many existing
-// listings were kept because they might be aliases.
-func noteSkippedRecordsAndAliases(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
-	cli.NoteSkippedRows(cmd, rows)
-	if missingFile := rows.MissingFile(); missingFile != "" {
-		cli.Note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
-	}
-	if result.KeptUnnamed > 0 {
-		cli.Note(cmd, "kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
-			i18n.Count(result.KeptUnnamed, "listing"))
-	}
-	if result.Elsewhere > 0 { // listings kept because the missing file may have them
-		cli.Note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers",
-			i18n.Count(result.Elsewhere, "listing"), rows.MissingFile())
-	}
-}
-
-// openRejects wraps an import's input. If the input is a rejects file, the returned reader yields
-// the original lines, as if they were the whole list. Other input passes through unchanged.
-func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.ReadCloser) (io.ReadCloser, error) {
-	if err := verifyRejectsPath(cmd, paths, o.rejects); err != nil || len(paths) > 1 {
-		return file, err
-	}
-	buffered := bufio.NewReader(file)
-	start, _ := buffered.Peek(40) // any error will recur on the next read
-	match := rejectsHeaderPattern.FindSubmatch(start)
-	if match == nil {
-		if seeker, ok := file.(io.Seeker); ok {
-			if _, err := seeker.Seek(0, io.SeekStart); err == nil {
-				return file, nil
-			}
-		}
-		return &readCloser{buffered, file}, nil
-	}
-	if format, _ := cmd.Flags().GetString("format"); client.Format(format).Source() != "" {
-		return file, cli.Usagef("file: the input has only the rejected lines of a list, but this format needs the whole list; import the original file again")
-	}
-	if o.Sync {
-		cli.Note(cmd, "%s has only the rejected lines of a list, so --sync lifts nothing", paths[0])
-		o.Sync = false
-	}
-	if start[0] == 0xEF {
-		_, _ = buffered.Discard(3)
-	}
-	records := csv.NewReader(buffered)
-	records.Comma = rune(match[1][0])
-	records.LazyQuotes = true
-	records.FieldsPerRecord = -1
-	return &readCloser{&rejectsReader{in: records, line: 1}, file}, nil
-}
-
-// rejectsHeaderPattern matches the start of a rejects file, even after a spreadsheet has saved it.
-var rejectsHeaderPattern = regexp.MustCompile(`^(?:\x{FEFF})?"?line"?([,;\t])"?reason"?[,;\t]"?input"?(?:[,;\t\r\n]|$)`)
-
-// verifyRejectsPath returns an error if writing the rejects file would overwrite an input file.
-func verifyRejectsPath(cmd *cobra.Command, paths []string, rejectsPath string) error {
-	target, err := os.Stat(rejectsPath)
-	if err != nil || !target.Mode().IsRegular() {
-		return nil // a new file, or a terminal
-	}
-	for _, path := range paths {
-		input, err := os.Stat(path)
-		if in, ok := cmd.InOrStdin().(*os.File); ok && path == "-" {
-			input, err = in.Stat()
-		}
-		if err == nil && os.SameFile(input, target) {
-			return cli.Usagef("rejects: %s is also an input file; use --rejects to specify a different file", rejectsPath)
-		}
-	}
-	return nil
-}
-
-type readCloser struct {
-	io.Reader
-	io.Closer
-}
-
-// rejectsReader extracts the original lines from a rejects file. It inserts blank lines where
-// needed, so that each extracted line keeps the line number that it has in the rejects file.
-type rejectsReader struct {
-	in   *csv.Reader
-	line int // number of the next line
-	text string
-}
-
-func (r *rejectsReader) Read(p []byte) (int, error) {
-	for r.text == "" {
-		cells, err := r.in.Read()
-		if err != nil {
-			return 0, err
-		}
-		line, _ := r.in.FieldPos(0)
-		input := ""
-		switch {
-		case line > 1 && len(cells) > 2:
-			input = listfile.Value(cells[2])
-		case line == 1 && len(cells) > 3:
-			input = listfile.Value(cells[3])
-		}
-		r.text = strings.Repeat("\n", max(0, line-r.line)) + input + "\n"
-		r.line += strings.Count(r.text, "\n")
-	}
-	n := copy(p, r.text)
-	r.text = r.text[n:]
-	return n, nil
-}
-
-// defaultRejectsPath returns the default name of the rejects file, in the working directory.
-func defaultRejectsPath(path string) string {
-	if path == "-" {
-		path = "stdin"
-	}
-	return filepath.Base(path) + ".rejects.csv"
 }

@@ -1,9 +1,7 @@
 package shared
 
 import (
-	"errors"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -69,71 +68,46 @@ var ReportFlags = []struct{ Name, Value, Usage string }{
 	{"exit-days", "7", "number of days within which an appeal is answered"},
 }
 
-// ImportMode says how reports are sent to the network.
-type ImportMode struct {
-	Source    string
-	OwnAdvice string
-	Format    client.Format // format used to read the file
-	DryRun    bool
-	Yes       bool
-	Sync      bool
-}
+// ApplyImport is called with a plan whose warnings are printed. The author is nil if nothing is signed.
+type ApplyImport func(*usecase.ImportPlan, *client.Client, *client.Author) error
 
-// PrepareImport connects to the node. At a terminal it first asks for confirmation.
-func PrepareImport(cmd *cobra.Command, o ImportMode, path string, im *client.Importer) (*client.Client, error) {
-	if cli.WritesDraft(cmd) && (o.Sync || o.OwnAdvice != "") {
-		return nil, cli.Usagef("draft: --draft cannot be used with --sync or --here, which depend on the results of the reports; omit --sync and --here")
+// WithImportPlan connects to the node, as far as the request needs one, and plans the import.
+func WithImportPlan(cmd *cobra.Command, request usecase.Import, apply ApplyImport) error {
+	request.IsOffline = request.DryRun && !request.Sync && !request.OnlyHere
+	if cli.WritesDraft(cmd) && !request.IsOffline && (request.Sync || request.Here != nil) {
+		return cli.Usagef("draft: --draft cannot be used with --sync or --here, which depend on the results of the reports; omit --sync and --here")
 	}
-	if path != "-" && !o.DryRun && cli.IsTerminal(os.Stdin) && cli.IsTerminal(os.Stderr) {
-		err := cli.Confirm(cmd, o.Yes, "Add the identifiers in %s to the network's shared %s list?",
-			path, cli.GlossedLists.Text(im.Template.Item.List.String()))
-		if err != nil {
-			return nil, err
-		}
+	var node usecase.ImportNode
+	c, author, dialErr := dialForImport(cmd, &request)
+	if dialErr == nil {
+		defer c.Close()
+		node = c
 	}
-	c, signer, err := cli.DialWithSigner(cmd)
+	needsNode := !request.IsOffline
+	request.IsOffline = request.IsOffline || dialErr != nil // a fault of the input comes first
+	plan, err := request.Plan(cmd.Context(), node)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if o.Format != client.FormatCSV && o.Format != client.FormatNDJSON { // in CSV and NDJSON, each row may have its own code and expiry
-		if err := capExpiryAtNetworkLimit(cmd, c, &im.Template); err != nil {
-			c.Close()
-			return nil, err
-		}
+	if needsNode && dialErr != nil {
+		return dialErr
 	}
-	if err := verifySeparateListsSupported(cmd, c, o, im.Template.Item.Origin); err != nil {
-		c.Close()
-		return nil, err
+	if request.Input.Open != nil && !request.NamesOwnPayees {
+		cli.NoteTable(cmd, plan.Rows)
 	}
-	im.Source = o.SourceOf(path)
-	im.KeepsUnnamed = path == "-" && o.Source != "" // the unnamed listings may be those of other pipes
-	if !o.DryRun {
-		im.To = signer
+	if profile, _ := cmd.Flags().GetString("profile"); profile != "" && dialErr != nil {
+		cli.Note(cmd, "the list was not compared with payments: %v", cli.CauseForNote(dialErr))
 	}
-	if err := c.PrepareImport(cmd.Context(), im, signer.Reporter); err != nil {
-		c.Close()
-		return nil, err
-	}
-	return c, nil
+	NoteWarnings(cmd, plan.Warnings)
+	return apply(plan, c, author)
 }
 
-// SourceOf returns the name of the list, or "" if it has none.
-func (o *ImportMode) SourceOf(path string) string {
-	if o.Source == "" && path != "-" {
-		return client.SourceOf(path)
+func dialForImport(cmd *cobra.Command, request *usecase.Import) (*client.Client, *client.Author, error) {
+	if request.IsOffline || request.OnlyHere {
+		c, err := cli.Dial(cmd)
+		return c, nil, err
 	}
-	return o.Source
-}
-
-// capExpiryAtNetworkLimit shortens the default expiry to the network's maximum listing lifetime. If the user set
-// --expires beyond that limit, it returns a usage error instead.
-func capExpiryAtNetworkLimit(cmd *cobra.Command, c *client.Client, template *client.Report) error {
-	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
-	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {
-		return cli.Usagef("expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less",
-			lifeErr.Code, lifeErr.Days, lifeErr.Days)
-	}
-	return err
+	return cli.DialWithSigner(cmd)
 }
 
 func ReportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) {
@@ -255,48 +229,7 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 	PrintUndoCommand(w, r)
 }
 
-// RejectedRecordError is the error for a rejected record that is not written to a rejects file.
-type RejectedRecordError client.Reject
-
-func (e RejectedRecordError) Error() string { return e.Reason }
-
-// Chinese returns the reason in Chinese, or "" if there is no translation.
-func (e RejectedRecordError) Chinese() string { return e.InChinese }
-
-// firstProtocolWithSources is the first protocol version in which an institution can report the
-// same identifier and risk code in several of its lists.
-const firstProtocolWithSources = 3
-
-// verifySeparateListsSupported checks that the network's protocol can keep this list apart from the institution's
-// other lists. If the protocol is too old and the user has named the list, it returns an error,
-// because the network would refuse every line. For a public list, it only warns that a later import
-// may replace the listings.
-func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o ImportMode, origin risk.Origin) error {
-	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
-	if o.Source != "" && (hasName || origin.Kind != risk.OriginOwn) {
-		return cli.Usagef("source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
-	}
-	hasName = hasName || o.Source != ""
-	if !hasName && (o.Format.Source() == "" || cmd.Flags().Changed("code")) {
-		return nil
-	}
-	network, err := c.Network(cmd.Context())
-	if err != nil || network.Protocol >= firstProtocolWithSources {
-		return err
-	}
-	if o.Source == client.SingleReportsSource {
-		return cli.RequireProtocol(cmd, c, firstProtocolWithSources, "use risknet list import")
-	}
-	if hasName {
-		return cli.Usagef("origin: the network uses protocol %d, but naming your own lists requires protocol %d; use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol",
-			network.Protocol, firstProtocolWithSources)
-	}
-	cli.Note(cmd, "the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing; give each list its own code (--code) until the hub raises the protocol to %d",
-		network.Protocol, firstProtocolWithSources)
-	return nil
-}
-
-// PaymentComparisonJSON is the JSON form of a paymentComparison.
+// PaymentComparisonJSON says how many subjects of a list were paid.
 type PaymentComparisonJSON struct {
 	Subjects uint64 `json:"subjects"` // size of the list
 	Paid     uint64 `json:"paid"`

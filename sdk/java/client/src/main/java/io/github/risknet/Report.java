@@ -52,6 +52,13 @@ public final class Report {
     return field("note", note);
   }
 
+  /** Accepts identifiers that look damaged, such as a UnionPay card without a Luhn digit. */
+  public Report exact() {
+    JsonObject copy = request.deepCopy();
+    copy.addProperty("exact", true);
+    return new Report(copy);
+  }
+
   private Report field(String name, String value) {
     JsonObject copy = request.deepCopy();
     copy.addProperty(name, value);

@@ -1,0 +1,293 @@
+package usecase
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payers"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+)
+
+// Import lists the identifiers of a file, or of one report.
+type Import struct {
+	Input Input
+	// Template has the values for the fields that a record omits.
+	Template client.Report
+	// HasChosenExpiry makes it an error if the network allows only a shorter life. A default is shortened.
+	HasChosenExpiry bool
+	// Source is the name that the user gave the list. Without one, it follows from the input.
+	Source string
+	// Here is an advice for the institution's own nodes. With OnlyHere, the network is told nothing.
+	Here     *risk.Advice
+	OnlyHere bool
+	// See [client.Importer] for these.
+	Sync, Anyway, Exact, Strict bool
+	AskCodeTable                func(*client.AmbiguousTypeError) (risk.CodeTable, error)
+
+	// NamesOwnPayees is set if the records come from the institution's own payments. They are not compared with those.
+	NamesOwnPayees bool
+	// IsConfirmed says that the list is right, even if it is unusual.
+	IsConfirmed bool
+	DryRun      bool
+	// IsOffline lets a dry run do without a node. If there is one, it only compares the list with payments.
+	IsOffline bool
+}
+
+// ImportNode is the node that an import needs. Only a [client.Client] compares with payments and has own lists.
+type ImportNode interface {
+	networkReader
+	payers.Node
+	Profile() *client.Profile
+	FitLife(ctx context.Context, r *client.Report, isUserChosen bool) error
+	PrepareImport(ctx context.Context, im *client.Importer, reporter risk.ID) error
+}
+
+// ImportPlan is an import that has passed its guards. It can be applied once.
+type ImportPlan struct {
+	Caveats
+	// Rows says how the input is understood. Only Apply consumes it.
+	Rows *client.RowReader
+	// Template is that of the request, with the expiry that the network allows.
+	Template client.Report
+	// Payments is nil if the list was not compared with the institution's payments.
+	Payments *client.ImportForecast
+
+	request Import
+	node    ImportNode
+}
+
+// Plan reads the input, and changes nothing. node may be nil if the request is offline.
+func (r Import) Plan(ctx context.Context, node ImportNode) (*ImportPlan, error) {
+	p := &ImportPlan{request: r, node: node, Template: r.Template}
+	p.NeedsConfirmation = !r.DryRun && !r.OnlyHere
+	p.NeedsSecondPerson = r.Input.Open != nil || r.Here != nil
+	if err := r.validate(); err != nil {
+		return nil, err
+	}
+	if err := p.openRows(); err != nil {
+		return nil, err
+	}
+	if !r.IsOffline && !r.OnlyHere {
+		if err := p.fitNetwork(ctx); err != nil {
+			return nil, err
+		}
+	}
+	p.warnOfIgnoredColumns()
+	p.warnOfPayers(ctx)
+	return p, p.readAhead(ctx)
+}
+
+func (r *Import) validate() error {
+	switch {
+	case r.Here != nil && *r.Here == risk.Allow:
+		return problem.Usage.Errorf("here: \"allow\" has no effect on an identifier that you list; %s", problem.Remedy(
+			"choose stricter advice, or allow an identifier with \"risknet override put\"", "choose stricter advice, or make an exception"))
+	case r.OnlyHere && r.Sync && r.listName() == "":
+		return problem.Usage.Errorf("source: --sync needs the name of the list that it replaces; add --source NAME")
+	}
+	return nil
+}
+
+// listName returns "" for a pipe without a name.
+func (r *Import) listName() string {
+	switch {
+	case r.Source != "":
+		return r.Source
+	case r.Input.Open == nil:
+		return client.SingleReportsSource
+	}
+	return client.SourceOf(r.Input.Name)
+}
+
+// fitNetwork runs the guards that depend on the network's limits and its protocol.
+func (p *ImportPlan) fitNetwork(ctx context.Context) error {
+	haveOwnLives := p.request.Input.Open != nil && (p.hasColumn("code") || p.hasColumn("expires"))
+	if !haveOwnLives {
+		err := p.node.FitLife(ctx, &p.Template, p.request.HasChosenExpiry)
+		if life, isTooLong := errors.AsType[*client.LifetimeError](err); isTooLong && len(p.request.Input.Case) == 0 {
+			return problem.Usage.Errorf("expires: a listing with code %d can last at most %d days in this network; %s", life.Code, life.Days,
+				problem.Remedy("use --expires %dd or less", "choose a day within the next %d days", life.Days))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return p.requireSeparateLists(ctx)
+}
+
+// WarnListsNotSeparate is for a network whose protocol cannot keep two lists of an institution apart.
+const WarnListsNotSeparate WarningKind = "lists not separate"
+
+const otherRiskType = 99
+
+func (p *ImportPlan) requireSeparateLists(ctx context.Context) error {
+	r, origin := &p.request, p.Template.Item.Origin
+	isOwn := origin.Kind == risk.OriginOwn
+	originHasName := isOwn && !origin.Ref.IsZero()
+	if r.Source != "" && (originHasName || !isOwn) {
+		return problem.Usage.Errorf("source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
+	}
+	hasName := originHasName || r.Source != ""
+	mayCollide := p.Rows.IsPublishedList() && p.Template.Item.Code == otherRiskType
+	if !hasName && !mayCollide {
+		return nil
+	}
+	network, err := p.node.Network(ctx)
+	if err != nil || network.Protocol >= client.SourcesProtocol {
+		return err
+	}
+	switch {
+	case len(r.Input.Case) > 0:
+		return problem.WrongState.Errorf("protocol: programs can report from protocol %d on; ask the hub to raise it", client.SourcesProtocol)
+	case r.Source == client.SingleReportsSource:
+		return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)",
+			client.SourcesProtocol, network.Protocol, i18n.Textf("use risknet list import"))
+	case hasName:
+		return problem.Usage.Errorf("origin: the network uses protocol %d, but naming your own lists requires protocol %d; %s",
+			network.Protocol, client.SourcesProtocol, problem.Remedy(
+				"use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol",
+				"leave the name out, or ask the hub to raise the protocol"))
+	}
+	p.Warnings.addWithRemedy(WarnListsNotSeparate,
+		i18n.Textf("the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing", network.Protocol),
+		problem.Remedy("give each list its own code (--code) until the hub raises the protocol to %d",
+			"give each list its own risk type until the hub raises the protocol to %d", client.SourcesProtocol))
+	return nil
+}
+
+// Confirm says that a person has seen the warnings, and has agreed.
+func (p *ImportPlan) Confirm() { p.request.IsConfirmed = true }
+
+// ImportWatcher is told how an import goes on. Each function may be nil; see [client.Importer].
+type ImportWatcher struct {
+	Reject   func(client.Reject) error
+	Progress func(read int)
+	Stage    func(name string, total int) (done func(count int))
+	HasRead  func()
+}
+
+// ImportResult is valid after an error too.
+type ImportResult struct {
+	client.ImportResult
+	Warnings Warnings
+	// HeldBack says why entries that are no longer in the file have not ended. The rest of the import is done.
+	HeldBack error
+	// InboxEntry is the id of the entry about an unusual list that nobody has confirmed.
+	InboxEntry string
+	// OwnList is set after an import with OnlyHere.
+	OwnList *OwnListResult
+}
+
+// Apply imports the records. A dry run and an own list need no author.
+func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher ImportWatcher) (ImportResult, error) {
+	if err := p.refuseUnusualList(); err != nil {
+		return ImportResult{}, err
+	}
+	importer := p.newImporter(watcher)
+	if p.request.OnlyHere {
+		return p.applyOnlyHere(ctx, importer)
+	}
+	if !p.request.DryRun {
+		importer.To = author
+	}
+	if err := p.prepare(ctx, importer); err != nil {
+		return ImportResult{}, err
+	}
+	result, err := p.run(ctx, importer)
+	p.recordComparison(ctx, &result)
+	return result, suggestOnlyHere(err)
+}
+
+func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
+	r := &p.request
+	importer := &client.Importer{
+		Template: p.Template, Sync: r.Sync, Anyway: r.Anyway, Exact: r.Exact, Strict: r.Strict, AskCodeTable: r.AskCodeTable,
+		Reject: watcher.Reject, Progress: watcher.Progress, Stage: watcher.Stage, HasRead: watcher.HasRead,
+	}
+	if r.Here != nil {
+		importer.Own = &client.OwnExceptions{Advice: *r.Here}
+	}
+	return importer
+}
+
+// prepare gives an importer what depends on the network.
+func (p *ImportPlan) prepare(ctx context.Context, importer *client.Importer) error {
+	if !p.request.IsOffline {
+		return p.prepareWithNode(ctx, importer)
+	}
+	if p.node != nil {
+		importer.HubKeys = p.node.Profile().HubKeys()
+	}
+	importer.Cases = true
+	return nil
+}
+
+func (p *ImportPlan) prepareWithNode(ctx context.Context, importer *client.Importer) error {
+	r := &p.request
+	importer.Source = r.listName()
+	importer.KeepsUnnamed = r.Input.Name == "" && r.Source != "" // the unnamed listings may be those of other pipes
+	if err := p.node.PrepareImport(ctx, importer, p.reporter()); err != nil {
+		return err
+	}
+	if r.Input.Open != nil && (r.Sync || p.Rows.HasDelistingDates()) {
+		importer.Standing = importer.Past
+	}
+	return nil
+}
+
+// reporter is zero for a profile that cannot report.
+func (p *ImportPlan) reporter() risk.ID {
+	id, _ := risk.ParseID(p.node.Profile().Reporter)
+	return id
+}
+
+func (p *ImportPlan) run(ctx context.Context, importer *client.Importer) (ImportResult, error) {
+	counts, err := importer.Run(ctx, p.Rows)
+	result := ImportResult{ImportResult: counts, Warnings: p.warningsAfter(&counts, importer.Keys)}
+	_, isShrunk := errors.AsType[*client.ShrunkError](err)
+	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
+	if isShrunk || isUnread {
+		result.HeldBack = err
+		return result, nil
+	}
+	return result, err
+}
+
+// suggestOnlyHere adds the way out to the refusal of an institution that is not live.
+func suggestOnlyHere(err error) error {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Field == "author" {
+		return problem.Errorf("%w; to use the list at your own nodes alone, run risknet list import --only-here ADVICE", err)
+	}
+	return err
+}
+
+// Command returns the one command of a single report, for a caller that stores it before it is sent.
+func (p *ImportPlan) Command(ctx context.Context) (*Command, error) {
+	command := &Command{}
+	rejection := problem.Errorf("subjects: has nothing that can be listed; check the values")
+	importer := p.newImporter(ImportWatcher{Reject: func(reject client.Reject) error {
+		rejection = RejectError(reject)
+		return nil
+	}})
+	importer.To = command
+	if err := p.prepare(ctx, importer); err != nil {
+		return nil, err
+	}
+	importer.Past = nil // replacing listings under an older key would take a second command
+	if _, err := importer.Run(ctx, p.Rows); err != nil || command.params == nil {
+		return nil, cmp.Or(err, rejection)
+	}
+	return command, nil
+}
+
+// RejectError is a rejected record as an error, for an input that has only one.
+type RejectError client.Reject
+
+func (e RejectError) Error() string { return e.Reason }
+
+// Chinese returns the reason in Chinese, or "" if there is no translation.
+func (e RejectError) Chinese() string { return e.InChinese }
