@@ -78,9 +78,9 @@ func TestObjectionShowsRefusedComplaints(t *testing.T) {
 	node.refusals = []string{"", risk.AlreadyExists.String()}
 	web := openConsole(t, node, "")
 	page := web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "decision", decisionID, "ground", "cured")
-	wantTexts(t, page, "The objection is about: 41.7<", "listing 41.8: complaint: there is an open one about this listing already")
+	wantTexts(t, page, "The objection is about: 41.7<", "listing 41.8: a complaint about this listing is already open")
 	page = web.post(200, "complaints/objected/0")
-	wantTexts(t, page, "listing 41.8: complaint: there is an open one", `class="receipt"`)
+	wantTexts(t, page, "listing 41.8: a complaint about this listing is already open", `class="receipt"`)
 	if receipts := strings.Count(page, `class="receipt"`); receipts != 1 || len(node.forwardedToHub) != 1 || len(node.forwardedToHub[0].Complaints) != 1 {
 		t.Errorf("got %d receipts and requests %+v; want 1 receipt and 1 complaint", receipts, node.forwardedToHub)
 	}

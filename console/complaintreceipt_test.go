@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +18,11 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	node := withRole(t, &fakeNode{}, "member")
 	node.profile.Reporter, node.network = "1", &apiv1.NetworkResponse{Hub: "2"}
 	node.institutions = []*apiv1.Institution{{Reporter: "3", Role: "member", Stage: "live"}}
+	hubKey, err := client.NewSealingKey(filepath.Join(t.TempDir(), "hub.seal"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	node.sealingKeys = map[string][]byte{"2": hubKey}
 	c := newComplaint(7, "3", "open", "reporter", time.Hour)
 	c.Id, c.Filer = id.String(), "" // a node does not tell a member that the hub is the filer
 	node.complaints = []*apiv1.Complaint{c}

@@ -31,7 +31,10 @@ const escrowID = "e74da2302a58f936f1e4b5afb8a99953"
 
 // fakeEscrowData simulates a running escrow that withholds the money of one order. A decision about
 // that order is due.
-type fakeEscrowData struct{ escrowChanges []*apiv1.ChangeEscrowRequest }
+type fakeEscrowData struct {
+	escrowChanges []*apiv1.ChangeEscrowRequest
+	paidOut       int64 // of each order
+}
 
 func (*fakeEscrowData) Escrows(_ context.Context, id string) ([]*apiv1.Escrow, error) {
 	if id != escrowID {
@@ -41,8 +44,8 @@ func (*fakeEscrowData) Escrows(_ context.Context, id string) ([]*apiv1.Escrow, e
 		Sums: []*apiv1.EscrowSum{{Currency: "CNY", TakenIn: 360000, Open: 300000, Refunded: 60000}}}}, nil
 }
 
-func (*fakeEscrowData) EscrowOrders(context.Context, *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
-	return []*apiv1.EscrowOrder{{Order: "T-<i>1", PaidBy: "wallet", Amount: 360000, Open: 300000, Currency: "CNY", State: "kept"}}, nil // kept: the money is withheld
+func (node *fakeEscrowData) EscrowOrders(context.Context, *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
+	return []*apiv1.EscrowOrder{{Order: "T-<i>1", PaidBy: "wallet", Amount: 360000, Open: 300000, PaidOut: node.paidOut, Currency: "CNY", State: "kept"}}, nil // kept: the money is withheld
 }
 
 func (*fakeEscrowData) EscrowNotice(_ context.Context, in *apiv1.GetEscrowNoticeRequest) (string, error) {
@@ -63,7 +66,8 @@ func TestEscrowDecisionForm(t *testing.T) {
 	wantTexts(t, web.get(200, page), "3,600.00", "3,000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
 	wantTexts(t, web.get(400, "escrows/5a"), "there is no such escrow")
 	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "a decision is required; select one", `value="closed"`)
-	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "enter the date")
+	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "the next decision date must be")
+	wantTexts(t, web.post(400, page, "decision", "pay", "words", "delivered", "kept", "1", "until", "2099-01-31"), "omit the date")
 	wantTexts(t, web.post(400, page, "decision", "return", "words", "closed", "kept", "2"), "have just changed")
 	web.post(200, page, "decision", "return", "words", "closed", "kept", "1")
 	if len(node.escrowChanges) != 1 || node.escrowChanges[0].Change != "return" || node.escrowChanges[0].Words != "closed" {

@@ -17,6 +17,12 @@ type fakeComplaintData struct {
 	forwardedToHub  []*client.ComplaintRequest // recorded by PassToHub
 	hubError        error
 	refusals        []string // returned by ComplaintRefusals
+	concededIDs     []string // recorded by WithdrawConcededHolds
+}
+
+func (n *fakeComplaintData) WithdrawConcededHolds(_ context.Context, complaint string) (*apiv1.WithdrawConcededHoldsResponse, error) {
+	n.concededIDs = append(n.concededIDs, complaint)
+	return &apiv1.WithdrawConcededHoldsResponse{}, nil
 }
 
 func (n *fakeComplaintData) ComplaintRefusals(context.Context, ...risk.ListingID) ([]string, error) {

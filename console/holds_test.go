@@ -93,8 +93,8 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	}{
 		{"no payer", "“Whose customer paid the order?” is missing", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
 		{"a payer at another institution", "must not be held", []string{"held-amount", "1,250.00", "held-whole", "2000", "held-payer", "another"}},
-		{"more than the requested amount", "at most 1,250.00 CNY", []string{"held-amount", "1,250.01", "held-whole", "2000", "held-payer", "theirs"}},
-		{"more than the amount of the order", "at most 3.00 CNY", []string{"held-amount", "2000", "held-whole", "3", "held-payer", "theirs"}},
+		{"more than the requested amount", "the requested amount (1,250.00 CNY)", []string{"held-amount", "1,250.01", "held-whole", "2000", "held-payer", "theirs"}},
+		{"more than the amount of the order", "the order amount (3.00 CNY)", []string{"held-amount", "2000", "held-whole", "3", "held-payer", "theirs"}},
 		{"a comma in place of the decimal point", "“Amount held”: &#34;12,50&#34; is not an amount", []string{"held-amount", "12,50", "held-whole", "2000", "held-payer", "theirs"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -88,7 +88,7 @@ func TestComplaintPagesRejectBadInput(t *testing.T) {
 		web.get(400, page)
 	}
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "because"), "ground")
-	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "note", strings.Repeat("x", 5000)), "at most 4096")
+	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "note", strings.Repeat("x", 9000)), "at most 8192")
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "not_me", "kept", "{"), "form: cannot be read")
 	tooManyPapers := []string{"do", "object", "listing", "41.7", "ground", "not_me"}
 	for range 21 {

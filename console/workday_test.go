@@ -189,6 +189,7 @@ func TestAnEscrowIsStartedFilledAndDecided(t *testing.T) {
 	}
 	wantTexts(t, add(400, "T-1,5.00,0102/4711\nT-2,x,0102/4711\n"), "line 3")
 	wantTexts(t, add(400, "T-1,5.00,0102/1\n"), "does not match")
+	wantTexts(t, web.postFile(400, escrow+"/orders", "o.csv", []byte("order,amount\nT-1,5.00\n"), "amount", "7"), "applies only to a typed order")
 	older, plan := add(200, "T-9,1.00,4711\n"), add(200, "T-1,500.00,4711\nT-2,80.50,4711\n")
 	wantTexts(t, web.confirm(400, older), "a newer one has replaced it")
 	web.confirm(200, plan)

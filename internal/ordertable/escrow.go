@@ -2,7 +2,6 @@ package ordertable
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io"
 	"slices"
@@ -19,11 +18,10 @@ import (
 
 // EscrowTable reads the orders for one escrow.
 type EscrowTable struct {
-	Name             any         // of the file, for messages
-	PaidBy, Currency string      // for lines that have none
-	Notes            []i18n.Text // about the lines that Read has left out
-
-	merchant firstMerchant
+	Name             any           // of the file, for messages
+	PaidBy, Currency string        // for lines that have none
+	Notes            []i18n.Text   // about the lines that Read has left out
+	Merchant         FirstMerchant // set by Read
 }
 
 // Defaults returns the values for empty cells.
@@ -73,7 +71,7 @@ func (t *EscrowTable) parseOrderRows(columns []client.Column, table []client.Row
 			err = problem.Errorf("order: line %d has the same order number; correct the number, or remove one of the two lines", earlierLine)
 		}
 		if err == nil {
-			err = cmp.Or(t.merchant.compare(columns, row), states.Classify(columns, row, o.Amount, o.Currency))
+			err = cmp.Or(t.Merchant.compare(columns, row), states.Classify(columns, row, o.Amount, o.Currency))
 		}
 		lineByOrder[o.Order] = row.Line
 		if err != nil {
@@ -127,62 +125,23 @@ func (t *EscrowTable) ParseOrder(texts fields.Texts) (*apiv1.NewEscrowOrder, err
 	return o, cmp.Or(client.RefusePersonalOrderNumber(o.Order), escrow.ValidateNewOrder(o))
 }
 
-// firstMerchant records the first merchant that appears in a table, and its line.
-type firstMerchant struct {
-	name string
-	line int
+// FirstMerchant records the first merchant that appears in a table, and its line.
+type FirstMerchant struct {
+	Name string
+	Line int
 }
 
 // compare returns an error if a row has a different merchant than the first. An escrow belongs to
 // one merchant. Without this check, a table of all unsettled orders would freeze the money of
 // honest merchants too.
-func (first *firstMerchant) compare(columns []client.Column, row *client.Row) error {
+func (first *FirstMerchant) compare(columns []client.Column, row *client.Row) error {
 	i := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "merchant" })
 	switch {
 	case i < 0 || row.Cells[i] == "":
-	case first.name == "":
-		*first = firstMerchant{row.Cells[i], row.Line}
-	case !strings.EqualFold(first.name, row.Cells[i]):
-		return problem.Errorf("merchant: line %d has a different merchant; an escrow covers only one merchant, so remove the other merchants' orders", first.line)
+	case first.Name == "":
+		*first = FirstMerchant{row.Cells[i], row.Line}
+	case !strings.EqualFold(first.Name, row.Cells[i]):
+		return problem.Errorf("merchant: line %d has a different merchant; an escrow covers only one merchant, so remove the other merchants' orders", first.Line)
 	}
 	return nil
-}
-
-// VerifyMerchant returns an error unless the table's merchant is the merchant of the given escrow. A
-// merchant is written as ACQUIRER/NUMBER. If the table has only the number, the acquirer comes from
-// escrowArg, by which the user has named the escrow.
-func (t *EscrowTable) VerifyMerchant(ctx context.Context, c *client.Client, escrowID, escrowArg string) error {
-	first := t.merchant
-	if first.name == "" {
-		return nil
-	}
-	merchant := first.name
-	if acquirer, _, hasCode := strings.Cut(escrowArg, "/"); hasCode && !strings.Contains(merchant, "/") {
-		merchant = acquirer + "/" + merchant
-	}
-	if !strings.Contains(merchant, "/") {
-		return problem.Errorf("merchant: line %d has no acquirer code; %s", first.line,
-			problem.Remedy("specify the escrow by its merchant, such as 0102/4711, instead of by its id", "write it as in 0102/4711, or search for that merchant first"))
-	}
-	escrows, err := c.EscrowsOf(ctx, merchant)
-	if err != nil || slices.ContainsFunc(escrows, func(e *apiv1.Escrow) bool { return e.Id == escrowID }) {
-		return err
-	}
-	return problem.Errorf("merchant: the merchant in line %d does not match the escrow; include only orders of the escrow's merchant", first.line)
-}
-
-// AddToEscrow sends the orders in as many calls as needed. After an error, the sums are those before it.
-func AddToEscrow(
-	ctx context.Context, c *client.Client, id string, orders []*apiv1.NewEscrowOrder, isDryRun bool,
-) (*apiv1.AddEscrowOrdersResponse, error) {
-	sums := &apiv1.AddEscrowOrdersResponse{}
-	for batch := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
-		response, err := c.AddEscrowOrders(ctx, &apiv1.AddEscrowOrdersRequest{Id: id, Orders: batch, DryRun: isDryRun})
-		if err != nil {
-			return sums, err
-		}
-		sums.Added += response.Added
-		sums.Known += response.Known
-	}
-	return sums, nil
 }

@@ -4,14 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
-	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -26,7 +25,7 @@ func (h *Handlers) handleComplaintForm(pc *web.Page) error {
 	if form.Get("do") == "object" {
 		return h.prepareObjection(pc, form)
 	}
-	return h.confirmAnswer(pc, form, nil)
+	return h.confirmAnswer(pc, nil)
 }
 
 // showComplaintForm shows the form for an objection or an answer again. If neither was submitted, it
@@ -48,213 +47,158 @@ type confirmAnswerView struct {
 	HiddenFields   []web.Field
 	Note           string
 	Papers         []paperFormField
-	KeylessReaders []string // intended readers that have no encryption key
-	NeedsAuditor   bool     // an auditor has to sign too
+	Warnings       []string
+	NeedsAuditor   bool // an auditor has to sign too
 	AuditorKeys    []signerChoice
 	Error          *web.ErrorView
 }
 
-func (h *Handlers) confirmAnswer(pc *web.Page, form url.Values, formErr error) error {
-	prefilled := viewFromAnswerForm(form)
-	complaint, err := h.findComplaint(pc, form.Get("id"))
+// submittedAnswer is an answer that the user has chosen, with its plan.
+type submittedAnswer struct {
+	usecase.ComplaintAnswer
+	plan      *usecase.ComplaintStepsPlan
+	complaint *apiv1.Complaint
+}
+
+func (h *Handlers) planSubmittedAnswer(pc *web.Page) (a submittedAnswer, err error) {
+	form := pc.PostForm
+	if id := pc.PathValue("id"); id != "" {
+		form.Set("id", id)
+	}
+	id, err := risk.ParseID(form.Get("id"))
 	if err != nil {
+		return a, web.ErrPageNotFound
+	}
+	a.ComplaintAnswer = usecase.ComplaintAnswer{
+		Complaints: []risk.ID{id},
+		ThroughHub: needsReceipt(form.Get("act")),
+		Receipt:    strings.TrimSpace(form.Get("receipt")),
+		SeenState:  form.Get("seen"),
+	}
+	if a.Content, err = readNoteAndAttachments(form); err != nil {
+		return a, err
+	}
+	if a.Answer, err = parseComplaintAnswer(form.Get("act")); err != nil {
+		return a, err
+	}
+	if a.plan, err = a.Plan(pc.Context(), h.Node); err != nil {
+		return a, explainSealingError(err)
+	}
+	a.complaint = a.plan.Steps[0].Complaint
+	return a, a.plan.Steps[0].WrongParty
+}
+
+func (h *Handlers) confirmAnswer(pc *web.Page, formErr error) error {
+	form := pc.PostForm
+	a, err := h.planSubmittedAnswer(pc)
+	page := &confirmAnswerView{}
+	if err == nil {
+		page.AnswerText, err = h.labelOfAnswer(pc, a.complaint)
+	}
+	if err != nil {
+		return h.showComplaint(pc, viewFromAnswerForm(form), err)
+	}
+	if page.Warnings, err = h.warningLines(pc, a.plan.Warnings); err != nil {
 		return err
 	}
-	message, err := readNoteAndAttachments(form)
-	var answer risk.ComplaintAnswer
-	if err == nil {
-		answer, err = parseComplaintAnswer(form.Get("act"))
-	}
-	network, nodeErr := h.Node.Network(pc.Context())
-	if nodeErr != nil {
-		return nodeErr
-	}
-	answerOptions, nodeErr := h.possibleAnswers(pc, complaint, network.Hub)
-	if nodeErr != nil {
-		return nodeErr
-	}
-	index := slices.IndexFunc(answerOptions, func(o web.Option) bool { return o.Value == form.Get("act") })
-	if err == nil && index < 0 {
-		err = web.Errorf("act: the complaint has changed since you opened the page; choose again")
-	}
-	if err == nil && needsReceipt(form.Get("act")) {
-		err = client.VerifyReceipt(complaint, form.Get("receipt"))
-	}
-	if err != nil {
-		return h.showComplaint(pc, prefilled, err)
-	}
-	strictestAdvice := ""
-	if answer.AtMost != 0 {
-		strictestAdvice = pc.TermLabel(answer.AtMost.String())
-	}
-	// The hidden field "seen" holds the current state, so that sendAnswer can detect a change.
-	page := &confirmAnswerView{
-		ID:         complaint.Id,
-		AnswerText: answerOptions[index].Text,
-		Effects:    describeEffects(pc.Locale, complaint, answer, strictestAdvice),
-		Note:       message.Text,
-		Papers:     prefilled.Papers,
-		Error:      pc.ExplainError(formErr),
-		HiddenFields: []web.Field{
-			{Name: "act", Value: form.Get("act")},
-			{Name: "note", Value: message.Text},
-			{Name: "seen", Value: complaint.State},
-			{Name: "receipt", Value: prefilled.Receipt},
-		},
+	page.ID = a.complaint.Id
+	page.Effects = describeEffects(pc.Locale, a.complaint, a.Answer)
+	page.Note, page.Papers = a.Content.Text, toHiddenPapers(a.Content.Papers)
+	page.Error = pc.ExplainError(formErr)
+	page.HiddenFields = []web.Field{
+		{Name: "act", Value: form.Get("act")},
+		{Name: "note", Value: a.Content.Text},
+		{Name: "seen", Value: a.complaint.State},
+		{Name: "receipt", Value: a.Receipt},
 	}
 	for _, p := range page.Papers {
 		// Carries an attached file over to the next form.
 		page.HiddenFields = append(page.HiddenFields, web.Field{Name: "kept", Value: p.JSON})
 	}
-	if page.Note != "" || len(page.Papers) > 0 {
-		sealer, err := client.NewSealer(pc.Context(), h.Node)
-		if err != nil {
+	page.NeedsAuditor = a.plan.NeedsAuditor
+	if page.NeedsAuditor && len(form["cosigner"]) == 0 {
+		if page.AuditorKeys, err = h.auditorKeys(pc); err != nil {
 			return err
-		}
-		// If this fails, sendAnswer reports the error later.
-		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message)
-		page.KeylessReaders = readerDisplayNames(pc.Locale, sealer, reporters, complaint.Filer)
-	}
-	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
-		page.NeedsAuditor = true
-		if len(form["cosigner"]) == 0 {
-			if page.AuditorKeys, err = h.auditorKeys(pc); err != nil {
-				return err
-			}
 		}
 	}
 	return pc.Render(web.StatusOf(formErr), "complaintact.html", "Confirm your answer", "", page)
 }
 
-// readerDisplayNames converts the reporter ids of a text's readers to display names, such as "the
-// hub". The result is sorted and has no duplicates.
-func readerDisplayNames(l web.Locale, sealer *client.Sealer, reporters []string, filer string) (names []string) {
-	for _, reporter := range reporters {
-		name := l.Translate("the reporter of the listing")
-		switch reporter {
-		case sealer.Hub:
-			name = l.Translate("the hub")
-		case sealer.Own:
-			name = l.Translate("you")
-		case filer:
-			name = l.Translate("the institution that filed it")
-		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+// warningLines names institutions as the console does, where the warnings have reporting ids.
+func (h *Handlers) warningLines(pc *web.Page, warnings usecase.Warnings) ([]string, error) {
+	names, err := h.LoadNames(pc)
+	if err != nil {
+		return nil, err
 	}
-	slices.Sort(names)
-	return names
-}
-
-// submitComplaintAnswer sends an answer to a complaint, and returns the size of the ledger once the
-// answer is recorded.
-func submitComplaintAnswer(pc *web.Page, author *client.Author, answer client.PreparedAct) (size uint64, err error) {
-	results, size, err := client.SendActs(pc.Context(), author, answer)
-	if err == nil && len(results) > 0 && results[0].Refusal != "" {
-		err = errors.New(answerRefusalText(pc.Locale, results[0].Refusal))
+	for id, name := range names { // a warning has the word "institution" already
+		names[id] = strings.TrimPrefix(name, pc.Translate("institution %s", ""))
 	}
-	return size, err
+	lines := pc.WarningLines(warnings)
+	for i := range lines {
+		lines[i] = names.ReplaceIDs(lines[i])
+	}
+	return lines, nil
 }
 
 // sendAnswer sends the answer that the user confirmed. If an auditor must sign too, it stores the
 // command as a draft instead.
 func (h *Handlers) sendAnswer(pc *web.Page) error {
-	form := pc.PostForm
-	form.Set("id", pc.PathValue("id"))
-	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
+	a, err := h.planSubmittedAnswer(pc)
 	if err != nil {
 		return err
 	}
-	message, err := readNoteAndAttachments(form)
-	if err != nil {
-		return err
-	}
-	answer, err := parseComplaintAnswer(form.Get("act"))
-	if err != nil {
-		return err
-	}
-	// A colleague has answered in the meantime.
-	if shownState := form.Get("seen"); shownState != "" && shownState != complaint.State {
-		return h.showComplaint(pc, &complaintView{
-			complaintRow: complaintRow{ID: complaint.Id},
-			Note:         message.Text,
-		}, web.Errorf("act: the complaint has changed since you opened the page; choose again"))
-	}
-	sealer, err := client.NewSealer(pc.Context(), h.Node)
-	if err != nil {
-		return err
-	}
+	return h.applyStep(pc, a.plan)
+}
+
+// applyStep applies a plan for one complaint, and redirects to the complaint's page.
+func (h *Handlers) applyStep(pc *web.Page, plan *usecase.ComplaintStepsPlan) error {
 	author, err := pc.Author()
+	if err == nil && plan.NeedsAuditor {
+		author, err = h.withAuditor(pc, author)
+	}
 	if err != nil {
 		return err
 	}
-	if needsReceipt(form.Get("act")) {
-		return explainMissingReaderKey(h.forwardAnswer(pc, complaint, sealer, author, answer.Act, message))
+	id := plan.Steps[0].Complaint.Id
+	result, err := plan.Apply(pc.Context(), author)
+	if drafted, isDrafted := errors.AsType[*client.AddedToDraftError](err); isDrafted {
+		return h.storeDecisionDraft(pc, id, drafted.Draft)
 	}
-	if err := client.ValidateComplaintParty(complaint, answer.Act, sealer.Own, sealer.Hub); err != nil {
-		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, err)
+	switch {
+	case err != nil:
+		return explainSealingError(err)
+	case result.HubNode != "":
+		return pc.Redirect("complaints/" + id + "?passed=1")
+	case result.Outcomes[0].Refusal != "":
+		return errors.New(answerRefusalText(pc.Locale, result.Outcomes[0].Refusal))
+	case len(result.Warnings) > 0: // a redirect would lose them
+		return h.showComplaint(pc, &complaintView{Warnings: pc.WarningLines(result.Warnings)}, nil)
 	}
-	needsAuditor := client.NeedsAuditor(complaint, answer.Act, sealer.Hub)
-	if needsAuditor {
-		if author, err = h.withAuditor(pc, author); err != nil {
-			return err
-		}
-	}
-	encryptedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, message)
-	if err != nil {
-		return explainMissingReaderKey(err)
-	}
-	if needsAuditor {
-		return h.draftDecision(pc, author, encryptedAnswer)
-	}
-	size, err := submitComplaintAnswer(pc, author, encryptedAnswer)
-	if err != nil {
-		return err
-	}
-	return pc.Redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
+	return pc.Redirect(fmt.Sprintf("complaints/%s?size=%d", id, result.LedgerSize))
 }
 
-func (h *Handlers) showAnswerFault(pc *web.Page, formErr error) error {
-	return h.confirmAnswer(pc, pc.PostForm, formErr)
-}
-
-// explainMissingReaderKey rewrites the error that occurs when none of the intended readers has an
-// encryption key. Other errors are returned unchanged.
-func explainMissingReaderKey(err error) error {
+// explainSealingError words the errors of sealing a text for the form. Other errors are returned unchanged.
+func explainSealingError(err error) error {
 	if problem.FieldOf(err) == "note" {
 		return web.Errorf("note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers")
 	}
-	return err
+	return problem.Rename(err, "words", "note")
 }
 
-// complaintRefusalText explains why the network refused a complaint.
+// complaintRefusalText explains why the network refused a complaint. It returns "" for "".
 func complaintRefusalText(l web.Locale, refusal string) string {
-	switch refusal {
-	case "":
+	if refusal == "" {
 		return ""
-	case risk.AlreadyExists.String():
-		return l.Translate("complaint: there is an open one about this listing already")
-	case risk.TooMany.String():
-		return l.Translate("complaint: cannot be opened now. Either the last complaint about this listing ended less than 90 days ago and nothing new was reported since, or your institution has too many open complaints")
-	case risk.Ended.String():
-		return l.Translate("complaint: it has ended, or its listing has ended")
-	case risk.NotPermitted.String():
-		return l.Translate("listing: cannot be disputed here. Either it is your own, and you can take it back yourself, or it comes from an authority, and only that authority can change it")
-	case risk.NotFound.String():
-		return l.Translate("listing: the network has none with this id")
-	case risk.BadField.String():
-		return l.Translate("act: the complaint has changed since you opened the page; choose again")
 	}
-	return l.RefusalText(refusal)
+	return l.Format(usecase.ComplaintRefusal(refusal).ForConsole())
 }
 
-// answerRefusalText explains why the network refused an answer to a complaint.
+// answerRefusalText explains why the network refused an answer to a complaint. It returns "" for "".
 func answerRefusalText(l web.Locale, refusal string) string {
-	if err := client.ExplainActRefusal(refusal); err != nil {
-		return l.ErrorText(err)
+	if refusal == "" {
+		return ""
 	}
-	return complaintRefusalText(l, refusal)
+	return l.Format(usecase.ComplaintStepRefusal(refusal).ForConsole())
 }
 
 // receiptSuffix marks an answer option that must be forwarded through the hub. When the hub files a
@@ -288,19 +232,3 @@ func (h *Handlers) answersNeedingReceipt(pc *web.Page, complaint *apiv1.Complain
 }
 
 func needsReceipt(act string) bool { return strings.HasSuffix(act, receiptSuffix) }
-
-// forwardAnswer forwards an answer to the hub and redirects to the complaint's page.
-func (h *Handlers) forwardAnswer(
-	pc *web.Page,
-	complaint *apiv1.Complaint,
-	sealer *client.Sealer,
-	author *client.Author,
-	act risk.ComplaintAct,
-	message client.ComplaintContent,
-) error {
-	if _, err := sealer.PassAct(pc.Context(), h.Node, author.Network, complaint,
-		strings.TrimSpace(pc.PostForm.Get("receipt")), act, message); err != nil {
-		return err
-	}
-	return pc.Redirect("complaints/" + complaint.Id + "?passed=1")
-}

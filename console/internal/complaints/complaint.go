@@ -36,6 +36,7 @@ type complaintView struct {
 	KeyNotice    *keyNotice // nil unless the encryption key is missing
 	AccessHint   string     // how to get access to texts that cannot be decrypted
 	DraftID      string     // id of a draft decision that awaits an auditor's signature
+	Warnings     []string   // about the step that was just taken
 	Error        *web.ErrorView
 }
 
@@ -144,7 +145,7 @@ func (h *Handlers) showComplaint(pc *web.Page, page *complaintView, formErr erro
 		}
 	}
 	query := pc.URL.Query()
-	page.WasForwarded = query.Has("passed") // set by forwardAnswer
+	page.WasForwarded = query.Has("passed") // set by applyStep
 	if id, err := risk.ParseHash(query.Get("draft")); err == nil {
 		page.DraftID = id.String()
 	}
@@ -242,7 +243,7 @@ func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub
 		case risk.Uphold:
 			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing stays as it is")})
 		case risk.Amend: // one option for each possible cap on the listing's advice
-			for strictest := risk.HoldFunds; strictest >= risk.Observe; strictest-- {
+			for strictest := risk.HoldFunds; strictest >= risk.Allow; strictest-- {
 				answers = append(answers, web.Option{
 					Value: act.String() + " " + strictest.String(),
 					Text:  pc.Translate("The listing stays, and advises at most: %s", pc.TermLabel(strictest.String())),
@@ -281,7 +282,7 @@ func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) 
 }
 
 // describeEffects describes what an answer would do to the listing, for the confirmation page.
-func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.ComplaintAnswer, adviceText string) (texts []string) {
+func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.ComplaintAnswer) []string {
 	switch answer.Act {
 	case risk.Concede:
 		falseReports := 1 // the penalty for conceding; a late answer adds one
@@ -292,7 +293,7 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 	case risk.ConfirmListing:
 		return []string{
 			l.Translate("The listing stays as it is. The hub decides within 14 days, and reads your text."),
-			l.Translate("If the hub ends the listing:") + " " + penaltyText(l, complaint, 3),
+			l.Translate("If the hub ends the listing, errors that count against the reporter: %d.", penalty(complaint, 3)),
 		}
 	case risk.AskPapers:
 		return []string{l.Translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
@@ -310,7 +311,7 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 			}
 		}
 		return []string{
-			l.Translate("The listing stays. Its strictest advice is then: %s.", adviceText),
+			l.Translate("The listing stays. Its strictest advice is then: %s.", l.TermLabel(answer.AtMost.String())),
 			penaltyText(l, complaint, 1),
 		}
 	case risk.Overturn:
@@ -319,13 +320,17 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 	return nil
 }
 
-// penaltyText says that n false reports are counted against the reporter. If the complaint's ground
-// is risk.NoLongerApplies, the listing was originally correct, so one fewer is counted.
-func penaltyText(l web.Locale, complaint *apiv1.Complaint, n int) string {
+func penaltyText(l web.Locale, complaint *apiv1.Complaint, falseReports int) string {
+	return l.Translate("Errors that this counts against the reporter: %d.", penalty(complaint, falseReports))
+}
+
+// penalty returns how many false reports count against the reporter. If the complaint's ground is
+// risk.NoLongerApplies, the listing was originally correct, so one fewer counts.
+func penalty(complaint *apiv1.Complaint, falseReports int) int {
 	if complaint.Ground == risk.NoLongerApplies.String() {
-		n--
+		return falseReports - 1
 	}
-	return l.Translate("Errors that this counts against the reporter: %d.", n)
+	return falseReports
 }
 
 func describeLiftEffects(l web.Locale, complaint *apiv1.Complaint) []string {

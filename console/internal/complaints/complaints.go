@@ -339,5 +339,5 @@ func DecisionsText(l web.Locale, params *risk.AnswerComplaints) string {
 			texts = append(texts, text)
 		}
 	}
-	return l.Translate("Complaint: ") + strings.Join(texts, l.Translate("; "))
+	return l.Translate("{decisions}Complaint: %s", strings.Join(texts, l.Translate("; ")))
 }

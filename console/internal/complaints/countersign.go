@@ -3,7 +3,6 @@ package complaints
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -55,18 +54,13 @@ func (h *Handlers) withAuditor(pc *web.Page, author *client.Author) (*client.Aut
 	return author.DraftingWith(keys...), nil
 }
 
-// draftDecision saves a decision as a draft on the hub's node, to await an auditor's signature.
-func (h *Handlers) draftDecision(pc *web.Page, author *client.Author, answer client.PreparedAct) error {
-	_, err := client.AnswerComplaints(pc.Context(), author, []client.PreparedAct{answer})
-	draftedErr, ok := errors.AsType[*client.AddedToDraftError](err)
-	if !ok {
-		return err
-	}
-	draftedErr.Draft.Comment = pc.Translate("Decision about complaint %s", answer.Complaint)
-	if err := h.Node.PutDraft(pc.Context(), draftedErr.Draft); err != nil {
+// storeDecisionDraft saves a decision as a draft on the hub's node, to await an auditor's signature.
+func (h *Handlers) storeDecisionDraft(pc *web.Page, complaint string, draft *client.CommandDraft) error {
+	draft.Comment = pc.Translate("Decision about complaint %s", complaint)
+	if err := h.Node.PutDraft(pc.Context(), draft); err != nil {
 		return fmt.Errorf("draft: %w", err)
 	}
-	return pc.Redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
+	return pc.Redirect("complaints/" + complaint + "?draft=" + draft.ID().String())
 }
 
 // downloadDraft serves a draft as a file, which the hub then sends to the auditor.

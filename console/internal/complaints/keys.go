@@ -1,14 +1,13 @@
 package complaints
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -164,44 +163,27 @@ func (h *Handlers) shareTexts(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	ledgerSize, err := h.shareTextsWith(pc, complaint, pc.PostForm.Get("reader"))
+	reader := usecase.ComplaintReader{Name: pc.PostForm.Get("reader")}
+	if reader.Name == "" {
+		return web.Errorf("reader: is missing; choose an institution")
+	}
+	choices, err := h.possibleReaders(pc, complaint, h.Node.Profile().Reporter)
 	if err != nil {
 		return err
 	}
-	return pc.Redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, ledgerSize))
-}
-
-func (h *Handlers) shareTextsWith(pc *web.Page, complaint *apiv1.Complaint, reader string) (ledgerSize uint64, err error) {
-	if reader == "" {
-		return 0, web.Errorf("reader: is missing; choose an institution")
+	if reader.Reporter, err = web.ResolveInstitution("reader", choices, reader.Name); err != nil {
+		return err
 	}
-	readers, err := h.possibleReaders(pc, complaint, h.Node.Profile().Reporter)
-	if err == nil {
-		reader, err = web.ResolveInstitution("reader", readers, reader)
-	}
+	id, err := risk.ParseID(complaint.Id)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	sealer, err := client.NewSealer(pc.Context(), h.Node)
-	if err != nil {
-		return 0, err
-	}
-	if err := client.ValidateComplaintParty(complaint, risk.ShareKeys, sealer.Own, sealer.Hub); err != nil {
-		return 0, err
-	}
+	request := usecase.ComplaintSharing{Complaints: []risk.ID{id}, Readers: []usecase.ComplaintReader{reader}}
 	h.KeysMu.RLock()
-	shareStep, err := sealer.PrepareShare(h.Node.Profile(), complaint, reader)
+	plan, err := request.Plan(pc.Context(), h.Node)
 	h.KeysMu.RUnlock()
-	if errors.Is(err, client.ErrNothingToShare) {
-		err = web.Errorf("complaint: has no text that the sealing_keys of your profile can open")
-	}
 	if err != nil {
-		return 0, err
+		return problem.Rename(err, "with", "reader")
 	}
-	author, err := pc.Author()
-	if err != nil {
-		return 0, err
-	}
-	// Sharing is recorded in the complaint's history, so it is submitted like a reply.
-	return submitComplaintAnswer(pc, author, shareStep)
+	return h.applyStep(pc, plan)
 }

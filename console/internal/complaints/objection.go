@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -23,12 +24,11 @@ const maxObjections = 50
 // The receipts are generated before sending, so a retry reuses them. The customer's statement is
 // encrypted so that only authorized institutions can read it.
 type objection struct {
-	decision, ground, note string
-	papers                 []client.DocumentInfo // attached files
-	keylessReaders         []string              // intended readers that have no encryption key
-	complaints             []client.Objection
+	decision string
+	request  usecase.ComplaintOpening
 
 	mu      sync.Mutex
+	plan    *usecase.ComplaintOpeningPlan
 	isSent  bool
 	hubNode string // node that received the objection; empty if the user works at the hub
 }
@@ -152,8 +152,8 @@ func isEmpty(text string) bool { return text == "" }
 func (h *Handlers) disputedListings(
 	pc *web.Page, form url.Values,
 ) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
-	if h.role() == web.RoleAuditor {
-		return nil, nil, web.Errorf("profile: an auditor cannot take objections; the institution that has stopped the payment can")
+	if err := usecase.ValidateComplaintFiler(h.Node.Profile()); err != nil {
+		return nil, nil, err
 	}
 	if form.Get("listing") != "" {
 		for _, text := range form["listing"] {
@@ -199,26 +199,16 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 	if err != nil {
 		return err
 	}
-	sealer, err := client.NewSealer(pc.Context(), h.Node, ids...)
-	if err != nil {
-		return err
+	obj := &objection{decision: form.Get("decision")}
+	obj.request = usecase.ComplaintOpening{Listings: ids, Ground: ground, Content: message}
+	if obj.plan, err = obj.request.Plan(pc.Context(), h.Node); err != nil {
+		return explainSealingError(err)
 	}
-	obj := &objection{decision: form.Get("decision"), ground: ground.String(), note: message.Text, papers: message.Papers}
-	var keylessReporters []string
-	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) {
-		keylessReporters = append(keylessReporters, reporter)
-	})
-	if err != nil {
-		return explainMissingReaderKey(err)
+	if len(client.AcceptableComplaints(obj.plan.Complaints)) == 0 {
+		return errors.New(complaintRefusalText(pc.Locale, obj.plan.Complaints[0].Refusal))
 	}
-	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
-		return errors.New(complaintRefusalText(pc.Locale, obj.complaints[0].Refusal))
-	}
-	obj.keylessReaders = readerDisplayNames(pc.Locale, sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
-	// Skip the preview if the user asked to send immediately and there is nothing to warn about.
-	if form.Get("send") != "" && len(obj.keylessReaders) == 0 &&
-		len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
+	if form.Get("send") != "" && !obj.plan.NeedsConfirmation { // the user has asked to skip the preview
 		pc.SetPathValue("number", number)
 		if err := h.sendObjection(pc); err != nil {
 			return h.showObjection(pc, err) // a retry has to use the same receipts
@@ -232,7 +222,7 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 type objectionView struct {
 	Number, Decision, Ground, Note string
 	Papers                         []client.DocumentInfo
-	KeylessReaders                 []string
+	Warnings                       []string
 	Listings                       string
 	IsSent                         bool
 	IsHub                          bool // the user works at the hub, so no forwarding is needed
@@ -255,19 +245,21 @@ func (h *Handlers) showObjection(pc *web.Page, formErr error) error {
 	obj.mu.Lock()
 	defer obj.mu.Unlock()
 	page := &objectionView{
-		Number:         pc.PathValue("number"),
-		Decision:       obj.decision,
-		Ground:         pc.LookupLabel(groundLabels, obj.ground),
-		Note:           obj.note,
-		Papers:         obj.papers,
-		KeylessReaders: obj.keylessReaders,
-		IsSent:         obj.isSent,
-		IsHub:          h.role() == web.RoleHub,
-		HubNode:        obj.hubNode,
-		Error:          pc.ExplainError(formErr),
+		Number:   pc.PathValue("number"),
+		Decision: obj.decision,
+		Ground:   pc.LookupLabel(groundLabels, obj.request.Ground.String()),
+		Note:     obj.request.Content.Text,
+		Papers:   obj.request.Content.Papers,
+		IsSent:   obj.isSent,
+		IsHub:    h.role() == web.RoleHub,
+		HubNode:  obj.hubNode,
+		Error:    pc.ExplainError(formErr),
+	}
+	if page.Warnings, err = h.warningLines(pc, obj.plan.Warnings); err != nil {
+		return err
 	}
 	var listings []string
-	for _, complaint := range obj.complaints {
+	for _, complaint := range obj.plan.Complaints {
 		if complaint.Refusal == "" {
 			listings = append(listings, complaint.Listing.String())
 		}
@@ -314,7 +306,8 @@ func (h *Handlers) sendObjectionOnce(pc *web.Page, obj *objection) error {
 	if err != nil {
 		return err
 	}
-	obj.hubNode, _, err = client.FileComplaints(pc.Context(), h.Node, author, obj.complaints, false)
+	opened, err := obj.plan.Apply(pc.Context(), author)
+	obj.hubNode = opened.HubNode
 	obj.isSent = err == nil
 	if errors.Is(err, client.ErrNoHubKey) {
 		return errNoHubKey
@@ -331,7 +324,7 @@ func (s *objectionStore) receipts(number string) (receipts []string) {
 	}
 	obj.mu.Lock()
 	defer obj.mu.Unlock()
-	for _, complaint := range obj.complaints {
+	for _, complaint := range obj.plan.Complaints {
 		if obj.isSent && complaint.Refusal == "" {
 			receipts = append(receipts, client.ReceiptText(complaint.Receipt))
 		}

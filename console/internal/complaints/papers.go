@@ -21,9 +21,6 @@ const (
 	maxPapersSize = 1 << 30
 	// maxPaperCount limits the number of files in a form.
 	maxPaperCount = 20
-	// maxNoteSize limits the note, in bytes. The note is encrypted together with the names and
-	// hashes of the papers, and the total must fit in 8 KiB.
-	maxNoteSize = 4 << 10
 )
 
 // paperFormField carries a paper's name and hash over to the next form, so that the user need not
@@ -114,10 +111,6 @@ func cleanFileName(name string) string {
 // as phone numbers, in the note and the file names, so that the preview matches what will be sent.
 func readNoteAndAttachments(form url.Values) (message client.ComplaintContent, err error) {
 	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
-	if len(message.Text) > maxNoteSize {
-		return message, web.Errorf("note: the text is too long (%d bytes, but at most %d are allowed); attach the rest as a file",
-			len(message.Text), maxNoteSize)
-	}
 	message.Text = mask.Text(message.Text)
 	message.Papers, err = parseHiddenPapers(form)
 	for i := range message.Papers {

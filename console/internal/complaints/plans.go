@@ -6,44 +6,39 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
-// planAnswer lets one person contest a complaint and deal with its papers. Ending it needs two.
 func (h *Handlers) planAnswer(pc *web.Page) (*web.Plan, error) {
-	form := pc.PostForm
-	form.Set("id", pc.PathValue("id"))
-	answer, err := parseComplaintAnswer(form.Get("act"))
-	if err != nil || slices.Contains([]risk.ComplaintAct{risk.ConfirmListing, risk.AskPapers, risk.SendPapers}, answer.Act) {
+	a, err := h.planSubmittedAnswer(pc)
+	if err != nil || !a.plan.NeedsSecondPerson {
 		return nil, err
 	}
-	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
+	label, err := h.labelOfAnswer(pc, a.complaint)
 	if err != nil {
 		return nil, err
 	}
-	label, err := h.labelOfAnswer(pc, complaint)
+	warnings, err := h.warningLines(pc, a.plan.Warnings)
 	if err != nil {
 		return nil, err
 	}
-	message, err := readNoteAndAttachments(form)
-	if err != nil {
-		return nil, err
-	}
-	plan := &web.Plan{Fields: []string{"act", "seen"}, Lines: describeEffects(pc.Locale, complaint, answer, "")}
+	pc.PostForm.Set("seen", a.complaint.State)
+	plan := &web.Plan{Fields: []string{"act", "seen"}, Lines: append(describeEffects(pc.Locale, a.complaint, a.Answer), warnings...)}
 	plan.Add(pc.Translate("Your answer"), label)
-	plan.Add(pc.Translate("Listing"), complaint.Listing)
-	plan.Add(pc.Translate("Note"), message.Text)
-	for _, paper := range message.Papers {
+	plan.Add(pc.Translate("Listing"), a.complaint.Listing)
+	plan.Add(pc.Translate("Note"), a.Content.Text)
+	for _, paper := range a.Content.Papers {
 		plan.Add(pc.Translate("Papers"), paper.Name)
 	}
-	if message.Text != "" || len(message.Papers) > 0 || needsReceipt(form.Get("act")) {
+	if a.Content.Text != "" || len(a.Content.Papers) > 0 || a.ThroughHub {
 		plan.Upload = pc.WholeForm() // the texts of a complaint are stored only sealed
 	}
-	plan.Subject, err = h.subjectOf(pc, complaint)
+	plan.Subject, err = h.subjectOf(pc, a.complaint)
 	return plan, err
 }
 
-// labelOfAnswer returns an error unless the submitted answer is possible, in the state that the person saw.
+// labelOfAnswer returns an error unless the submitted answer is among those that the page offers now.
 func (h *Handlers) labelOfAnswer(pc *web.Page, complaint *apiv1.Complaint) (string, error) {
 	network, err := h.Node.Network(pc.Context())
 	if err != nil {
@@ -54,8 +49,8 @@ func (h *Handlers) labelOfAnswer(pc *web.Page, complaint *apiv1.Complaint) (stri
 		return "", err
 	}
 	chosen := slices.IndexFunc(answers, func(o web.Option) bool { return o.Value == pc.PostForm.Get("act") })
-	if chosen < 0 || pc.PostForm.Get("seen") != complaint.State {
-		return "", web.Errorf("act: the complaint has changed since you opened the page; choose again")
+	if chosen < 0 {
+		return "", usecase.ErrComplaintChanged
 	}
 	return answers[chosen].Text, nil
 }

@@ -59,7 +59,7 @@ func (h *Handlers) Area() web.Area {
 				Apply:        h.countersign,
 				Show:         h.showCountersign,
 			},
-			"POST /complaints/{id}":         {Plan: h.planAnswer, Apply: h.sendAnswer, Show: h.showAnswerFault},
+			"POST /complaints/{id}":         {Plan: h.planAnswer, Apply: h.sendAnswer, Show: h.confirmAnswer},
 			"POST /complaints/share/{id}":   {Apply: h.shareTexts, Show: h.showComplaintFault},
 			"POST /complaints/listing/{id}": {Apply: h.searchListing},
 		},

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -92,16 +93,17 @@ func holdForms(l web.Locale, hold *apiv1.Hold, now int64, values url.Values) (fo
 }
 
 func allowForm(l web.Locale, hold *apiv1.Hold) holdForm {
-	durationText := l.Translate("for %d hours at most", hold.Hours)
-	if hold.WantedUntilMs != 0 {
-		durationText = l.Translate("{hold}until %s", web.FormatTime(hold.WantedUntilMs))
-	}
-	f := holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow it"),
-		Explanation: l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
-			partner.Amount(hold.Amount, hold.Currency), hold.Order, durationText)}
-	if fields.IsHeld(hold) {
-		f.Explanation = l.Translate("Police or a court want the money held until %s. Reference: %s",
-			web.FormatTime(hold.WantedUntilMs), hold.Reference)
+	f := holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow it")}
+	amount, until := partner.Amount(hold.Amount, hold.Currency), web.FormatTime(hold.WantedUntilMs)
+	switch {
+	case fields.IsHeld(hold):
+		f.Explanation = l.Translate("Police or a court want the money held until %s. Reference: %s", until, hold.Reference)
+	case hold.WantedUntilMs != 0:
+		f.Explanation = l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, until %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
+			amount, hold.Order, until)
+	default:
+		f.Explanation = l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, for %d hours at most. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
+			amount, hold.Order, hold.Hours)
 	}
 	return f
 }
@@ -181,63 +183,53 @@ func (h *Handlers) actOnHold(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	change, answer, err := submittedHoldAct(pc, hold)
-	switch {
-	case err != nil:
-	case change != nil:
-		_, err = h.Node.ChangeHold(pc.Context(), change)
-	default:
-		_, err = h.Node.AnswerHold(pc.Context(), answer)
-	}
+	plan, err := h.planSubmittedAct(pc, hold)
 	if err != nil {
+		return err
+	}
+	if _, _, err := plan.Apply(pc.Context()); err != nil { // the hold's page shows the warnings
 		return err
 	}
 	return pc.Redirect("holds/" + hold.Id)
 }
 
-// submittedHoldAct returns either the requester's change or the other side's answer.
-func submittedHoldAct(pc *web.Page, hold *apiv1.Hold) (change *apiv1.ChangeHoldRequest, answer *apiv1.AnswerHoldRequest, err error) {
+func (h *Handlers) planSubmittedAct(pc *web.Page, hold *apiv1.Hold) (_ *usecase.HoldActPlan, err error) {
 	act := pc.PostForm.Get("act")
 	formValue := func(name string) string { return strings.TrimSpace(pc.PostForm.Get(act + "-" + name)) }
-	if act != partner.Withdraw && act != partner.Extend {
-		answer, err = submittedAnswer(pc, hold, act, formValue)
-		return nil, answer, err
+	request := usecase.HoldAct{
+		Hold:      hold,
+		Act:       act,
+		Reason:    formValue("reason"),
+		Note:      formValue("words"),
+		Reference: formValue("reference"),
 	}
-	change = &apiv1.ChangeHoldRequest{Id: hold.Id, Change: act, Reference: formValue("reference")}
-	if change.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
-		return nil, nil, errInvalidDate
+	if seen, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil {
+		request.SeenMessages = uint32(seen)
 	}
-	return change, nil, nil
-}
-
-func submittedAnswer(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (*apiv1.AnswerHoldRequest, error) {
-	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
-	// Number of messages that the user has seen.
-	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil {
-		request.Said = uint32(seenMessages) // lets the node detect newer messages
+	switch act {
+	case partner.Held:
+		if err := readConfirmHeldForm(&request, formValue); err != nil {
+			return nil, err
+		}
+	case partner.Extend:
+		if request.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
+			return nil, errInvalidDate
+		}
 	}
-	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
-		return nil, errNoReason
-	}
-	if act == partner.Held {
-		return request, parseConfirmHeldForm(pc.Locale, request, hold, formValue)
-	}
-	return request, nil
+	return request.Plan(pc.Context(), h.Node)
 }
 
 // Errors for invalid form input. The page replaces each prefix with the field's label, so that
-// "reason: is missing" reads as a sentence.
+// "payer: is missing" reads as a sentence.
 var (
 	errInvalidDate              = web.Errorf("until: invalid date; use the format 2026-12-31")
-	errNoReason                 = web.Errorf("reason: is missing; choose one")
 	errNoOrderAmount            = web.Errorf("whole: is missing; enter the order's total amount")
 	errNoPayer                  = web.Errorf("payer: is missing; look up the order and select the payer's institution")
 	errPayerNotPartnersCustomer = web.Errorf("payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
 )
 
-func parseConfirmHeldForm(
-	l web.Locale, request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string,
-) (err error) {
+func readConfirmHeldForm(request *usecase.HoldAct, formValue func(string) string) (err error) {
+	hold := request.Hold
 	if request.Amount, err = fields.Amount("amount", formValue("amount"), hold.Currency); err != nil {
 		return err
 	}
@@ -246,10 +238,6 @@ func parseConfirmHeldForm(
 	}
 	if request.OrderAmount, err = fields.Amount("whole", formValue("whole"), hold.Currency); err != nil {
 		return err
-	}
-	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
-		return web.Errorf("amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)",
-			partner.Amount(maxAmount, hold.Currency))
 	}
 	switch formValue("payer") {
 	case "theirs": // the payer is the partner's customer

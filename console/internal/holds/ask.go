@@ -2,98 +2,87 @@ package holds
 
 import (
 	"cmp"
-	"net/url"
 	"strconv"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 )
 
 // holdRequestView is the page for asking an acquirer to withhold the funds for an order. It shows
 // the form first, then a summary to confirm.
 type holdRequestView struct {
-	Fields  []web.Field
-	Summary []string // empty while the form is being edited
-	Error   *web.ErrorView
-	// PartnerWarning warns that the selected partner is suspended or has left the network.
-	PartnerWarning string
+	Fields   []web.Field
+	Summary  []string // empty while the form is being edited
+	Warnings []string
+	Error    *web.ErrorView
 }
 
-func (h *Handlers) askHoldPage(pc *web.Page) error {
-	return h.showAskHold(pc, pc.URL.Query(), nil, nil)
-}
+func (h *Handlers) askHoldPage(pc *web.Page) error { return h.showAskHold(pc, nil) }
 
-// showAskHold renders the form, prefilled from values.
-func (h *Handlers) showAskHold(pc *web.Page, values url.Values, summary []string, formErr error) error {
-	partners, err := pc.PartnerChoices(values.Get("partner"))
+// showAskHold renders the form with the user's input.
+func (h *Handlers) showAskHold(pc *web.Page, formErr error) error {
+	warnings, err := partnerWarnings(pc, pc.Input().Get("partner"))
 	if err != nil {
 		return err
 	}
-	page := &holdRequestView{
-		Summary: summary,
-		Error:   pc.ExplainError(formErr),
-		Fields:  partnerFormFields(pc.Locale, fields.HoldRequestForm, values, partners),
-	}
-	if page.PartnerWarning, err = pc.UnavailablePartnerText(values.Get("partner")); err != nil {
+	return renderAskHold(pc, &holdRequestView{Warnings: warnings}, formErr)
+}
+
+func renderAskHold(pc *web.Page, page *holdRequestView, formErr error) error {
+	partners, err := pc.PartnerChoices(pc.Input().Get("partner"))
+	if err != nil {
 		return err
 	}
+	page.Fields = partnerFormFields(pc.Locale, fields.HoldRequestForm, pc.Input(), partners)
+	page.Error = pc.ExplainError(formErr)
 	return pc.Render(web.StatusOf(formErr), "holdask.html", "Ask for a hold", "holds/ask", page)
 }
 
-func (h *Handlers) showAskHoldFault(pc *web.Page, formErr error) error {
-	return h.showAskHold(pc, pc.PostForm, nil, formErr)
+func partnerWarnings(pc *web.Page, name string) ([]string, error) {
+	partners, err := pc.Partners()
+	return pc.WarningLines(usecase.HoldPartnerWarnings(partners, name)), err
 }
 
 // previewHoldRequest shows a summary of the request, or the form again if the user wants to change it.
 func (h *Handlers) previewHoldRequest(pc *web.Page) error {
 	if pc.PostForm.Get("do") == "change" {
-		return h.showAskHold(pc, pc.PostForm, nil, nil)
+		return h.showAskHold(pc, nil)
 	}
-	request, err := submittedHoldRequest(pc)
+	plan, err := h.planHoldRequest(pc)
 	if err != nil {
 		return err
 	}
-	return h.showAskHold(pc, pc.PostForm, requestSummary(pc.Locale, request), nil)
+	page := &holdRequestView{Summary: requestSummary(pc.Locale, plan.Order), Warnings: pc.WarningLines(plan.Warnings)}
+	return renderAskHold(pc, page, nil)
 }
 
 func (h *Handlers) submitHoldRequest(pc *web.Page) error {
-	request, err := submittedHoldRequest(pc)
+	plan, err := h.planHoldRequest(pc)
 	if err != nil {
 		return err
 	}
-	hold, err := h.Node.AskHold(pc.Context(), request)
+	hold, warnings, err := plan.Apply(pc.Context())
 	if err != nil {
 		return err
+	}
+	if len(warnings) > 0 { // a redirect would lose them, and sending the form again changes nothing
+		return h.renderHold(pc, hold, warnings, nil)
 	}
 	return pc.Redirect("holds/" + hold.Id)
 }
 
-func submittedHoldRequest(pc *web.Page) (*apiv1.AskHoldRequest, error) {
+func (h *Handlers) planHoldRequest(pc *web.Page) (*usecase.HoldRequestPlan, error) {
 	if err := pc.ResolvePartner(pc.PostForm); err != nil {
 		return nil, err
 	}
-	return readHoldRequest(pc.PostForm)
-}
-
-// readHoldRequest parses the form. The requested number of hours is ignored if a police or court
-// order sets the end date.
-func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
-	request := &apiv1.AskHoldRequest{}
-	if err := fields.HoldRequestForm.Read(request, form); err != nil {
+	order := &apiv1.AskHoldRequest{}
+	if err := fields.HoldRequestForm.Read(order, pc.PostForm); err != nil {
 		return nil, err
 	}
-	request.Hours = cmp.Or(request.Hours, partner.MaxHoldHours)
-	if request.Reference != "" || request.UntilMs != 0 {
-		request.Hours = 0
-	}
-	// Mask personal numbers as the node does, so that the preview matches what is sent. Words is the
-	// user's note. The reference is masked only if the entire value is a personal number.
-	request.Words = mask.Text(request.Words)
-	request.Reference = mask.IfPersonalNumber(request.Reference)
-	return request, fields.ValidHoldRequest(request)
+	return usecase.HoldRequest{Order: order}.Plan(pc.Context(), h.Node)
 }
 
 // requestSummary describes a request's effects, for confirmation.

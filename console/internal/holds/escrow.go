@@ -7,13 +7,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/partner"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 // escrowNode is the part of the node API that the escrow page uses.
@@ -48,12 +47,7 @@ type escrowOrderRow struct {
 
 const escrowOrdersPerPage = 100
 
-var (
-	errNoEscrow         = web.Errorf("id: there is no such escrow; choose one under Escrows")
-	errNoEscrowDecision = web.Errorf("decision: a decision is required; select one")
-	errEscrowDate       = web.Errorf("until: enter the date when the next decision is due, such as 2027-12-31")
-	errEscrowChanged    = web.Errorf("orders: the orders in escrow have just changed; review them again before you decide")
-)
+var errNoEscrow = web.Errorf("id: there is no such escrow; choose one under Escrows")
 
 func (h *Handlers) escrowFromURL(pc *web.Page) (escrowNode, *apiv1.Escrow, error) {
 	node, hasEscrows := h.Node.(escrowNode)
@@ -133,49 +127,29 @@ func (h *Handlers) previewEscrowDecision(pc *web.Page) error {
 	})
 }
 
-// decideEscrow records the user's decision for all orders in escrow: pay the money out, return it,
-// or withhold it longer. The first two choices cannot be undone, so they are rejected if the number
-// or amount of withheld orders has changed since the page was shown.
 func (h *Handlers) decideEscrow(pc *web.Page) error {
-	node, record, err := h.escrowFromURL(pc)
+	_, plan, err := h.planSubmittedDecision(pc)
 	if err != nil {
 		return err
 	}
-	request, err := submittedEscrowDecision(pc, record)
-	if err != nil {
+	if _, err := plan.Apply(pc.Context()); err != nil {
 		return err
 	}
-	if _, err := node.ChangeEscrow(pc.Context(), request); err != nil {
-		return err
-	}
-	return pc.Redirect("escrows/" + url.PathEscape(record.Id))
+	return pc.Redirect("escrows/" + url.PathEscape(plan.Escrow.Id))
 }
 
-func submittedEscrowDecision(pc *web.Page, record *apiv1.Escrow) (request *apiv1.ChangeEscrowRequest, err error) {
-	// Words is the user's note.
-	request = &apiv1.ChangeEscrowRequest{
-		Id:     record.Id,
-		Change: pc.PostForm.Get("decision"),
-		Words:  pc.PostForm.Get("words"),
+func (h *Handlers) planSubmittedDecision(pc *web.Page) (request usecase.EscrowDecision, _ *usecase.EscrowDecisionPlan, err error) {
+	node, hasEscrows := h.Node.(escrowNode)
+	if !hasEscrows {
+		return request, nil, errNoEscrow
 	}
-	switch {
-	case request.Change == escrow.Postpone:
-		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {
-			return nil, errEscrowDate
-		}
-	case request.Change != escrow.Pay && request.Change != escrow.Return && request.Change != escrow.End:
-		return nil, errNoEscrowDecision
-	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)),
-		pc.PostForm.Has("open") && pc.PostForm.Get("open") != openAmounts(record):
-		return nil, errEscrowChanged
+	form := pc.PostForm
+	request = usecase.EscrowDecision{EscrowID: pc.PathValue("id"), Decision: form.Get("decision"), Reason: form.Get("words")}
+	if request.UntilMs, err = client.ParseUntil(form.Get("until")); err != nil {
+		return request, nil, errInvalidDate
 	}
-	return request, nil
-}
-
-func openAmounts(record *apiv1.Escrow) string {
-	var amounts []string
-	for _, sum := range record.Sums {
-		amounts = append(amounts, partner.Amount(sum.Open-sum.ToDo, sum.Currency))
-	}
-	return strings.Join(amounts, " + ")
+	request.Seen = &usecase.EscrowWithheld{Amounts: form.Get("open")}
+	request.Seen.Orders, _ = strconv.Atoi(form.Get("kept")) // without a number, the user has seen no order
+	plan, err := request.Plan(pc.Context(), node)
+	return request, plan, err
 }

@@ -1,15 +1,16 @@
 package holds
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/ordertable"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -30,82 +31,75 @@ func escrowOrderFields(pc *web.Page) ([]web.Field, error) {
 	return form, err
 }
 
-// newOrders is a valid form of orders for an escrow.
-type newOrders struct {
-	ordertable.EscrowTable
-	node   *client.Client
-	record *apiv1.Escrow
-	orders []*apiv1.NewEscrowOrder
-	notes  []string
-}
-
-func (h *Handlers) submittedOrders(pc *web.Page) (n *newOrders, err error) {
-	n = &newOrders{}
-	n.Name, n.PaidBy, n.Currency = pc.File.Name, pc.PostForm.Get("paid_by"), pc.PostForm.Get("currency")
-	if n.node, err = h.Client(); err != nil {
-		return nil, err
+// readEscrowOrders reads the typed order or the file. notes are about the file's lines.
+func readEscrowOrders(pc *web.Page) (request usecase.EscrowOrders, notes []string, err error) {
+	table := &ordertable.EscrowTable{Name: pc.File.Name, PaidBy: pc.PostForm.Get("paid_by"), Currency: pc.PostForm.Get("currency")}
+	number, amount := strings.TrimSpace(pc.PostForm.Get("order")), strings.TrimSpace(pc.PostForm.Get("amount"))
+	switch {
+	case (number == "") == (len(pc.File.Content) == 0):
+		return request, nil, web.Errorf("file: choose a file or type one order, but not both")
+	case number != "":
+		order, err := table.ParseOrder(fields.Texts{"order": number, "amount": amount})
+		request.Orders = []*apiv1.NewEscrowOrder{order}
+		return request, nil, err
+	case amount != "":
+		return request, nil, web.Errorf("amount: applies only to a typed order; leave it empty, and put the amounts in the file")
 	}
-	if _, n.record, err = h.escrowFromURL(pc); err != nil {
-		return nil, err
-	}
-	number := strings.TrimSpace(pc.PostForm.Get("order"))
-	if (number == "") == (len(pc.File.Content) == 0) {
-		return nil, web.Errorf("file: choose a file or type one order, but not both")
-	}
-	if number != "" {
-		order, err := n.ParseOrder(fields.Texts{"order": number, "amount": pc.PostForm.Get("amount")})
-		n.orders = []*apiv1.NewEscrowOrder{order}
-		return n, err
-	}
-	rows, err := pc.OpenTable(n.OpenRows)
-	if err != nil && n.PaidBy == "" {
-		n.PaidBy = "other"
-		if _, err := pc.OpenTable(n.OpenRows); err == nil {
-			return nil, web.Errorf("paid_by: the file does not name it; choose it in the form")
+	rows, err := pc.OpenTable(table.OpenRows)
+	if err != nil && table.PaidBy == "" {
+		table.PaidBy = "other"
+		if _, err := pc.OpenTable(table.OpenRows); err == nil {
+			return request, nil, web.Errorf("paid_by: the file does not name it; choose it in the form")
 		}
 	}
 	if err != nil {
-		return nil, err
+		return request, nil, err
 	}
-	if n.orders, err = n.Read(rows); err != nil {
-		return nil, err
-	}
-	n.notes = slices.Concat(pc.TableNotes(rows), pc.FormatAll(n.Notes))
-	merchant := pc.LinkSubject(risk.KindMerchant.String(), n.record.Token).Identifier
-	return n, n.VerifyMerchant(pc.Context(), n.node, n.record.Id, merchant)
+	request.Orders, err = table.Read(rows)
+	request.FileMerchant = table.Merchant
+	return request, slices.Concat(pc.TableNotes(rows), pc.FormatAll(table.Notes)), err
 }
 
 // maxPlannedOrders is how many orders a plan names.
 const maxPlannedOrders = 5
 
+// planSubmittedOrders returns the plan, and how to show it.
+func (h *Handlers) planSubmittedOrders(pc *web.Page) (*usecase.EscrowOrdersPlan, *web.Plan, error) {
+	node, err := h.Client()
+	if err != nil {
+		return nil, nil, err
+	}
+	_, record, err := h.escrowFromURL(pc)
+	if err != nil {
+		return nil, nil, err
+	}
+	request, notes, err := readEscrowOrders(pc)
+	if err != nil {
+		return nil, nil, err
+	}
+	request.EscrowID = record.Id
+	request.NamedMerchant = pc.LinkSubject(risk.KindMerchant.String(), record.Token).Identifier
+	plan, err := request.Plan(pc.Context(), node)
+	if err != nil {
+		return nil, nil, err
+	}
+	view := &web.Plan{Subject: merchantOf(record), Upload: pc.WholeForm(), Lines: notes}
+	for _, order := range request.Orders[:min(len(request.Orders), maxPlannedOrders)] {
+		view.Lines = append(view.Lines, pc.JoinWords(order.Order, order.PaidBy, pc.FormatMoney(order.Amount, order.Currency)))
+	}
+	if len(request.Orders) > maxPlannedOrders {
+		view.Lines = append(view.Lines, "…")
+	}
+	view.Add(pc.Translate("{field}A file"), pc.File.Name)
+	view.Add(pc.Translate("New orders"), explain.FormatNumber(int(plan.Expected.Added)))
+	view.Add(pc.Translate("Already in the escrow"), explain.FormatNumber(int(plan.Expected.Known)))
+	view.Add(pc.Translate("Amount"), strings.Join(pc.FormatSums(plan.Sums), " + "))
+	return plan, view, nil
+}
+
 func (h *Handlers) planEscrowOrders(pc *web.Page) (*web.Plan, error) {
-	n, err := h.submittedOrders(pc)
-	if err != nil {
-		return nil, err
-	}
-	tried, err := ordertable.AddToEscrow(pc.Context(), n.node, n.record.Id, n.orders, true)
-	if err != nil {
-		return nil, err
-	}
-	sums := map[string]int64{}
-	for _, order := range n.orders {
-		sums[order.Currency] += order.Amount
-	}
-	plan := &web.Plan{Upload: pc.WholeForm(), Lines: n.notes}
-	if n.record.Token != nil {
-		plan.Subject = &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{n.record.Token}}
-	}
-	for _, order := range n.orders[:min(len(n.orders), maxPlannedOrders)] {
-		plan.Lines = append(plan.Lines, pc.JoinWords(order.Order, order.PaidBy, pc.FormatMoney(order.Amount, order.Currency)))
-	}
-	if len(n.orders) > maxPlannedOrders {
-		plan.Lines = append(plan.Lines, "…")
-	}
-	plan.Add(pc.Translate("{field}A file"), pc.File.Name)
-	plan.Add(pc.Translate("New orders"), explain.FormatNumber(int(tried.Added)))
-	plan.Add(pc.Translate("Already in the escrow"), explain.FormatNumber(int(tried.Known)))
-	plan.Add(pc.Translate("Amount"), strings.Join(pc.FormatSums(sums), " + "))
-	return plan, nil
+	_, view, err := h.planSubmittedOrders(pc)
+	return view, err
 }
 
 func (h *Handlers) previewEscrowOrders(pc *web.Page) error {
@@ -120,14 +114,12 @@ func (h *Handlers) previewEscrowOrders(pc *web.Page) error {
 }
 
 func (h *Handlers) addEscrowOrders(pc *web.Page) error {
-	n, err := h.submittedOrders(pc)
+	plan, _, err := h.planSubmittedOrders(pc)
 	if err != nil {
 		return err
 	}
-	for _, isDryRun := range []bool{true, false} { // a long table takes several calls
-		if _, err := ordertable.AddToEscrow(pc.Context(), n.node, n.record.Id, n.orders, isDryRun); err != nil {
-			return err
-		}
+	if _, err := plan.Apply(pc.Context()); err != nil {
+		return err
 	}
-	return pc.Redirect("escrows/" + n.record.Id)
+	return pc.Redirect("escrows/" + url.PathEscape(pc.PathValue("id")))
 }

@@ -98,23 +98,11 @@ func TestHoldPageOffersExactlyAllowedAnswers(t *testing.T) {
 
 func TestFormErrorsOnChinesePagesAreOnlyInChinese(t *testing.T) {
 	l := web.Locale{Chinese: true}
-	if got := l.ErrorView(errors.Join(errNoReason, errNoOrderAmount)); *got != (web.ErrorView{Text: "请选择原因；请核实并填写订单总金额"}) {
+	if got := l.ErrorView(errors.Join(errNoOrderAmount, errInvalidDate)); *got != (web.ErrorView{Text: "请核实并填写订单总金额；日期无法识别，请按 2026-12-31 填写"}) {
 		t.Errorf("the page shows two errors of the console as %q", got)
 	}
-	if got := l.ErrorView(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "请选择原因\ndisk full" {
+	if got := l.ErrorView(errors.Join(errNoOrderAmount, errors.New("disk full"))); got.Text != "请核实并填写订单总金额\ndisk full" {
 		t.Errorf("the page hides an error that does not come from the console: %q", got)
-	}
-}
-
-// Personal numbers are masked before a text is sent, so previews must show the masked text.
-func TestPreviewsMaskPersonalNumbers(t *testing.T) {
-	const entered, masked = "call 13800138000", "call 13*******00"
-	request, err := readHoldRequest(url.Values{"partner": {"member-2"}, "order": {"A-1"}, "amount": {"5"}, "currency": {"CNY"}, "code": {"12"}, "note": {entered}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if texts := requestSummary(web.Locale{}, request); !slices.Contains(texts, "Words for the partner: "+masked) {
-		t.Errorf("hold preview = %q, want the masked note", texts)
 	}
 }
 

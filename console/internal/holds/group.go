@@ -1,7 +1,6 @@
 package holds
 
 import (
-	"context"
 	"net/url"
 	"strconv"
 	"strings"
@@ -9,15 +8,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 )
-
-// holdGroupNode is the part of the node API that answers a group of holds in one call. It is
-// separate from [web.Node], because adding methods to that public interface would break existing
-// implementations.
-type holdGroupNode interface {
-	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
-}
 
 // holdGroupView shows a group of holds that were requested together for one merchant's orders. A
 // hold is a request to withhold the funds for an order.
@@ -64,7 +57,7 @@ func (h *Handlers) newHoldGroupView(pc *web.Page, id string, values url.Values) 
 	if first.Received {
 		page.Summary = pc.Translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
 	}
-	if _, canAnswer := h.Node.(holdGroupNode); !canAnswer || !h.CanWrite() {
+	if _, canAnswer := h.Node.(usecase.HoldGroupNode); !canAnswer || !h.CanWrite() {
 		return page, nil
 	}
 	page.Forms = holdGroupForms(pc.Locale, group, values)
@@ -109,23 +102,23 @@ func (h *Handlers) answerHoldGroup(pc *web.Page) error {
 	form := pc.PostForm
 	count, countErr := strconv.ParseUint(form.Get("count"), 10, 32)
 	amount, amountErr := strconv.ParseInt(form.Get("amount"), 10, 64)
-	node, canAnswer := h.Node.(holdGroupNode)
+	node, canAnswer := h.Node.(usecase.HoldGroupNode)
 	if !canAnswer || countErr != nil || amountErr != nil || count == 0 {
 		return web.ErrUnreadableForm
 	}
-	request := &apiv1.AnswerHoldGroupRequest{
+	request := usecase.HoldGroupAnswer{
 		Group:  form.Get("group"),
-		Answer: form.Get("act"),
+		Act:    form.Get("act"),
 		Reason: form.Get("all-reason"),
-		Words:  strings.TrimSpace(form.Get("all-words")),
+		Note:   strings.TrimSpace(form.Get("all-words")),
 		Count:  uint32(count),
 		Amount: amount,
 	}
-	err := errNoReason // a refusal is sent only if it has a reason
-	if request.Answer != partner.Refused || request.Reason != "" {
-		_, err = node.AnswerHoldGroup(pc.Context(), request)
-	}
+	plan, err := request.Plan(pc.Context(), node)
 	if err != nil {
+		return err
+	}
+	if _, err := plan.Apply(pc.Context()); err != nil {
 		return err
 	}
 	return pc.Redirect(HoldGroupURL(request.Group))

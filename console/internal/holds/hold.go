@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -23,6 +24,7 @@ type holdView struct {
 	RequestedAmount string // may exceed the amount actually held
 	TrackRecord     string // how the partner's earlier requests turned out
 	DeliveryProblem string // why the latest message is still undelivered
+	Warnings        []string
 	Steps           []partnerStep
 	Forms           []holdForm
 	HasNotice       bool   // a notice for the merchant is available
@@ -108,15 +110,19 @@ func (h *Handlers) holdPage(pc *web.Page) error { return h.showHold(pc, nil) }
 
 // showHold renders a hold, with its forms filled with the user's input.
 func (h *Handlers) showHold(pc *web.Page, formErr error) error {
-	values := pc.PostForm
 	hold, err := h.holdByID(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	page, err := h.newHoldView(pc, hold, values)
+	return h.renderHold(pc, hold, nil, formErr)
+}
+
+func (h *Handlers) renderHold(pc *web.Page, hold *apiv1.Hold, warnings usecase.Warnings, formErr error) error {
+	page, err := h.newHoldView(pc, hold, pc.PostForm)
 	if err != nil {
 		return err
 	}
+	page.Warnings = append(page.Warnings, pc.WarningLines(warnings)...)
 	page.Error = pc.ExplainError(formErr)
 	return pc.Render(web.StatusOf(formErr), "hold.html", "Hold request", "holds/"+hold.Id, page)
 }
@@ -147,6 +153,9 @@ func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values
 		if !hold.Received && (hold.State == partner.Lapsed || hold.State == partner.Expired) {
 			page.RepeatURL = web.URL("holds/ask", repeatRequestValues(hold))
 		}
+	}
+	if len(page.Forms) > 0 || hold.State == partner.Returned {
+		page.Warnings = pc.WarningLines(usecase.HoldEscrowWarnings(pc.Context(), h.Node, hold))
 	}
 	if hold.Group != "" {
 		page.GroupURL = HoldGroupURL(hold.Group)

@@ -15,7 +15,6 @@ import (
 
 var errHoldChanged = web.Errorf("hold: has changed meanwhile, so nothing was done; open it, and decide again")
 
-// planHoldAct lets one person allow or refuse a request. All other acts move money, or say that it has moved.
 func (h *Handlers) planHoldAct(pc *web.Page) (*web.Plan, error) {
 	hold, err := h.holdByID(pc, pc.PathValue("id"))
 	if err != nil {
@@ -24,17 +23,15 @@ func (h *Handlers) planHoldAct(pc *web.Page) (*web.Plan, error) {
 	act, said := pc.PostForm.Get("act"), strconv.Itoa(int(hold.Said))
 	forms := holdForms(pc.Locale, hold, pc.Now().UnixMilli(), pc.PostForm)
 	chosen := slices.IndexFunc(forms, func(f holdForm) bool { return f.Action == act })
-	switch {
-	case chosen < 0, pc.PostForm.Has("said") && pc.PostForm.Get("said") != said:
+	if chosen < 0 || pc.PostForm.Has("said") && pc.PostForm.Get("said") != said {
 		return nil, errHoldChanged
-	case act == partner.Allow, act == partner.Refused:
-		return nil, nil
 	}
-	if _, _, err := submittedHoldAct(pc, hold); err != nil {
+	planned, err := h.planSubmittedAct(pc, hold)
+	if err != nil || !planned.NeedsSecondPerson {
 		return nil, err
 	}
 	pc.PostForm.Set("said", said)
-	plan := &web.Plan{Fields: []string{"act", "said"}}
+	plan := &web.Plan{Fields: []string{"act", "said"}, Lines: pc.WarningLines(planned.Warnings)}
 	plan.Add(pc.Translate("{proposal}Change"), forms[chosen].Title)
 	plan.Add(pc.Translate("Partner"), hold.Partner)
 	plan.Add(pc.Translate("Order"), hold.Order)
@@ -43,12 +40,9 @@ func (h *Handlers) planHoldAct(pc *web.Page) (*web.Plan, error) {
 	for _, field := range forms[chosen].Fields {
 		value := pc.PostForm.Get(field.Name)
 		plan.Add(pc.Translate(field.Label), pc.ValueText(field, value))
-		switch {
-		case strings.HasSuffix(field.Name, "-words"), strings.HasSuffix(field.Name, "-reference"):
+		if strings.HasSuffix(field.Name, "-words") || strings.HasSuffix(field.Name, "-reference") {
 			plan.Notes = append(plan.Notes, field.Name)
-		case field.Options != nil && !slices.ContainsFunc(field.Options, func(o web.Option) bool { return o.Value == value }):
-			return nil, errNoReason
-		default:
+		} else {
 			plan.Fields = append(plan.Fields, field.Name)
 		}
 	}
@@ -56,23 +50,15 @@ func (h *Handlers) planHoldAct(pc *web.Page) (*web.Plan, error) {
 }
 
 func (h *Handlers) planEscrowDecision(pc *web.Page) (*web.Plan, error) {
-	_, record, err := h.escrowFromURL(pc)
+	request, planned, err := h.planSubmittedDecision(pc)
 	if err != nil {
 		return nil, err
 	}
-	request, err := submittedEscrowDecision(pc, record)
-	if err != nil {
-		return nil, err
-	}
-	if strings.TrimSpace(request.Words) == "" {
-		return nil, web.Errorf("words: is missing; say why")
-	}
-	pc.PostForm.Set("open", openAmounts(record))
+	pc.PostForm.Set("kept", strconv.Itoa(planned.Withheld.Orders))
+	pc.PostForm.Set("open", planned.Withheld.Amounts)
 	plan := &web.Plan{Fields: []string{"decision", "kept", "open"}, Notes: []string{"words"}}
-	if record.Token != nil {
-		plan.Subject = &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{record.Token}}
-	}
-	switch request.Change {
+	plan.Subject = merchantOf(planned.Escrow)
+	switch request.Decision {
 	case escrow.End:
 		plan.Lines = []string{pc.Translate("The escrow ends, and the merchant gets the money. That cannot be undone.")}
 	case escrow.Pay:
@@ -83,10 +69,18 @@ func (h *Handlers) planEscrowDecision(pc *web.Page) (*web.Plan, error) {
 		plan.Lines = []string{pc.Translate("The money stays in escrow until %s.", web.FormatTime(request.UntilMs))}
 		plan.Fields = []string{"decision", "until"}
 	}
-	plan.Add(pc.Translate("Orders in escrow"), strconv.Itoa(int(record.KeptOrders)))
-	plan.Add(pc.Translate("Amount"), openAmounts(record))
-	plan.Add(pc.Translate("{escrow}Reason"), request.Words)
+	plan.Add(pc.Translate("Orders in escrow"), strconv.Itoa(planned.Withheld.Orders))
+	plan.Add(pc.Translate("Amount"), planned.Withheld.Amounts)
+	plan.Add(pc.Translate("{escrow}Reason"), request.Reason)
 	return plan, nil
+}
+
+// merchantOf returns nil if the escrow has no token.
+func merchantOf(record *apiv1.Escrow) *apiv1.Subject {
+	if record.Token == nil {
+		return nil
+	}
+	return &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{record.Token}}
 }
 
 func (h *Handlers) planAutoApproval(pc *web.Page) (*web.Plan, error) {

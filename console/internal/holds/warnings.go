@@ -173,6 +173,7 @@ var errNoOrder = web.Errorf("order: no order number was entered; use the order n
 type warningView struct {
 	WarningRow
 	DeliveryProblem string // why the latest message is still undelivered
+	PartnerWarnings []string
 	Steps           []partnerStep
 	CanMarkAsSeen   bool        // the user can acknowledge the warning
 	AnswerForm      []web.Field // empty if no answer is due
@@ -207,6 +208,11 @@ func (h *Handlers) showWarning(pc *web.Page, formErr error) error {
 	}
 	if page.Steps, err = h.partnerSteps(pc, warning.Id); err != nil {
 		return err
+	}
+	if !warning.Received && warning.EndedAtMs == 0 {
+		if page.PartnerWarnings, err = partnerWarnings(pc, warning.Partner); err != nil {
+			return err
+		}
 	}
 	if page.IsOurTurn && h.CanWrite() {
 		page.CanMarkAsSeen = warning.State == partner.Delivered

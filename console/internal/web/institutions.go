@@ -11,7 +11,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
 )
 
 // NamesByReporter maps pseudonymous reporter ids to display names.
@@ -150,18 +149,6 @@ func (pc *Page) Partners() (partners []*apiv1.Partner, err error) {
 		pc.cachedPartners, err = pc.Session.Node.Partners(pc.Context())
 	}
 	return pc.cachedPartners, err
-}
-
-// UnavailablePartnerText returns a warning if the named partner is suspended or has left the
-// network, and "" otherwise.
-func (pc *Page) UnavailablePartnerText(name string) (string, error) {
-	partners, err := pc.Partners()
-	for _, p := range partners {
-		if p.Institution == name && p.Departure != "" {
-			return pc.Format(explain.DepartureWarning(name, p.Departure)), nil
-		}
-	}
-	return "", err
 }
 
 // PartnerChoices returns the partners to offer in a form. A drop-down list always includes the

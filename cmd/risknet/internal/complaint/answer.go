@@ -10,8 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,61 +48,44 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		papers, err := hashDocuments(cmd, c, o.papers)
+		request := usecase.ComplaintAnswer{Complaints: ids, Answer: o.answer, ThroughHub: o.receipt != "", Receipt: o.receipt}
+		if request.Content, err = readContent(c, o.note, o.papers); err != nil {
+			return err
+		}
+		if request.ThroughHub {
+			if request.Complaints, err = findByReceipt(cmd, c, o.receipt); err != nil {
+				return err
+			}
+		}
+		plan, err := request.Plan(cmd.Context(), c)
 		if err != nil {
 			return err
 		}
-		sealer, err := client.NewSealer(cmd.Context(), c)
-		if err != nil {
-			return err
+		if file, _ := cmd.Flags().GetString("draft"); plan.NeedsAuditor && cli.IsNodeDraft(file) {
+			return cli.Usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
 		}
-		statement := client.ComplaintContent{Text: o.note, Papers: papers}
-		warnAuditorsCanRead(cmd, sealer, statement)
-		if o.receipt != "" {
-			return o.sendToHub(cmd, c, signer, sealer, statement)
-		}
-		var steps []complaintStep
-		for _, id := range ids {
-			complaint, err := c.Complaint(cmd.Context(), id.String(), 0)
-			if err != nil {
-				return problem.Errorf("complaint %s: %w", id, err)
-			}
-			file, _ := cmd.Flags().GetString("draft")
-			if cli.IsNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
-				return cli.Usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
-			}
-			step := newComplaintStep(complaint, o.answer.Act, id, signer, sealer.Hub)
-			if step.wrongParty == nil {
-				var keyless []string
-				if step.act, keyless, err = sealer.PrepareAct(signer, complaint, o.answer, statement); err != nil {
-					return err
-				}
-				warnAboutMissingKeys(cmd, sealer, keyless)
-			}
-			steps = append(steps, step)
-		}
-		return sendComplaintSteps(cmd, c, signer, steps)
+		return applyComplaintSteps(cmd, signer, plan)
 	})
+}
+
+func findByReceipt(cmd *cobra.Command, c *client.Client, receipt string) ([]risk.ID, error) {
+	complaint, err := c.ComplaintByReceipt(cmd.Context(), receipt)
+	if err != nil {
+		return nil, err
+	}
+	return parseComplaintIDs([]string{complaint.Id})
 }
 
 func (j answeredComplaintsJSON) print(w io.Writer) {
 	for _, answer := range j.Complaints {
 		if answer.Refusal != "" {
-			cli.Printf(w, "%s: refused: %s\n", answer.ID, explainAnswerRefusal(answer.Refusal))
+			cli.Printf(w, "%s: refused: %s\n", answer.ID, usecase.ComplaintStepRefusal(answer.Refusal).ForCommandLine())
 			continue
 		}
 		fmt.Fprintf(w, "%s: %s\n", answer.ID,
 			cli.TermBeside(answer.State, cmp.Or(complaintStateTerms[answer.State], complaintActTerms[answer.State])))
 		answer.Holds.print(w, answer.ID)
 	}
-}
-
-// explainAnswerRefusal explains why the network refused an answer to a complaint.
-func explainAnswerRefusal(name string) i18n.Text {
-	if err := client.ExplainActRefusal(name); err != nil {
-		return i18n.Textf("%v", err)
-	}
-	return explainComplaintRefusal(name)
 }
 
 func newComplaintAnswerCommand() *cobra.Command {
@@ -250,27 +232,6 @@ func parseComplaintIDs(args []string) (ids []risk.ID, err error) {
 type answerSentToHubJSON struct {
 	Complaint string `json:"complaint"`
 	Passed    string `json:"passed"` // name of the hub's node that stores the answer
-}
-
-// sendToHub sends the complainant's documents or withdrawal through the hub. The hub opened the
-// complaint for this institution, so the network accepts them only from the hub.
-func (o *complaintAnswerOptions) sendToHub(
-	cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent,
-) error {
-	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
-		return cli.Usagef("receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
-	}
-	complaint, err := c.ComplaintByReceipt(cmd.Context(), o.receipt)
-	if err != nil {
-		return err
-	}
-	node, err := sealer.PassAct(cmd.Context(), c, signer.Network, complaint, o.receipt, o.answer.Act, statement)
-	if err != nil {
-		return err
-	}
-	return cli.Emit(cmd, answerSentToHubJSON{complaint.Id, node}, func(w io.Writer) {
-		cli.Printf(w, "hub node %s received the answer; the hub will forward it\n", node)
-	})
 }
 
 // forwardedComplaintsJSON holds the results of the complaints and answers that the hub filed on

@@ -1,15 +1,12 @@
 package complaint
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +15,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -40,8 +38,6 @@ type complaintOpenOptions struct {
 	listings, papers                []string
 	isOwn                           bool
 	ids                             *shared.ListingIDFlags
-	warnedInstitutions              []string // institutions already reported as having no key
-	printedAuditorNote              bool
 }
 
 func newComplaintOpenCommand() *cobra.Command {
@@ -108,59 +104,44 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		if o.request != "" {
-			if len(ids) > maxComplaintsPerBatch {
-				return cli.Usagef("request: a file can contain at most %d complaints; specify fewer listings, or omit --request",
-					maxComplaintsPerBatch)
-			}
-			complaints, err := o.newComplaints(cmd, c, ground, ids)
-			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
-			if err != nil || len(client.AcceptableComplaints(complaints)) == 0 {
-				return errors.Join(err, out.refusalError())
-			}
-			return o.writeRequest(cmd, c, signer, client.AcceptableComplaints(complaints), out)
+		request := usecase.ComplaintOpening{Listings: ids, Ground: ground, Route: o.route()}
+		if request.Content, err = readContent(c, o.note, o.papers); err != nil {
+			return err
 		}
-		return o.openComplaints(cmd, c, signer, ground, ids)
+		plan, err := request.Plan(cmd.Context(), c)
+		if err != nil {
+			return err
+		}
+		shared.NoteWarnings(cmd, plan.Warnings)
+		planned := openedComplaintsJSON{Complaints: complaintRows(plan.Complaints)}
+		acceptable := client.AcceptableComplaints(plan.Complaints)
+		switch {
+		case len(acceptable) == 0:
+			return planned.refusalError()
+		case request.Route == usecase.ComplaintInFile:
+			return o.writeRequest(cmd, c, signer, acceptable, planned)
+		}
+		return openComplaints(cmd, signer, plan)
 	})
 }
 
-// maxComplaintsPerBatch is how many complaints of maximum length fit in one command or request. The
-// factor 3/4 accounts for base64 encoding.
-const maxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.MaxSealedTextBytes + 256)
+func (o *complaintOpenOptions) route() usecase.ComplaintRoute {
+	switch {
+	case o.request != "":
+		return usecase.ComplaintInFile
+	case o.isOwn:
+		return usecase.ComplaintUnderOwnID
+	}
+	return usecase.ComplaintThroughHub
+}
 
-// openComplaints sends the complaints in batches. After an error, it still prints the receipts of
-// earlier batches.
-func (o *complaintOpenOptions) openComplaints(
-	cmd *cobra.Command, c *client.Client, signer *client.Author, ground risk.Ground, ids []risk.ListingID,
-) error {
-	if len(ids) > 1 {
-		if _, err := c.LookupReporters(cmd.Context(), ids...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
-			return err
-		}
-	}
-	result := openedComplaintsJSON{}
-	var sendErr error
-	for batch := range slices.Chunk(ids, maxComplaintsPerBatch) {
-		node := ""
-		size := uint64(0)
-		complaints, err := o.newComplaints(cmd, c, ground, batch)
-		if err == nil {
-			node, size, err = client.FileComplaints(cmd.Context(), c, signer, complaints, o.isOwn)
-		}
-		sendErr = err
-		if err != nil {
-			break
-		}
-		result.Complaints = append(result.Complaints, complaintRows(complaints)...)
-		result.Passed = cmp.Or(node, result.Passed)
-		result.Size = max(size, result.Size)
-	}
-	if sendErr != nil && len(result.Complaints) == 0 {
+// openComplaints prints the receipts of the complaints that were sent, also after an error.
+func openComplaints(cmd *cobra.Command, signer *client.Author, plan *usecase.ComplaintOpeningPlan) error {
+	opened, sendErr := plan.Apply(cmd.Context(), signer)
+	if len(opened.Complaints) == 0 {
 		return sendErr
 	}
-	if sendErr == nil && result.Passed == "" && result.Size == 0 {
-		return result.refusalError()
-	}
+	result := openedComplaintsJSON{Complaints: complaintRows(opened.Complaints), Passed: opened.HubNode, Size: opened.LedgerSize}
 	printErr := cli.Emit(cmd, result, func(w io.Writer) {
 		result.print(w)
 		if result.Passed != "" {
@@ -185,37 +166,6 @@ func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) 
 	return client.DisclosableListings(d)
 }
 
-// newComplaints creates the complaints, and encrypts their texts for the institutions that may read
-// them. It does not check whether the network will accept the complaints.
-func (o *complaintOpenOptions) newComplaints(
-	cmd *cobra.Command, c *client.Client, ground risk.Ground, ids []risk.ListingID,
-) ([]client.Objection, error) {
-	papers, err := hashDocuments(cmd, c, o.papers)
-	if err != nil {
-		return nil, err
-	}
-	sealer, err := client.NewSealer(cmd.Context(), c, ids...)
-	if err != nil {
-		return nil, err
-	}
-	if !o.printedAuditorNote {
-		o.printedAuditorNote = true
-		warnAuditorsCanRead(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
-	}
-	var keyless []string
-	content := client.ComplaintContent{Text: o.note, Papers: papers}
-	complaints, err := sealer.PrepareComplaints(ids, ground, content, func(reporter string) {
-		if !slices.Contains(o.warnedInstitutions, reporter) {
-			o.warnedInstitutions = append(o.warnedInstitutions, reporter)
-			keyless = append(keyless, reporter)
-		}
-	})
-	if err == nil { // after an error, there is no text to warn about
-		warnAboutMissingKeys(cmd, sealer, keyless)
-	}
-	return complaints, err
-}
-
 // complaintRows converts complaints to output rows. Unsent complaints have no id.
 func complaintRows(complaints []client.Objection) (out []openedComplaint) {
 	for _, complaint := range complaints {
@@ -228,48 +178,22 @@ func complaintRows(complaints []client.Objection) (out []openedComplaint) {
 	return out
 }
 
-// hashDocuments returns the name and hash of each supporting document. The files themselves are not
-// sent.
-func hashDocuments(cmd *cobra.Command, c *client.Client, files []string) (papers []client.DocumentInfo, err error) {
+// readContent returns the note, with the name and hash of each supporting document. The files themselves
+// are not sent.
+func readContent(c *client.Client, note string, files []string) (client.ComplaintContent, error) {
+	content := client.ComplaintContent{Text: note}
 	for _, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
-			return nil, fmt.Errorf("paper: %w", err)
-		}
-		if info, err := f.Stat(); err == nil && info.Size() == 0 {
-			cli.Note(cmd, "document %s is empty; check that it is the right file", filepath.Base(file))
+			return content, fmt.Errorf("paper: %w", err)
 		}
 		paper, err := client.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {
-			return nil, err
+			return content, err
 		}
-		papers = append(papers, paper)
+		content.Papers = append(content.Papers, paper)
 	}
-	return papers, nil
-}
-
-// warnAuditorsCanRead warns the user that auditors can read the text.
-func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
-	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
-		cli.Note(cmd, "the auditor (%s) can also read the text", strings.Join(sealer.Auditors, ", "))
-	}
-}
-
-// warnAboutMissingKeys prints a warning about each institution in keyless. These institutions have no
-// encryption (sealing) key, so they cannot read complaint texts.
-func warnAboutMissingKeys(cmd *cobra.Command, sealer *client.Sealer, keyless []string) {
-	for _, institution := range keyless {
-		switch {
-		case institution == sealer.Own:
-			cli.Note(cmd, "you have no sealing key, so you will not be able to read this text later; see risknet key seal")
-		case institution == sealer.Hub:
-			cli.Note(cmd, "the hub has no sealing key, so it cannot read the text")
-		case sealer.HasKey(sealer.Hub):
-			cli.Note(cmd, "institution %s has no sealing key, so it has to ask the hub for the text", institution)
-		default:
-			cli.Note(cmd, "institution %s has no sealing key, so it cannot read the text", institution)
-		}
-	}
+	return content, nil
 }
 
 // writeRequest saves the complaints to a file for the user to hand to the hub, as an alternative to
@@ -314,44 +238,22 @@ func (j *openedComplaintsJSON) refusalError() error {
 		return nil
 	case len(j.Complaints):
 		return problem.Errorf("no complaint was opened: listing %s: %s",
-			firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+			firstRefused.Listing, usecase.ComplaintRefusal(firstRefused.Refusal).ForCommandLine())
 	}
 	return problem.Errorf("failed to open %s of %s; first failure: listing %s: %s",
 		cli.FormatCount(refusedCount), i18n.Count(len(j.Complaints), "complaint"),
-		firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+		firstRefused.Listing, usecase.ComplaintRefusal(firstRefused.Refusal).ForCommandLine())
 }
 
 func (j openedComplaintsJSON) print(w io.Writer) {
 	for _, complaint := range j.Complaints {
 		if complaint.Refusal != "" {
-			cli.Printf(w, "listing %s: not opened: %s\n", complaint.Listing, explainComplaintRefusal(complaint.Refusal))
+			cli.Printf(w, "listing %s: not opened: %s\n", complaint.Listing, usecase.ComplaintRefusal(complaint.Refusal).ForCommandLine())
 			continue
 		}
 		cli.Printf(w, "listing %s: complaint %s\n", complaint.Listing, complaint.ID)
 		if complaint.Receipt != "" {
 			cli.Printf(w, "  receipt for the subject: %s\n", client.ReceiptText(complaint.Receipt))
 		}
-	}
-}
-
-// explainComplaintRefusal explains why the network refused a complaint.
-func explainComplaintRefusal(name string) i18n.Text {
-	switch name {
-	case risk.AlreadyExists.String():
-		return i18n.Textf("a complaint about this listing is already open; see risknet complaint list --listing")
-	case risk.TooMany.String():
-		return i18n.Textf("either too many of your complaints are open, or the last complaint about this listing ended less than 90 days ago and nothing new was reported")
-	case risk.Ended.String():
-		return i18n.Textf("it has already ended")
-	case risk.NotPermitted.String():
-		return i18n.Textf("the listing is either your own (lift it instead) or an authority's (only the authority can change it)")
-	case risk.NotFound.String():
-		return i18n.Textf("not found in the network")
-	case risk.BadField.String():
-		return i18n.Textf("the complaint's state does not allow this action; see risknet complaint show")
-	case risk.NeedsCosigner.String():
-		return i18n.Textf("the complaint is about one of the hub's own listings, so an auditor must also sign")
-	default:
-		return i18n.Pair(name, client.RefusalInChinese(name))
 	}
 }

@@ -9,79 +9,51 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
-// complaintStep is an answer to a complaint, a decision, or the sharing of its texts.
-type complaintStep struct {
-	complaint risk.ID
-	act       client.PreparedAct
-
-	// wrongParty is set if the institution may not take the step. Such a step is not sent.
-	wrongParty error
-}
-
-// newComplaintStep returns a step whose act the caller still has to prepare.
-func newComplaintStep(c *apiv1.Complaint, act risk.ComplaintAct, id risk.ID, signer *client.Author, hub string) complaintStep {
-	return complaintStep{complaint: id, wrongParty: client.ValidateComplaintParty(c, act, signer.Reporter.String(), hub)}
-}
-
-// sendComplaintSteps submits the steps that the institution may take, and prints the result for each
-// complaint. If the institution concedes a merchant's complaint, sendComplaintSteps also withdraws
-// the institution's holds on that merchant's payouts.
-func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Sender, steps []complaintStep) error {
-	var acts []client.PreparedAct
-	for _, step := range steps {
-		if step.wrongParty == nil {
-			acts = append(acts, step.act)
-		}
-	}
-	results, size, err := client.SendActs(cmd.Context(), sender, acts...)
+// applyComplaintSteps applies a plan, and prints its warnings and the result for each complaint.
+func applyComplaintSteps(cmd *cobra.Command, signer *client.Author, plan *usecase.ComplaintStepsPlan) error {
+	shared.NoteWarnings(cmd, plan.Warnings)
+	result, err := plan.Apply(cmd.Context(), signer)
+	shared.NoteWarnings(cmd, result.Warnings)
 	if err != nil {
 		return err
 	}
-	refusals := map[risk.ID]string{}
-	for _, result := range results {
-		refusals[result.Complaint] = result.Refusal
+	if result.HubNode != "" {
+		return cli.Emit(cmd, answerSentToHubJSON{plan.Steps[0].Complaint.Id, result.HubNode}, func(w io.Writer) {
+			cli.Printf(w, "hub node %s received the answer; the hub will forward it\n", result.HubNode)
+		})
 	}
-	out := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}
+	out := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: result.LedgerSize}
 	refusedCount := 0
-	var holdsErr error // after an error, no further holds are withdrawn
-	for _, step := range steps {
-		answer := answeredComplaint{ID: step.complaint.String(), Refusal: refusals[step.complaint]}
-		if step.wrongParty != nil {
-			answer.Refusal = risk.NotPermitted.String()
-		}
-		if answer.Refusal != "" {
+	for _, o := range result.Outcomes {
+		out.Complaints = append(out.Complaints, answeredComplaint{o.Complaint, o.State, o.Refusal, newAffectedHoldsJSON(o.Holds)})
+		if o.Refusal != "" {
 			refusedCount++
-		} else if current, err := c.Complaint(cmd.Context(), answer.ID, size); err == nil {
-			answer.State = current.State
 		}
-		if answer.State == risk.Conceded.String() && holdsErr == nil && step.act.Act == risk.Concede {
-			answer.Holds, holdsErr = withdrawConcededHolds(cmd, c, answer.ID)
-		}
-		out.Complaints = append(out.Complaints, answer)
 	}
 	if err := cli.Emit(cmd, out, func(w io.Writer) {
 		out.print(w)
-		if len(steps) == 0 {
+		if len(plan.Steps) == 0 {
 			cli.Printf(w, "your newest key can already decrypt the texts of all open complaints\n")
 		}
 	}); err != nil {
 		return err
 	}
-	return refusedStepsError(steps, refusedCount)
+	return refusedStepsError(plan.Steps, refusedCount)
 }
 
 // refusedStepsError returns an error if any step was refused. It explains the first step that was not
 // sent.
-func refusedStepsError(steps []complaintStep, refusedCount int) error {
+func refusedStepsError(steps []usecase.ComplaintStep, refusedCount int) error {
 	for _, step := range steps {
-		if step.wrongParty != nil {
+		if step.WrongParty != nil {
 			return problem.Errorf("%d of %d were refused; the step for complaint %s was not sent: %w",
-				refusedCount, len(steps), step.complaint, step.wrongParty)
+				refusedCount, len(steps), step.Complaint.Id, step.WrongParty)
 		}
 	}
 	if refusedCount > 0 {
@@ -99,18 +71,10 @@ type affectedHoldsJSON struct {
 	Unmatched []string `json:"unmatched,omitempty"` // holds whose merchant is unknown
 }
 
-// withdrawConcededHolds asks the node to withdraw the holds on the orders of a merchant whose
-// complaint was conceded. It returns the affected holds, or nil if there are none. On failure, it
-// prints a note and returns the error. A failure does not undo the concession.
-func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*affectedHoldsJSON, error) {
-	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
-	if err != nil {
-		cli.Note(cmd, "cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail",
-			cli.CauseForNote(err))
-		return nil, err
-	}
-	if len(out.Withdrawn)+len(out.Kept)+len(out.Unmatched) == 0 {
-		return nil, nil
+// newAffectedHoldsJSON returns nil if no hold is affected.
+func newAffectedHoldsJSON(holds *apiv1.WithdrawConcededHoldsResponse) *affectedHoldsJSON {
+	if len(holds.GetWithdrawn())+len(holds.GetKept())+len(holds.GetUnmatched()) == 0 {
+		return nil
 	}
 	idsOf := func(holds []*apiv1.Hold) (ids []string) {
 		for _, h := range holds {
@@ -118,7 +82,7 @@ func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint strin
 		}
 		return ids
 	}
-	return &affectedHoldsJSON{idsOf(out.Withdrawn), idsOf(out.Kept), idsOf(out.Unmatched)}, nil
+	return &affectedHoldsJSON{idsOf(holds.Withdrawn), idsOf(holds.Kept), idsOf(holds.Unmatched)}
 }
 
 func (j *affectedHoldsJSON) print(w io.Writer, complaint string) {

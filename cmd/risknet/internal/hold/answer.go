@@ -1,11 +1,8 @@
 package hold
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +15,7 @@ import (
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -29,68 +27,48 @@ import (
 // addFlags registers the answer's flags. It returns a callback that copies their values into the
 // request once the hold's currency is known.
 func newHoldAnswerCommand(
-	use, short, long, example string, addFlags func(*cobra.Command, *apiv1.AnswerHoldRequest) (applyFlags func(currency string) error),
+	use, short, long, example string, addFlags func(*cobra.Command, *usecase.HoldAct) (applyFlags func(currency string) error),
 ) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1)}
 	if strings.HasSuffix(use, "...") {
 		cmd.Args = cobra.MinimumNArgs(1)
 	}
-	req := &apiv1.AnswerHoldRequest{}
+	req := &usecase.HoldAct{}
 	applyFlags := addFlags(cmd, req)
-	cmd.Flags().StringVar(&req.Words, "note", "",
+	cmd.Flags().StringVar(&req.Note, "note", "",
 		"a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := validateNote(req.Words); err != nil {
-			return err
-		}
-		return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (h *apiv1.Hold, err error) {
-			if req.Id, err = findHoldID(cmd.Context(), c, idOrOrder, cmd.Name()); err != nil {
+		return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (_ *apiv1.Hold, err error) {
+			if req.Hold, err = findHold(cmd.Context(), c, idOrOrder, cmd.Name()); err != nil {
 				return nil, err
 			}
-			hold := &apiv1.Hold{}
-			err = c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error {
-				hold = h
-				return nil
-			})
-			if err != nil {
+			if err := applyFlags(req.Hold.Currency); err != nil {
 				return nil, err
 			}
-			if err := applyFlags(hold.Currency); err != nil {
-				return nil, err
-			}
-			h, err = sendHoldAnswer(cmd.Context(), c, hold, req)
-			if err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
-				warnIfEscrowAlreadyPaid(cmd, c, h)
-			}
-			return h, err
+			return actOnHold(cmd, c, *req)
 		})
 	}
 	return cmd
 }
 
-// warnIfEscrowAlreadyPaid warns if an escrow has already paid the merchant or the buyer for the hold's
-// order. This is not an error, because the money can be recovered from the merchant's balance.
-// Nothing is printed if the escrow cannot be read.
-func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
-	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
-	if err != nil || len(list) == 0 {
-		return
+// actOnHold plans and applies an act. Its errors name flags, where the node names the fields of the API.
+func actOnHold(cmd *cobra.Command, c *client.Client, act usecase.HoldAct) (*apiv1.Hold, error) {
+	plan, err := act.Plan(cmd.Context(), c)
+	if err != nil {
+		return nil, err
 	}
-	// Excess is the amount that may have been moved twice.
-	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
-		cli.Note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
-			partner.Amount(o.PaidOut, o.Currency), cli.OneLine(o.Order))
-	} else if o.Excess > 0 {
-		cli.Note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice",
-			cli.OneLine(o.Order), partner.Amount(o.Excess, o.Currency))
-	}
+	hold, warnings, err := plan.Apply(cmd.Context())
+	shared.NoteWarnings(cmd, warnings)
+	err = problem.Rename(err, "paid_by", "paid-by")
+	err = problem.Rename(err, "order_amount", "order-amount")
+	return hold, problem.Rename(err, "words", "note")
 }
 
 // answerWithoutFlags returns an addFlags function for an answer that takes no flags.
-func answerWithoutFlags(answer string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
-	return func(_ *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+func answerWithoutFlags(answer string) func(*cobra.Command, *usecase.HoldAct) func(string) error {
+	return func(_ *cobra.Command, req *usecase.HoldAct) func(string) error {
 		return func(string) error {
-			req.Answer = answer
+			req.Act = answer
 			return nil
 		}
 	}
@@ -99,8 +77,8 @@ func answerWithoutFlags(answer string) func(*cobra.Command, *apiv1.AnswerHoldReq
 // answerWithReason returns an addFlags function for an answer that takes --reason.
 func answerWithReason(
 	answer string, reasons []string, usage string,
-) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
-	return func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+) func(*cobra.Command, *usecase.HoldAct) func(string) error {
+	return func(cmd *cobra.Command, req *usecase.HoldAct) func(string) error {
 		cmd.Flags().StringVar(&req.Reason, "reason", "", usage+": "+strings.Join(reasons, ", "))
 		_ = cmd.RegisterFlagCompletionFunc("reason", cobra.FixedCompletions(reasons, cobra.ShellCompDirectiveNoFileComp))
 		return answerWithoutFlags(answer)(cmd, req)
@@ -133,7 +111,7 @@ Give the amount that you are holding, the total amount of the order, and the ins
 customer paid the order. That institution must be the one that requested the hold. You cannot hold
 more than was requested or paid.`,
 		"  risknet hold place "+shared.ExampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
-		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+		func(cmd *cobra.Command, req *usecase.HoldAct) func(string) error {
 			heldAmount := addAmountFlags(cmd, "amount", "amount that you are holding")
 			orderAmount := addAmountFlags(cmd, "order-amount",
 				"total that was paid for the order, even if you hold only a part of it")
@@ -142,7 +120,7 @@ more than was requested or paid.`,
 				"`date` or time at which the hold ends, if you hold the money for less time than requested")
 			cli.RequireFlags(cmd, "paid-by")
 			return func(currency string) (err error) {
-				req.Answer = partner.Held
+				req.Act = partner.Held
 				if *until != "" {
 					if req.UntilMs, err = client.ParseUntil(cli.ResolveFutureTime(*until, wallclock.Now())); err != nil {
 						return cli.Usagef("until: %v", err)
@@ -219,10 +197,11 @@ requested the hold.`,
 			req.Language = cli.Tr("en")
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
-			var err error
-			if req.Id, err = findHoldID(cmd.Context(), c, args[0], cmd.Name()); err != nil {
+			hold, err := findHold(cmd.Context(), c, args[0], cmd.Name())
+			if err != nil {
 				return err
 			}
+			req.Id = hold.Id
 			text, err := c.HoldNotice(cmd.Context(), req)
 			if err != nil {
 				return problem.Rename(err, "language", "lang")
@@ -231,43 +210,6 @@ requested the hold.`,
 		})
 	}
 	return cmd
-}
-
-// holdReasonsByAnswer has the values of --reason.
-var holdReasonsByAnswer = map[string][]string{partner.Refused: partner.Refusals, partner.Released: partner.Releases}
-
-// validateHoldReason returns an error if the answer takes a reason, and --reason is not one of its reasons.
-func validateHoldReason(answer, reason string) error {
-	reasons := holdReasonsByAnswer[answer]
-	switch {
-	case reasons == nil, slices.Contains(reasons, reason):
-		return nil
-	case reason == "":
-		return problem.Errorf("reason: is missing; set --reason to one of %s", strings.Join(reasons, ", "))
-	}
-	return problem.Errorf("reason: %q is not known; set --reason to one of %s", reason, strings.Join(reasons, ", "))
-}
-
-// sendHoldAnswer answers a hold. Its errors name flags and commands, where the node names the fields and
-// answers of the API.
-func sendHoldAnswer(ctx context.Context, c *client.Client, hold *apiv1.Hold, req *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
-	reasonErr := validateHoldReason(req.Answer, req.Reason)
-	refusesRequest := req.Answer == partner.Refused && hold.State == partner.Asked // refusing an extension needs no reason
-	releasesMoney := req.Answer == partner.Released && fields.IsHeld(hold)
-	if reasonErr != nil && hold.Received && (refusesRequest || releasesMoney) {
-		return nil, reasonErr
-	}
-	answered, err := c.AnswerHold(ctx, req)
-	endsHold := req.Answer == partner.Released || req.Answer == partner.Returned
-	switch field := problem.FieldOf(err); {
-	case field == "reason" && reasonErr != nil: // only the node knows whether an earlier refusal can still be changed
-		return nil, reasonErr
-	case field == "id" && endsHold && hold.Received && hold.State == partner.Asked && !hold.Withdrawn:
-		return nil, problem.Errorf("id: no money is held yet; answer with risknet hold place or risknet hold refuse")
-	}
-	err = problem.Rename(err, "paid_by", "paid-by")
-	err = problem.Rename(err, "order_amount", "order-amount")
-	return answered, problem.Rename(err, "words", "note")
 }
 
 // addGroupFlag adds --group to a command that acts on holds. A group is a set of holds that were
@@ -292,11 +234,8 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 			return runSingle(cmd, args)
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
-			var group []*apiv1.Hold
-			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Group: *id}, func(h *apiv1.Hold) error {
-				group = append(group, h)
-				return nil
-			}); err != nil {
+			group, err := listHolds(cmd.Context(), c, &apiv1.ListHoldsRequest{Group: *id})
+			if err != nil {
 				return err
 			}
 			if len(group) == 0 {
@@ -316,21 +255,25 @@ func orderCountAndTotalText(holds []*apiv1.Hold) explain.Text {
 // withGroupAnswer adds --group to the command that allows or refuses a hold.
 func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
-		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
+		request := usecase.HoldGroupAnswer{Group: group[0].Group, Act: answer, Note: cmd.Flag("note").Value.String()}
 		if answer == partner.Refused {
-			in.Reason = cmd.Flag("reason").Value.String()
+			request.Reason = cmd.Flag("reason").Value.String()
 		}
-		if err := cmp.Or(validateNote(in.Words), validateHoldReason(answer, in.Reason)); err != nil {
+		answerable := partner.Answerable(group, answer)
+		if len(answerable) > 0 {
+			request.Count = uint32(len(answerable))
+			request.Amount, _ = partner.Sum(answerable)
+		}
+		plan, err := request.Plan(cmd.Context(), c)
+		if err != nil {
 			return err
 		}
-		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
-			in.Count = uint32(len(answerable))
-			in.Amount, _ = partner.Sum(answerable)
+		if plan.NeedsConfirmation {
 			if err := confirmGroupAnswer(cmd, yes, answer, answerable); err != nil {
 				return err
 			}
 		}
-		holds, err := c.AnswerHoldGroup(cmd.Context(), in)
+		holds, err := plan.Apply(cmd.Context())
 		if err != nil {
 			return problem.Rename(err, "words", "note")
 		}
@@ -368,7 +311,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 		}
 		for i, h := range withdrawable {
 			var err error
-			withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw})
+			withdrawable[i], err = actOnHold(cmd, c, usecase.HoldAct{Hold: h, Act: partner.Withdraw})
 			if err != nil {
 				return problem.Errorf("order %s: %w; run the command again for the other orders", cli.OneLine(h.Order), err)
 			}

@@ -15,9 +15,11 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -82,8 +84,8 @@ func (defaults *HoldDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 	if err := form.Read(req, texts); err != nil {
 		return nil, err
 	}
-	if req.Reference != "" && req.Hours != 0 {
-		return nil, cli.Usagef("hours: cannot be used with --reference, because the money is then held until the --until date; omit --hours")
+	if err := usecase.SetHoldHours(req); err != nil {
+		return nil, err
 	}
 	if usesAmountFlags {
 		req.Amount, err = defaults.amount.minorUnits(req.Currency, "amount")
@@ -98,14 +100,6 @@ func validateReference(texts fields.Texts) error {
 		return cli.Usagef("reference: --reference and --until must be used together; specify the document's number and its end date")
 	}
 	texts["until"] = cli.ResolveFutureTime(texts["until"], wallclock.Now())
-	return nil
-}
-
-// validateNote returns a usage error if the note is too long.
-func validateNote(note string) error {
-	if err := fields.ValidNote(note); err != nil {
-		return problem.Usage.Wrap(err)
-	}
 	return nil
 }
 
@@ -178,33 +172,31 @@ holds that have the same risk type. Holds backed by a police or court document a
 }
 
 // requestOneHold sends one request, and waits until the partner has received it.
-func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest) (_ *apiv1.Hold, err error) {
-	if req.Partner, err = findPartner(cmd, c, req.Partner); err != nil {
+func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequest) (*apiv1.Hold, error) {
+	names, err := newPartnerNames(cmd.Context(), c)
+	if err != nil {
 		return nil, err
 	}
-	holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{req})
+	name, err := names.find(req.Partner)
+	if err != nil {
+		return nil, err
+	}
+	req.Partner = cmp.Or(name, req.Partner) // the node explains an unknown name
+	plan, err := usecase.HoldRequest{Order: req}.Plan(cmd.Context(), c)
+	if err != nil {
+		return nil, err
+	}
+	shared.NoteWarnings(cmd, plan.Warnings)
+	hold, warnings, err := plan.Apply(cmd.Context())
 	if err != nil {
 		return nil, problem.Rename(err, "words", "note")
 	}
-	hold := holds[0]
-	if req.Merchant != "" && len(hold.MerchantTokens) == 0 {
-		noteUnrecordedMerchants(cmd, 1)
-	}
-	noteMerchantMismatches(cmd, c, []holdLine{{request: req, coveredBy: hold}})
-	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
+	shared.NoteWarnings(cmd, warnings)
+	if err := awaitDelivery(cmd.Context(), c, []*apiv1.Hold{hold}); err != nil {
 		cli.Note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s",
 			hold.Partner, cli.CauseForNote(err), hold.Id)
 	}
 	return hold, nil
-}
-
-// noteUnrecordedMerchants warns that count holds were stored without the merchant that the user
-// specified.
-func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
-	if count > 0 {
-		cli.Note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release",
-			i18n.Count(count, "hold"))
-	}
 }
 
 // callAndPrintHold sends a request about one hold, and prints the hold that the node returns.
@@ -253,11 +245,11 @@ If you give several holds and one fails, the others are still withdrawn. --group
 hold for which you have requested an extension.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
-				id, err := findHoldID(cmd.Context(), c, idOrOrder, partner.Withdraw)
+				hold, err := findHold(cmd.Context(), c, idOrOrder, partner.Withdraw)
 				if err != nil {
 					return nil, err
 				}
-				return c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: id, Change: "withdraw"})
+				return actOnHold(cmd, c, usecase.HoldAct{Hold: hold, Act: partner.Withdraw})
 			})
 		},
 	}
@@ -287,16 +279,11 @@ institution agrees.`,
 			return cli.Usagef("until: %v", err)
 		}
 		return callAndPrintHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
-			id, err := findHoldID(cmd.Context(), c, args[0], partner.Extend)
+			hold, err := findHold(cmd.Context(), c, args[0], partner.Extend)
 			if err != nil {
 				return nil, err
 			}
-			return c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{
-				Id:        id,
-				Change:    "extend",
-				Reference: texts["reference"],
-				UntilMs:   until,
-			})
+			return actOnHold(cmd, c, usecase.HoldAct{Hold: hold, Act: partner.Extend, Reference: texts["reference"], UntilMs: until})
 		})
 	}
 	return cmd
@@ -378,18 +365,13 @@ func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) er
 	})
 }
 
-// undeliveredHoldsText describes how many requests are undelivered, and why. It returns "" if there are
-// none.
-func undeliveredHoldsText(undelivered []*apiv1.Hold) string {
-	if len(undelivered) == 0 {
-		return ""
-	}
+// undeliveredHoldsText says how many requests are undelivered, and why.
+func undeliveredHoldsText(undelivered []*apiv1.Hold) i18n.Text {
 	reason := holdDelayText(undelivered[len(undelivered)-1])
 	if reason == "" {
 		reason = cli.Tr("%s has not received the request", undelivered[0].Partner)
 	}
-	return cli.Tr(", %s not delivered yet, and your node keeps trying: %s",
-		cli.FormatCount(len(undelivered)), cli.OneLine(reason))
+	return i18n.Textf("%s not delivered yet, and your node keeps trying: %s", cli.FormatCount(len(undelivered)), cli.OneLine(reason))
 }
 
 // addFormFlags adds a flag for each form field whose FlagUsage is set. If names is not empty, it

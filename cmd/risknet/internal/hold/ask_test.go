@@ -32,10 +32,10 @@ func TestMinorUnitsWorkForCurrenciesWithoutKnownDecimals(t *testing.T) {
 	}
 }
 
-// With a police or court reference, the hours column may be empty or 0.
+// With a police or court reference, the hours column may be empty, 0, or the default, which the console's form has.
 func TestHoursCannotBeCombinedWithAReference(t *testing.T) {
 	defaults := &HoldDefaults{riskTypes: &cli.RiskTypeReader{Cmd: newHoldAskCommand()}}
-	for hours, wantOK := range map[string]bool{"": true, "0": true, "24": false} {
+	for hours, wantOK := range map[string]bool{"": true, "0": true, "72": true, "24": false} {
 		req, err := defaults.buildRequest(fields.Texts{"order": "T-1", "partner": "member-2", "amount": "5", "currency": "CNY", "code": "12", "hours": hours, "reference": "No. 7", "until": "2099-03-31"})
 		if (err == nil) != wantOK {
 			t.Errorf("hours %q: got %v, %v", hours, req, err)

@@ -11,18 +11,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/ordertable"
-
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ordertable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
-	"github.com/risknet/risknet/risk"
 )
 
 var holdFileHelp = `With --file, you can request holds for many orders at once. The file is CSV, XLSX or NDJSON, and can
@@ -272,15 +272,15 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	}
 	line.earlierRequests = earlierHolds
 	previous := slices.MaxFunc(earlierHolds, compareActiveThenNewest)
-	field, detail := line.firstDifference(previous)
+	field, request := line.firstDifference(previous)
 	switch {
 	case previous.State == partner.Lapsed, previous.Withdrawn && previous.State != partner.Returned:
 		line.replaced = previous
 	case field == "":
 		line.coveredBy = previous
 	case previous.State == partner.Asked:
-		return problem.Errorf("%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
-			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
+		return problem.Errorf("%s: %s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
+			field, request, previous.Id)
 	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
 		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s",
 			previous.Partner, previous.Order, cli.LocalTime(previous.HeldUntilMs), previous.Id)
@@ -294,37 +294,34 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	return nil
 }
 
-// firstDifference returns the first field in which the line differs from h, and a description of
-// h's value.
-func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, detail i18n.Text) {
+// firstDifference returns the first field in which the line differs from h, and a clause that
+// describes h with that field's value.
+func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, request i18n.Text) {
+	amount := partner.Amount(h.Amount, h.Currency)
 	text, reference := client.MaskRequestText(line.request.Words, line.request.Reference)
-	hours := line.request.Hours
-	if hours == 0 && reference == "" {
-		hours = partner.MaxHoldHours
-	}
 	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // extended with `risknet hold extend`
 	switch {
 	case line.request.Amount != h.Amount || line.request.Currency != h.Currency:
-		return "amount", i18n.Text{}
+		return "amount", i18n.Textf("%s was asked to hold %s of order %s", h.Partner, amount, h.Order)
 	case line.request.Code != h.Code:
-		return "code", i18n.Textf(" because of risk type %d", h.Code)
+		return "code", i18n.Textf("%s was asked to hold %s of order %s because of risk type %d", h.Partner, amount, h.Order, h.Code)
 	case isExtended:
 	case reference != h.Reference && h.Reference == "":
-		return "reference", i18n.Textf(" without a reference")
+		return "reference", i18n.Textf("%s was asked to hold %s of order %s without a reference", h.Partner, amount, h.Order)
 	case reference != h.Reference:
-		return "reference", i18n.Textf("{hold request} with %s", cli.OneLine(h.Reference))
+		return "reference", i18n.Textf("%s was asked to hold %s of order %s with %s", h.Partner, amount, h.Order, cli.OneLine(h.Reference))
 	case line.request.UntilMs != h.WantedUntilMs:
-		return "until", i18n.Textf("{hold request} until %s", cli.LocalTime(h.WantedUntilMs))
-	case hours != h.Hours && reference == "":
-		return "hours", i18n.Textf("{hold request} for %s", i18n.Count(int(h.Hours), "hour"))
+		return "until", i18n.Textf("%s was asked to hold %s of order %s until %s", h.Partner, amount, h.Order, cli.LocalTime(h.WantedUntilMs))
+	case cmp.Or(line.request.Hours, partner.MaxHoldHours) != h.Hours && reference == "":
+		return "hours", i18n.Textf("%s was asked to hold %s of order %s for %s", h.Partner, amount, h.Order, i18n.Count(int(h.Hours), "hour"))
 	}
 	switch {
 	case text == h.Words:
 		return "", i18n.Text{}
 	case h.Words == "":
-		return "note", i18n.Textf(" without a note")
+		return "note", i18n.Textf("%s was asked to hold %s of order %s without a note", h.Partner, amount, h.Order)
 	}
-	return "note", i18n.Textf(" with a different note")
+	return "note", i18n.Textf("%s was asked to hold %s of order %s with a different note", h.Partner, amount, h.Order)
 }
 
 // sendHoldRequests sends the new requests and prints the state of all requests.
@@ -333,7 +330,6 @@ func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) er
 	holds, err := sent.send(cmd, c, lines)
 	noteUnsentFields(cmd, lines)
 	if err == nil {
-		noteMerchantMismatches(cmd, c, lines)
 		err = awaitDelivery(cmd.Context(), c, holds)
 	}
 	text := sent.summary(holds)
@@ -387,13 +383,13 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 		done += len(batch)
 		progress.Update(done)
 	}
-	unrecorded := 0
+	var named []usecase.HoldWithMerchant
 	for i, h := range holds {
-		if h != nil && lines[i].request.Merchant != "" && len(h.MerchantTokens) == 0 {
-			unrecorded++
+		if h != nil {
+			named = append(named, usecase.HoldWithMerchant{Hold: h, Merchant: lines[i].request.Merchant, IsNew: lines[i].coveredBy == nil})
 		}
 	}
-	noteUnrecordedMerchants(cmd, unrecorded)
+	shared.NoteWarnings(cmd, usecase.HoldMerchantWarnings(cmd.Context(), c, named...))
 	return slices.DeleteFunc(holds, func(h *apiv1.Hold) bool { return h == nil }), err
 }
 
@@ -413,21 +409,24 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	undelivered := undeliveredHolds(holds)
 	newlyUndelivered := undeliveredHolds(s.requests)
-	text := cli.Tr("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))
+	counts := i18n.List{i18n.Textf("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))}
 	switch {
 	case s.replacedWithdrawnCount == 1:
-		text += cli.Tr(", 1 of them replacing a withdrawn request")
+		counts = append(counts, i18n.Textf("1 of them replacing a withdrawn request"))
 	case s.replacedWithdrawnCount > 1:
-		text += cli.Tr(", %s of them replacing withdrawn requests", cli.FormatCount(s.replacedWithdrawnCount))
+		counts = append(counts, i18n.Textf("%s of them replacing withdrawn requests", cli.FormatCount(s.replacedWithdrawnCount)))
 	}
 	if s.replacedLapsedCount > 0 {
-		text += cli.Tr(", %s of them repeated because the earlier request went unanswered",
-			cli.FormatCount(s.replacedLapsedCount))
+		counts = append(counts,
+			i18n.Textf("%s of them repeated because the earlier request went unanswered", cli.FormatCount(s.replacedLapsedCount)))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
-		text += cli.Tr(", %s already requested earlier", cli.FormatCount(previousCount))
+		counts = append(counts, i18n.Textf("%s already requested earlier", cli.FormatCount(previousCount)))
 	}
-	return text + undeliveredHoldsText(undelivered)
+	if len(undelivered) > 0 {
+		counts = append(counts, undeliveredHoldsText(undelivered))
+	}
+	return cli.Tr("%s", counts)
 }
 
 // noteUnsentFields reports changed fields that were not sent because the partner had already
@@ -439,36 +438,5 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner,
 				line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
 		}
-	}
-}
-
-// noteMerchantMismatches warns about lines whose order already has an open request with a different
-// merchant. The merchant of a request cannot be changed. A wrong merchant matters, because a
-// successful complaint by that merchant would withdraw the hold.
-func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLine) {
-	tokens := map[string][]*apiv1.AskedToken{}
-	var orders []string
-	for _, l := range lines {
-		merchant := l.request.Merchant
-		if merchant == "" || len(l.coveredBy.GetMerchantTokens()) == 0 || l.coveredBy.EndedAtMs != 0 {
-			continue
-		}
-		if tokens[merchant] == nil {
-			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
-			if err != nil {
-				cli.Note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", cli.CauseForNote(err))
-				return
-			}
-			tokens[merchant] = subject.Tokens
-		}
-		// Tokens are keyed hashes. They are comparable only if they share a key (epoch).
-		recorded := l.coveredBy.MerchantTokens
-		if partner.HaveCommonEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
-			orders = append(orders, l.request.Order)
-		}
-	}
-	if len(orders) > 0 {
-		cli.Note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
-			i18n.Count(len(orders), "hold"), cli.OneLine(orders[0]))
 	}
 }

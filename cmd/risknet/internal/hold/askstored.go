@@ -68,7 +68,7 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSki
 	for _, d := range answers {
 		outcomes = append(outcomes, d.Outcomes...)
 		if p := d.Payment; p.Amount > 0 && order.minor != 0 && (p.Amount != order.minor || p.Currency != order.Currency) {
-			return order, "{hold skip}its checks have different amounts"
+			return order, "%s left out, each because its checks have different amounts"
 		} else if p.Amount > 0 {
 			order = paidOrderJSON{
 				Order:    p.TransactionId,
@@ -91,15 +91,15 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSki
 	order.isApproved = authorization == "approved" || authorization == "" && finding == "confirmed_fraud"
 	switch {
 	case order.minor == 0 || order.Currency == "":
-		return order, "{hold skip}it has no amount"
+		return order, "%s left out, each because it has no amount"
 	case authorization == "declined":
-		return order, "{hold skip}it was declined"
+		return order, "%s left out, each because it was declined"
 	case finding == "charged_back":
-		return order, "{hold skip}it was charged back"
+		return order, "%s left out, each because it was charged back"
 	case finding == "confirmed_good":
-		return order, "{hold skip}it was confirmed as good"
+		return order, "%s left out, each because it was confirmed as good"
 	case !order.isApproved && answers[0].Answer.GetAdvice() == risk.Deny.String():
-		return order, "{hold skip}it was denied"
+		return order, "%s left out, each because it was denied"
 	}
 	return order, ""
 }
@@ -154,20 +154,20 @@ func (o *storedOrdersFlags) findOrders(
 		order, reason := paidOrderOf(decisions)
 		switch number, err := client.OrderNumber(id); {
 		case id == "":
-			leftOut["{hold skip}it has no transaction id"] += len(decisions)
+			leftOut["%s left out, each because it has no transaction id"] += len(decisions)
 		case reason != "":
 			leftOut[reason]++
 		case template.Currency != "" && order.Currency != template.Currency:
-			leftOut["{hold skip}it is in a different currency"]++
+			leftOut["%s left out, each because it is in a different currency"]++
 		case err != nil || fields.ValidHoldRequest(order.request(template, number)) != nil:
-			leftOut["{hold skip}its transaction id is not a valid order number"]++
+			leftOut["%s left out, each because its transaction id is not a valid order number"]++
 		default:
 			order.Order = number
 			orders = append(orders, order)
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
-		cli.Note(cmd, "%s left out, each because %s", i18n.Count(leftOut[reason], "payment"), i18n.Textf(string(reason)))
+		cli.Note(cmd, string(reason), i18n.Count(leftOut[reason], "payment"))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
@@ -311,5 +311,6 @@ func (o *storedOrdersFlags) refuseUnusedFlags(hasOrderOrFile bool) error {
 	return nil
 }
 
-// holdSkipReason says why `hold ask --since` leaves out a payment. It is a key of the catalogue.
+// holdSkipReason says why `hold ask --since` leaves out a payment. It is a format of the catalogue,
+// and takes the number of payments.
 type holdSkipReason string

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -270,15 +271,15 @@ move the money.
 			"  risknet escrow decide 0102/4711 keep --until 2027-03-31 --reason 'the court decides in March'",
 		Args: cobra.MinimumNArgs(2),
 	}
-	in := &apiv1.ChangeEscrowRequest{}
-	cmd.Flags().StringVar(&in.Words, "reason", "",
+	in := usecase.EscrowDecision{}
+	cmd.Flags().StringVar(&in.Reason, "reason", "",
 		"the reason for your decision; phone numbers and similar personal data are masked (required)")
 	until := cmd.Flags().String("until", "", "with \"keep\", the `date` by which you will decide again, at most 90 days from now")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation when the decision applies to all withheld orders")
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		in.Change = args[1]
-		if in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
+		in.Decision = args[1]
+		if in.Decision != escrow.Pay && in.Decision != escrow.Return && in.Decision != escrow.Postpone {
 			return cli.Usagef("decision: must be pay, return or keep")
 		}
 		if in.Orders, err = parseOrderNumbers(args[2:]); err != nil {
@@ -289,16 +290,7 @@ move the money.
 				return cli.Usagef("until: %v", err)
 			}
 		}
-		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			in.Id = v.Id
-			if in.Change != escrow.Postpone && len(in.Orders) == 0 && v.KeptOrders > 0 {
-				if err := confirmEscrowDecision(cmd, *yes, in.Change, int(v.KeptOrders)); err != nil {
-					return err
-				}
-			}
-			v, err := c.ChangeEscrow(cmd.Context(), in)
-			return emitEscrow(cmd, v, err)
-		})
+		return decideEscrow(cmd, args[0], in, *yes)
 	}
 	return cmd
 }
@@ -316,23 +308,12 @@ a lift as an error, or the hub's finding of abuse or its protection, and otherwi
 		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'",
 		Args:    cobra.ExactArgs(1),
 	}
-	in := &apiv1.ChangeEscrowRequest{Change: escrow.End}
-	cmd.Flags().StringVar(&in.Words, "reason", "",
+	in := usecase.EscrowDecision{Decision: escrow.End}
+	cmd.Flags().StringVar(&in.Reason, "reason", "",
 		"why you are ending the escrow; phone numbers and similar personal data are masked (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("reason")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			err := cli.Confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?",
-				i18n.Count(int(v.KeptOrders), "withheld order"))
-			if err != nil {
-				return err
-			}
-			in.Id = v.Id
-			v, err = c.ChangeEscrow(cmd.Context(), in)
-			return emitEscrow(cmd, v, err)
-		})
-	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return decideEscrow(cmd, args[0], in, *yes) }
 	return cmd
 }
 
@@ -358,10 +339,34 @@ ID is the id of the escrow. You need it only if the network has already stopped 
 	}
 }
 
-func confirmEscrowDecision(cmd *cobra.Command, yes bool, decision string, orderCount int) error {
+func decideEscrow(cmd *cobra.Command, idOrMerchant string, request usecase.EscrowDecision, yes bool) error {
+	return withEscrow(cmd, idOrMerchant, func(c *client.Client, v *apiv1.Escrow) error {
+		request.EscrowID = v.Id
+		plan, err := request.Plan(cmd.Context(), c)
+		if err != nil {
+			return err
+		}
+		if plan.NeedsConfirmation && !yes {
+			if err := confirmEscrowDecision(cmd, request.Decision, plan.Withheld.Orders); err != nil {
+				return err
+			}
+			request.Seen = &plan.Withheld // the person may have taken long to answer
+			if plan, err = request.Plan(cmd.Context(), c); err != nil {
+				return err
+			}
+		}
+		v, err = plan.Apply(cmd.Context())
+		return emitEscrow(cmd, v, err)
+	})
+}
+
+func confirmEscrowDecision(cmd *cobra.Command, decision string, orderCount int) error {
 	orders := i18n.Count(orderCount, "withheld order")
-	if decision == escrow.Pay {
-		return cli.Confirm(cmd, yes, "The money for %s will go to the merchant. Continue?", orders)
+	switch decision {
+	case escrow.End:
+		return cli.Confirm(cmd, false, "The money for %s will go to the merchant. End the escrow?", orders)
+	case escrow.Pay:
+		return cli.Confirm(cmd, false, "The money for %s will go to the merchant. Continue?", orders)
 	}
-	return cli.Confirm(cmd, yes, "The money for %s will go to the buyers. Continue?", orders)
+	return cli.Confirm(cmd, false, "The money for %s will go to the buyers. Continue?", orders)
 }

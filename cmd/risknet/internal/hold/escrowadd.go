@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/ordertable"
-
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -17,7 +15,9 @@ import (
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ordertable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -74,35 +74,30 @@ escrow are not changed.
 			return err
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if err := a.VerifyMerchant(cmd.Context(), c, v.Id, args[0]); err != nil {
-				return err
-			}
-			// A long table needs several calls. Dry-run them all before adding anything.
-			out, err := addEscrowOrders(cmd, c, v.Id, orders, a.isDryRun || len(orders) > escrow.MaxOrdersPerCall)
-			if err == nil && out.DryRun && !a.isDryRun {
-				out, err = addEscrowOrders(cmd, c, v.Id, orders, false)
-			}
+			request := usecase.EscrowOrders{EscrowID: v.Id, Orders: orders, FileMerchant: a.Merchant, NamedMerchant: args[0]}
+			plan, err := request.Plan(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, orders) })
+			counts := plan.Expected
+			if !a.isDryRun {
+				if counts, err = plan.Apply(cmd.Context()); err != nil {
+					return err
+				}
+			}
+			out := escrowAddedJSON{Escrow: v.Id, Added: counts.Added, AlreadyInEscrow: counts.Known, DryRun: a.isDryRun}
+			return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, len(orders), plan.Sums) })
 		})
 	}
 	return cmd
 }
 
-// print prints the result. It includes the total amount of the orders in each currency, so that the
-// user notices amounts in the wrong unit.
-func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
-	sums := map[string]int64{}
-	for _, o := range orders {
-		sums[o.Currency] += o.Amount
-	}
+func (out escrowAddedJSON) print(w io.Writer, orderCount int, sums map[string]int64) {
 	var amounts []string
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		amounts = append(amounts, partner.Amount(sums[currency], currency))
 	}
-	count := i18n.Count(len(orders), "order")
+	count := i18n.Count(orderCount, "order")
 	total := strings.Join(amounts, cli.Tr("{amounts} and "))
 	added := cli.FormatCount(int(out.Added))
 	known := cli.FormatCount(int(out.AlreadyInEscrow))
@@ -150,14 +145,4 @@ func (a *EscrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 	cli.NoteSkippedRows(cmd, rows)
 	printNotes(cmd, a.Notes)
 	return orders, err
-}
-
-func addEscrowOrders(
-	cmd *cobra.Command, c *client.Client, id string, orders []*apiv1.NewEscrowOrder, isDryRun bool,
-) (escrowAddedJSON, error) {
-	sums, err := ordertable.AddToEscrow(cmd.Context(), c, id, orders, isDryRun)
-	if err != nil && !isDryRun && sums.Added > 0 {
-		cli.Note(cmd, "added %s before this error; run the command again to add the rest", i18n.Count(int(sums.Added), "order"))
-	}
-	return escrowAddedJSON{Escrow: id, Added: sums.Added, AlreadyInEscrow: sums.Known, DryRun: isDryRun}, err
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -30,25 +31,31 @@ func parseOrderNumbers(texts []string) (numbers []string, err error) {
 	return numbers, nil
 }
 
-// escrowOrderText returns the state of an order in an escrow, with its reason.
+// escrowOrderText returns the state of an order in an escrow, and what a person should know before moving its money.
 func escrowOrderText(o *apiv1.EscrowOrder) string {
-	text := cli.Tr("%s", fields.OrderStates.Text(o.State))
-	if o.Open > 0 && o.Open != o.Amount {
-		text += cli.Tr(", %s open", partner.Amount(o.Open, o.Currency))
-	}
-	if o.Reason != "" && (o.Open > 0 || o.State == escrow.PaidOut) {
-		text += cli.Tr("{escrow order}: %s", fields.OrderReasons.Text(o.Reason))
-		if o.Reference != "" {
-			text += cli.Tr("{escrow order} (%s)", o.Reference)
-		}
-	}
+	clauses := []string{escrowOrderStateText(o)}
 	if o.Hold != "" {
-		text += cli.Tr("; blocked by hold %s", o.Hold)
+		clauses = append(clauses, cli.Tr("blocked by hold %s", o.Hold))
 	}
 	if o.Excess > 0 {
-		text += cli.Tr("; WARNING: %s may have been transferred twice", partner.Amount(o.Excess, o.Currency))
+		clauses = append(clauses, cli.Tr("WARNING: %s may have been transferred twice", partner.Amount(o.Excess, o.Currency)))
 	}
-	return cli.OneLine(text)
+	return cli.OneLine(strings.Join(clauses, cli.Tr("; ")))
+}
+
+func escrowOrderStateText(o *apiv1.EscrowOrder) string {
+	state := i18n.List{fields.OrderStates.Text(o.State)}
+	if o.Open > 0 && o.Open != o.Amount {
+		state = append(state, i18n.Textf("{escrow order}%s open", partner.Amount(o.Open, o.Currency)))
+	}
+	switch reason := fields.OrderReasons.Text(o.Reason); {
+	case o.Reason == "", o.Open == 0 && o.State != escrow.PaidOut:
+		return cli.Tr("%s", state)
+	case o.Reference == "":
+		return cli.Tr("{escrow order}%s: %s", state, reason)
+	default:
+		return cli.Tr("{escrow order}%s: %s (%s)", state, reason, o.Reference)
+	}
 }
 
 func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage string) {

@@ -87,14 +87,14 @@ func holdText(h *apiv1.Hold) string {
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
 		return cli.Tr("request not delivered yet: %s", holdDelayText(h))
 	}
-	text := holdStateText(h)
+	clauses := []string{holdStateText(h)}
 	if next := nextStepText(h); next != "" {
-		text += cli.Tr("; ") + next
+		clauses = append(clauses, next)
 	}
 	if h.Waits != "" {
-		text += cli.Tr("; not delivered yet: %s", holdDelayText(h))
+		clauses = append(clauses, cli.Tr("not delivered yet: %s", holdDelayText(h)))
 	}
-	return text
+	return strings.Join(clauses, cli.Tr("; "))
 }
 
 func holdStateText(h *apiv1.Hold) string {
@@ -208,6 +208,14 @@ func (f *holdFilter) buildRequestWithRetry(ctx context.Context, c *client.Client
 	}
 }
 
+func listHolds(ctx context.Context, c *client.Client, req *apiv1.ListHoldsRequest) (holds []*apiv1.Hold, err error) {
+	err = c.Holds(ctx, req, func(h *apiv1.Hold) error {
+		holds = append(holds, h)
+		return nil
+	})
+	return holds, err
+}
+
 // hasHolds reports whether any hold matches req.
 func hasHolds(ctx context.Context, c *client.Client, req *apiv1.ListHoldsRequest) (found bool, err error) {
 	err = c.Holds(ctx, req, func(*apiv1.Hold) error {
@@ -245,11 +253,8 @@ To see all details, give the id of a hold or an order number.`,
 				}
 				req.Id, req.Order = argFilter.Id, argFilter.Order
 			}
-			var holds []*apiv1.Hold
-			if err := c.Holds(cmd.Context(), req, func(h *apiv1.Hold) error {
-				holds = append(holds, h)
-				return nil
-			}); err != nil {
+			holds, err := listHolds(cmd.Context(), c, req)
+			if err != nil {
 				return problem.Rename(err, "states", "state")
 			}
 			return cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
@@ -426,18 +431,17 @@ func filterHolds(holds []*apiv1.Hold, command string) []*apiv1.Hold {
 	return holds
 }
 
-// findHoldID resolves text, a hold id or an order number, to a hold id. If the order has several
+// findHold returns the hold that text names by its id or order number. If the order has several
 // open holds, the command must apply to exactly one of them. If all its holds have ended,
-// findHoldID returns the newest.
-func findHoldID(ctx context.Context, c *client.Client, text, command string) (string, error) {
+// findHold returns the newest.
+func findHold(ctx context.Context, c *client.Client, text, command string) (*apiv1.Hold, error) {
 	if shared.IsPartnerMessageID(text) { // an order number can look like a hold id
-		exists := false
-		err := c.Holds(ctx, &apiv1.ListHoldsRequest{Id: text}, func(*apiv1.Hold) error {
-			exists = true
-			return nil
-		})
-		if err != nil || exists {
-			return text, err
+		holds, err := listHolds(ctx, c, &apiv1.ListHoldsRequest{Id: text})
+		if err != nil {
+			return nil, err
+		}
+		if len(holds) > 0 {
+			return holds[0], nil
 		}
 	}
 	if number, err := client.OrderNumber(text); err == nil {
@@ -458,17 +462,17 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 		}
 		return nil
 	}); err != nil {
-		return "", err
+		return nil, err
 	}
 	holds = filterHolds(holds, command)
 	switch {
 	case len(holds) == 0 && directionName == direction(true):
-		return "", problem.Errorf("id: %q is not the id or order number of any hold that you have received; see risknet hold list", text)
+		return nil, problem.Errorf("id: %q is not the id or order number of any hold that you have received; see risknet hold list", text)
 	case len(holds) == 0:
-		return "", problem.Errorf("id: %q is not the id or order number of any hold that you have sent; see risknet hold list", text)
+		return nil, problem.Errorf("id: %q is not the id or order number of any hold that you have sent; see risknet hold list", text)
 	case len(holds) > 1:
-		return "", problem.Errorf("id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)",
+		return nil, problem.Errorf("id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)",
 			len(holds), text, text, holds[0].Id, holds[0].Partner)
 	}
-	return holds[0].Id, nil
+	return holds[0], nil
 }

@@ -15,10 +15,11 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -247,12 +248,12 @@ func orderWarningCountText(n uint32) string {
 type partnerNames struct {
 	institutions []string                      // names of the institutions in the network
 	directory    func() *risk.InstitutionCodes // aliases and codes; loaded on first use
-	departures   map[string]string             // "suspended" or "exited", by institution
+	unwarned     []*apiv1.Partner              // those about which warnIfPartnerLeft has not been asked
 }
 
 func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, error) {
 	partners, err := c.Partners(ctx)
-	names := &partnerNames{departures: map[string]string{}, directory: sync.OnceValue(func() *risk.InstitutionCodes {
+	names := &partnerNames{unwarned: partners, directory: sync.OnceValue(func() *risk.InstitutionCodes {
 		directory, err := c.InstitutionCodes(ctx)
 		if err != nil { // fall back to the names in the network
 			return &risk.InstitutionCodes{}
@@ -261,7 +262,6 @@ func newPartnerNames(ctx context.Context, c *client.Client) (*partnerNames, erro
 	})}
 	for _, p := range partners {
 		names.institutions = append(names.institutions, p.Institution)
-		names.departures[p.Institution] = p.Departure
 	}
 	return names, err
 }
@@ -301,11 +301,8 @@ func (n *partnerNames) find(text string) (string, error) {
 // warnIfPartnerLeft warns that a suspended or departed institution may never answer. It warns only
 // once per institution.
 func (n *partnerNames) warnIfPartnerLeft(cmd *cobra.Command, institution string) {
-	if stage := n.departures[institution]; stage != "" {
-		text := explain.DepartureWarning(cli.OneLine(institution), stage)
-		cli.Note(cmd, "warning: %s", text)
-		delete(n.departures, institution)
-	}
+	shared.NoteWarnings(cmd, usecase.HoldPartnerWarnings(n.unwarned, institution))
+	n.unwarned = slices.DeleteFunc(n.unwarned, func(p *apiv1.Partner) bool { return p.Institution == institution })
 }
 
 // unknownError returns the error for a name that matches no institution.

@@ -41,21 +41,21 @@ func warningStateText(w *apiv1.OrderWarning) string {
 	return state
 }
 
-// warningEndText says when the warning was settled or, if it went unanswered, when the deadline
+// warningEndText has the state, and says when the warning was settled or, if it went unanswered, when the deadline
 // passed.
 func warningEndText(w *apiv1.OrderWarning) string {
 	switch {
 	case w.EndedAtMs == 0:
-		return ""
+		return warningStateText(w)
 	case w.State == partner.Confirmed || w.State == partner.NotConfirmed:
-		return cli.Tr(", settled at %s", localTimeIfSet(w.EndedAtMs))
+		return cli.Tr("%s, settled at %s", warningStateText(w), localTimeIfSet(w.EndedAtMs))
 	}
-	return cli.Tr(", the deadline to answer was %s", localTimeIfSet(w.EndedAtMs))
+	return cli.Tr("%s, the deadline to answer was %s", warningStateText(w), localTimeIfSet(w.EndedAtMs))
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
-	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, cli.WarningDirections.Translate(direction(w.Received)),
-		w.Partner, warningStateText(w), warningEndText(w))
+	fmt.Fprintf(out, "%s  %s %s  %s\n", w.Id, cli.WarningDirections.Translate(direction(w.Received)),
+		w.Partner, warningEndText(w))
 	cli.Printf(out, "  orders %s\n  why: %s\n", cli.OneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
 	if w.AnswerWords != "" {
 		cli.Printf(out, "  answer: %s\n", cli.OneLine(w.AnswerWords))
@@ -269,8 +269,8 @@ use --not-confirmed instead.`,
 		if *notConfirmed == (req.Result != 0) {
 			return cli.Usagef("result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
 		}
-		if err := validateNote(req.Words); err != nil {
-			return err
+		if err := fields.ValidNote(req.Words); err != nil {
+			return problem.Usage.Wrap(err)
 		}
 		req.Answer = partner.Confirmed
 		if *notConfirmed {
