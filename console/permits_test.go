@@ -60,6 +60,7 @@ func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantTexts(t, web.get(200, page), "(code 0102) can still use these products", ": app")
+	wantTexts(t, web.get(400, page+"&comment=Member-1+has+lost+its+licence"), "every member can read it")
 	node.permits.Permits = nil
 	if page := web.get(200, page); strings.Contains(page, "Products page") {
 		t.Errorf("page warns about products although none is granted: %s", page)

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"crypto/ed25519"
 	"fmt"
 	"html"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/joining"
 	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/risk"
 )
 
 // workday has the consoles of an acquirer and of the hub, on real nodes.
@@ -252,7 +254,9 @@ func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
 	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", source, "after", after, "may_stop", "200"), "up to 100")
 	page = web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "may_stop", "2.5")
 	wantTexts(t, page, "2.5%")
-	web.confirm(200, page)
+	after = textBetween(t, web.confirm(200, page), `name="after" value="`, `"`)
+	wantTexts(t, web.postFile(200, "own-rules", "", nil, "after", after, "shadow", "own/large-app"), "2.5%", "public_reason")
+	wantTexts(t, web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "may_stop", "３％"), "3%")
 	wantTexts(t, web.post(400, "rules/new", largeAppRule...), "The rule cannot run")
 	mistyped := strings.Replace(source, "payment.amount", "payment.amuont", 1)
 	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", mistyped, "do", "try"), `id="line-6" class="bad"`)
@@ -264,6 +268,8 @@ func TestARuleSetComesIntoForceInStages(t *testing.T) {
 	source, after := hub.tryNewRule()
 	page := hub.postFile(200, "rules/edit", "", nil, "source", source, "after", after, "do", "publish")
 	wantTexts(t, page, `name="stage" value="shadow"`)
+	seenBeforeRollout := textBetween(t, page, `name="active" value="`, `"`)
+	wantTexts(t, hub.get(400, "rules/change?do=activate&version=2&stage=some&institution=member-1&institution=membr-2"), "no node belongs to membr-2")
 	for i, step := range []struct {
 		fields          []string
 		atMember, atHub bool
@@ -276,6 +282,9 @@ func TestARuleSetComesIntoForceInStages(t *testing.T) {
 		form := append([]string{"do", "activate", "version", "2"}, step.fields...)
 		if page := hub.post(200, "rules/change", form...); strings.Contains(page, `name="read"`) {
 			hub.post(200, "rules/change", append(form, "read", shownValuesHash(t, page))...)
+		}
+		if i == 0 {
+			wantTexts(t, hub.post(400, "rules/change", "do", "activate", "version", "2", "active", seenBeforeRollout), "has changed since you opened")
 		}
 		await.Condition(t, fmt.Sprint("the stage ", step.fields), func() bool {
 			isStopped := func(web *webClient) bool {
@@ -326,6 +335,43 @@ func TestARequestIsReadAndApproved(t *testing.T) {
 	wantTexts(t, page, string(answer.Fingerprint()))
 	_, err = applicant.Open(answer)
 	must(err)
+
+	t.Run("the sandbox lists the test identifiers", day.testMoveToSandbox)
+}
+
+func (day *workday) testMoveToSandbox(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	hub, err := day.Client("hub", "")
+	must(err)
+	defer hub.Close()
+	author, err := hub.Author(t.Context())
+	must(err)
+	public, private, err := ed25519.GenerateKey(nil)
+	must(err)
+	key := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(public)}
+	admission := client.Admission{Name: "firm", Role: risk.RoleMember, Keys: []risk.PublicKey{key}}
+	application, err := client.Draft(author, admission)
+	must(err)
+	must(application.Cosign(private, admission))
+	_, err = application.Send(t.Context(), author)
+	must(err)
+	move := "institutions/" + application.Reporter + "/move"
+	for _, stage := range []string{"vetted", "sandbox"} {
+		day.hub.post(200, move, "to", stage, "read", shownValuesHash(t, day.hub.get(200, move+"?to="+stage)))
+	}
+	listings := 0
+	must(hub.Export(t.Context(), false, func(*apiv1.Listing) error {
+		listings++
+		return nil
+	}))
+	if listings == 0 {
+		t.Error("nothing is listed")
+	}
 }
 
 func TestPagesOfRangesAndDomainsKnowTheirAdvice(t *testing.T) {

@@ -1,19 +1,18 @@
 package institutions
 
 import (
-	"fmt"
 	"net/url"
 	"os"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -92,17 +91,14 @@ func (h *Handlers) showInstitution(pc *web.Page, formErr error) error {
 			to == stage+1 && to <= risk.StageLive,
 		})
 	}
-	if page.NeedsTest {
-		if _, err := os.Stat(h.conformanceReportPath(reporter)); err == nil {
-			page.ReportPath = h.conformanceReportPath(reporter)
-			if _, err := h.conformanceProof(pc, reporter); err != nil {
-				page.ReportProblem = pc.ErrorText(err)
-			}
+	candidate := h.candidate(reporter)
+	if _, err := os.Stat(candidate.ReportPath()); err == nil && page.NeedsTest {
+		page.ReportPath = candidate.ReportPath()
+		if _, err := candidate.Proof(pc.Context(), h.Node); err != nil {
+			page.ReportProblem = pc.ErrorText(err)
 		}
 	}
-	if id, err := risk.ParseID(reporter); err == nil {
-		page.WeeklyChart, page.IsChartComplete = h.reportsByWeek(pc, id)
-	}
+	page.WeeklyChart, page.IsChartComplete = h.reportsByWeek(pc, candidate.Reporter)
 	return pc.Render(web.StatusOf(formErr), "institution.html", "Institution", "institutions/"+reporter, page)
 }
 
@@ -117,111 +113,54 @@ func (h *Handlers) precisionText(pc *web.Page, institution *apiv1.Institution) (
 		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
-// findOpening returns an institution's opening: the line of openings.txt that links its
-// pseudonymous reporter id to its name.
-func (h *Handlers) findOpening(pc *web.Page, reporter string) (client.NamedCommitmentOpening, error) {
-	openings, err := client.LoadOpenings(h.InstitutionNamesPath)
-	if err != nil {
-		return client.NamedCommitmentOpening{}, err
-	}
-	index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool {
-		return o.Reporter.String() == reporter
-	})
-	if index < 0 {
-		return client.NamedCommitmentOpening{}, web.Errorf("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in")
-	}
-	return openings[index], nil
+// candidate returns the institution with this reporting id. No institution has a malformed one.
+func (h *Handlers) candidate(reporter string) usecase.AdmissionCandidate {
+	id, _ := risk.ParseID(reporter)
+	return usecase.AdmissionCandidate{Reporter: id, NamesFile: h.InstitutionNamesPath}
 }
 
-// findInstitutionNode returns the institution's first node.
-func (h *Handlers) findInstitutionNode(pc *web.Page, reporter string) (*apiv1.Node, error) {
-	opening, err := h.findOpening(pc, reporter)
-	if err != nil {
-		return nil, err
-	}
-	network, err := h.Node.Network(pc.Context())
-	if err != nil {
-		return nil, err
-	}
-	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Institution == opening.Name })
-	if index < 0 {
-		return nil, web.Errorf("node: %s has no node in the network yet; ask an operator to invite one (risknet node invite)", opening.Name)
-	}
-	// Verifies that the node belongs to the institution.
-	return h.Node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name)
-}
-
-// commonLedgerHead returns the latest ledger size and root hash on which the institution's node and
-// the hub agree.
-func (h *Handlers) commonLedgerHead(pc *web.Page, reporter string) (risk.Head, error) {
-	node, err := h.findInstitutionNode(pc, reporter)
-	if err != nil {
-		return risk.Head{}, err
-	}
-	record, err := client.NodeRecord(node)
-	if err != nil {
-		return risk.Head{}, err
-	}
-	profile := h.Node.Profile()
-	config, err := profile.TLS()
-	if err != nil {
-		return risk.Head{}, err
-	}
-	log, err := audit.OpenLog(profile.HTTP, profile.LogKey, config)
-	if err != nil {
-		return risk.Head{}, err
-	}
-	defer log.Close()
-	return audit.SameRoot(pc.Context(), log, audit.Network{TLS: config}, record)
-}
-
-// buildStageCommand builds the command that moves an institution to the requested stage, including
-// any proofs that the stage requires.
+// buildStageCommand builds the command that moves an institution to the requested stage.
 func (h *Handlers) buildStageCommand(pc *web.Page, values url.Values) (*signing.Command, error) {
 	reporter, err := risk.ParseID(pc.PathValue("reporter"))
 	if err != nil {
 		return nil, web.ErrPageNotFound
 	}
-	params := &risk.ChangeStage{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}
-	if params.To, err = risk.ParseStage(values.Get("to")); err != nil {
+	comment := strings.TrimSpace(values.Get("comment"))
+	request := usecase.MoveInstitution{Institution: h.candidate(reporter.String()), Comment: comment, Prepares: true}
+	if request.To, err = risk.ParseStage(values.Get("to")); err != nil {
 		return nil, web.ErrPageNotFound
+	}
+	institution, err := h.Node.FindInstitution(pc.Context(), reporter.String())
+	if err != nil {
+		return nil, err
 	}
 	institutionURL := "institutions/" + reporter.String()
 	cmd := &signing.Command{
 		Title:          "Move an institution",
 		FormURL:        institutionURL + "/move",
 		ResultURL:      institutionURL,
-		Params:         params,
-		NeedsQuorum:    params.To.NeedsThreshold() || values.Get("quorate") != "",
-		HiddenFields:   []web.Field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
-		EditableFields: []web.Field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}},
+		HiddenFields:   []web.Field{{Name: "to", Value: request.To.String()}, {Name: "comment", Value: comment}},
+		EditableFields: []web.Field{{Name: "comment", Label: "Comment for the ledger", Value: comment}},
 	}
-	institution, err := h.Node.FindInstitution(pc.Context(), reporter.String())
+	if request.To == risk.StageSigned && institution.Stage == risk.StageShadow.String() {
+		request.Purposes = values["purposes"]
+		if len(request.Purposes) == 0 && !values.Has("comment") { // the form has not been submitted yet
+			request.Purposes = []string{"transaction_screening"}
+		}
+		addPurposeFields(cmd, request.Purposes)
+	}
+	plan, err := request.Plan(pc.Context(), h.Node)
+	if problem.KindOf(err) == problem.Usage { // the person can correct the form
+		cmd.Err = err
+		return cmd, nil
+	}
 	if err != nil {
 		return nil, err
 	}
-	// Ending a suspension restores the previous stage and needs no new proof.
-	if institution.Stage == risk.StageSuspended.String() && params.To != risk.StageExited {
-		cmd.NeedsQuorum = true
-		return cmd, nil
-	}
-	switch params.To {
-	case risk.StageSuspended:
+	cmd.Params, cmd.Apply = plan.Params, plan.Apply
+	cmd.NeedsQuorum = plan.NeedsQuorum || values.Get("quorate") != ""
+	if request.To == risk.StageSuspended {
 		cmd.ExtraWarnings, err = h.warnAboutRemainingPermits(pc, reporter.String())
-	case risk.StageShadow:
-		params.Proof, err = h.conformanceProof(pc, reporter.String())
-	case risk.StageSigned:
-		purposes := values["purposes"]
-		if len(purposes) == 0 {
-			purposes = []string{"transaction_screening"}
-		}
-		if params.Purposes, err = client.ParsePurposes(purposes); err != nil {
-			return nil, fmt.Errorf("purposes: %w", err)
-		}
-		addPurposeFields(cmd, purposes)
-		var head risk.Head
-		head, err = h.commonLedgerHead(pc, reporter.String())
-		params.Size, params.Root = head.Size, head.Root
 	}
 	return cmd, err
 }

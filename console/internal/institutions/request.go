@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -79,23 +80,18 @@ func describeRequest(pc *web.Page, r *joining.Request) *web.Plan {
 	return plan
 }
 
-func (h *Handlers) review(pc *web.Page, request *joining.Request) (approval *joining.Approval, vetted string, err error) {
+func (h *Handlers) planApproval(pc *web.Page, request *joining.Request) (*usecase.ApprovalPlan, error) {
 	node, err := h.Client()
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
-	suffrage := risk.NonVoter
-	if pc.PostForm.Get("voter") == "yes" {
-		suffrage = risk.Voter
+	approval := usecase.ApproveAdmission{
+		Request:   request,
+		NamesFile: h.InstitutionNamesPath,
+		Vetted:    pc.PostForm.Get("vetted"),
+		IsVoter:   pc.PostForm.Get("voter") == "yes",
 	}
-	if approval, err = joining.Review(pc.Context(), node, h.InstitutionNamesPath, request, suffrage); err != nil {
-		return nil, "", err
-	}
-	vetted = cmp.Or(strings.Join(strings.Fields(pc.PostForm.Get("vetted")), " "), approval.EarlierVetting())
-	if request.Kind == joining.NewInstitution && vetted == "" {
-		return nil, "", web.Errorf("vetted: is missing; a new institution gets the token key and every listing, so say how it was vetted")
-	}
-	return approval, vetted, nil
+	return approval.Plan(pc.Context(), node)
 }
 
 func (h *Handlers) previewRequest(pc *web.Page) error {
@@ -107,11 +103,11 @@ func (h *Handlers) previewRequest(pc *web.Page) error {
 	if len(request.Certificates) == 0 {
 		return renderRequest(pc, requestView{Unsigned: plan, HasNode: request.Kind.HasNode()}, nil)
 	}
-	approval, vetted, err := h.review(pc, request)
+	approval, err := h.planApproval(pc, request)
 	if err != nil {
 		return err
 	}
-	plan.Add(pc.Translate("How a new institution was vetted"), vetted)
+	plan.Add(pc.Translate("How a new institution was vetted"), approval.Vetted)
 	if node := approval.Node; node != nil {
 		line := pc.Translate("The node %s gets the token key and every listing, but no vote.", node.Name)
 		if node.Suffrage == risk.Voter {
@@ -133,7 +129,7 @@ func (h *Handlers) approveRequest(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	approval, vetted, err := h.review(pc, request)
+	approval, err := h.planApproval(pc, request)
 	if err != nil {
 		return err
 	}
@@ -145,7 +141,7 @@ func (h *Handlers) approveRequest(pc *web.Page) error {
 	for _, certificate := range request.Certificates {
 		answered.CopyErr = cmp.Or(answered.CopyErr, joining.SaveIssued(h.Node.Profile().CA, certificate))
 	}
-	if answered.Answer, err = approval.Answer(pc.Context(), author, vetted); err != nil {
+	if answered.Answer, err = approval.Apply(pc.Context(), author); err != nil {
 		return err
 	}
 	number := h.Tasks.Start(func(context.Context, *web.Task) (any, error) { return answered, nil })

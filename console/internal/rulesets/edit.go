@@ -3,7 +3,6 @@ package rulesets
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -168,12 +167,12 @@ func (h *Handlers) publishSource(pc *web.Page, source []byte) (uint32, error) {
 	}
 	// Publishing masks personal numbers in comments, which changes the text's hash. Store the
 	// trial's summary under the new hash too.
-	if summary, ok := h.signing.TrialSummaries.Load(sha256.Sum256(source)); ok {
+	if summary := h.signing.LastTrial(source); summary != nil {
 		published, err := h.Node.RuleSource(pc.Context(), version)
 		if err != nil {
 			return version, err
 		}
-		h.signing.RememberTrial(published, summary.(string))
+		h.signing.RememberTrial(published, *summary)
 	}
 	return version, nil
 }

@@ -1,14 +1,15 @@
 package rulesets
 
 import (
-	"bytes"
 	"cmp"
+	"context"
+	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -21,16 +22,27 @@ type ownView struct {
 	MayStop   string // as it was typed
 	IsEditing bool
 	Braked    []string
+	Notices   []string // about the last change
 	Error     *web.ErrorView
+}
+
+// ownRulesReader returns the node, unless it has no own rules.
+func (h *Handlers) ownRulesReader() explain.OwnRulesReader {
+	if node, ok := h.Node.(explain.OwnRulesReader); ok {
+		return node
+	}
+	return withoutOwnRules{}
+}
+
+type withoutOwnRules struct{}
+
+func (withoutOwnRules) OwnRules(context.Context, string) (*apiv1.OwnRulesStatus, error) {
+	return &apiv1.OwnRulesStatus{}, nil
 }
 
 // ownRules returns the set with this name, or the one in force.
 func (h *Handlers) ownRules(pc *web.Page, set string) (*apiv1.OwnRulesStatus, error) {
-	node, ok := h.Node.(explain.OwnRulesReader)
-	if !ok {
-		return &apiv1.OwnRulesStatus{}, nil
-	}
-	return node.OwnRules(pc.Context(), set)
+	return h.ownRulesReader().OwnRules(pc.Context(), set)
 }
 
 func (h *Handlers) ownRulesPage(pc *web.Page) error { return h.showOwnRules(pc, nil) }
@@ -57,6 +69,10 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 		page.IsCounting = page.IsCounting && !page.IsEditing // a reload would lose the text
 	}
 	page.filter(pc)
+	if warnings := h.ownWarnings.Load(); warnings != nil && !page.IsCounting { // a counting page reloads itself
+		page.Notices = pc.WarningLines(*warnings)
+		h.ownWarnings.CompareAndSwap(warnings, nil)
+	}
 	for _, rule := range status.Brake.GetRules() {
 		if rule.BrakedAtMs != 0 {
 			page.Braked = append(page.Braked, rule.Rule)
@@ -65,65 +81,63 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 	return pc.Render(web.StatusOf(formErr), "own.html", "Our own rules", "", page)
 }
 
-func submittedOwnChange(pc *web.Page) (call *apiv1.OwnRulesCall, err error) {
-	call = &apiv1.OwnRulesCall{After: pc.PostForm.Get("after")}
-	switch set, brake := pc.PostForm.Get("set"), pc.PostForm.Get("brake"); {
-	case set != "":
-		call.Change = &apiv1.OwnRulesCall_RollBackTo{RollBackTo: set}
-	case brake == "on" || brake == "off":
-		call.Change = &apiv1.OwnRulesCall_BrakeOff{BrakeOff: brake == "off"}
-	default:
-		call.Change = &apiv1.OwnRulesCall_Source{Source: submittedSource(pc)}
-		if limit := strings.TrimSpace(pc.PostForm.Get("may_stop")); limit != "" {
-			call.MayStop, err = parseStopLimit(limit)
+func (h *Handlers) planOwnChange(pc *web.Page) (plan *usecase.OwnRulesPlan, err error) {
+	form := pc.PostForm
+	request := usecase.ChangeOwnRules{After: form.Get("after"), Set: form.Get("set"), Source: submittedSource(pc), Now: pc.Now()}
+	switch {
+	case request.Set != "":
+		request.Action = usecase.OwnRulesRollBack
+	case form.Get("brake") == "on":
+		request.Action = usecase.OwnRulesBrakeOn
+	case form.Get("brake") == "off":
+		request.Action = usecase.OwnRulesBrakeOff
+	case form.Get("on") != "":
+		request.Action, request.Rule, request.Mode = usecase.OwnRulesSwitch, form.Get("on"), rules.On
+	case form.Get("shadow") != "":
+		request.Action, request.Rule, request.Mode = usecase.OwnRulesSwitch, form.Get("shadow"), rules.Shadow
+	}
+	if limit := strings.TrimSpace(form.Get("may_stop")); limit != "" {
+		if request.StopLimitPPM, err = parseStopLimit(limit); err != nil {
+			return nil, err
 		}
 	}
-	return call, err
+	return request.Plan(pc.Context(), h.ownRulesReader())
 }
 
 func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
-	call, err := submittedOwnChange(pc)
+	change, err := h.planOwnChange(pc)
 	if err != nil {
 		return nil, err
 	}
-	status, err := h.ownRules(pc, "")
-	if err != nil {
-		return nil, err
+	if change.NoEffect != nil {
+		return nil, change.NoEffect
 	}
-	if call.After != status.InForce().Id {
-		return nil, web.Errorf("rules: another own rule set came into force meanwhile; open the page anew, and propose your change again")
-	}
-	plan, source := &web.Plan{}, call.GetSource()
-	switch change := call.Change.(type) {
+	plan := &web.Plan{Source: string(change.Source), Lines: pc.FormatAll(change.Changes)}
+	switch call := change.Call.Change.(type) {
 	case *apiv1.OwnRulesCall_BrakeOff:
 		plan.Fields = []string{"after", "brake"}
 		plan.Lines = []string{pc.Translate("The brake reverts own rules that stop too many payments.")}
-		if change.BrakeOff {
+		if call.BrakeOff {
 			plan.Lines = []string{pc.Translate("All own rules apply, however many payments they stop.")}
 		}
 		return plan, nil
 	case *apiv1.OwnRulesCall_RollBackTo:
-		earlier, err := h.ownRules(pc, change.RollBackTo)
-		if err != nil {
-			return nil, err
-		}
-		plan.Fields, source = []string{"after", "set"}, earlier.Source
-		plan.Add(pc.Translate("Rule set"), change.RollBackTo)
+		plan.Fields = []string{"after", "set"}
+		plan.Add(pc.Translate("Rule set"), call.RollBackTo)
 	default:
-		if err := planNewOwnSet(pc, plan, source); err != nil {
-			return nil, err
-		}
+		set := rules.OwnSetID(change.Program.Hash())
+		pc.PostForm.Set("new_set", set) // for the trail
+		plan.Fields, plan.Upload = []string{"new_set"}, pc.WholeForm()
+		plan.Add(pc.Translate("Rule set"), set)
 	}
-	if call.MayStop != 0 {
-		plan.Add(pc.Translate("Further payments that it may stop, in percent"), explain.FormatMillionths(call.MayStop))
+	if limit := change.Call.MayStop; limit != 0 {
+		plan.Add(pc.Translate("Further payments that it may stop, in percent"), explain.FormatMillionths(limit))
 	}
-	isNewLimit := call.MayStop != 0 && call.MayStop != cmp.Or(status.InForce().MayStop, risk.DefaultStopLimit)
-	if bytes.Equal(source, status.Source) && !isNewLimit {
-		return nil, web.Errorf("rules: this set is in force already; change it first")
+	for _, warning := range change.RuleWarnings() {
+		plan.Lines = append(plan.Lines, pc.Translate("Warning about line %d: %s", warning.Line, warning))
 	}
-	plan.Lines = append(pc.FormatAll(explain.OwnSetChanges(status.Source, source)), plan.Lines...)
-	plan.Lines = append(plan.Lines, describeOwnModes(pc, source)...)
-	plan.Source = string(source)
+	change.AddTrial(h.signing.LastTrial(change.Source))
+	plan.Lines = slices.Concat(plan.Lines, pc.WarningLines(change.Warnings), describeOwnModes(pc, change.Source))
 	return plan, nil
 }
 
@@ -140,24 +154,9 @@ func describeOwnModes(pc *web.Page, source []byte) []string {
 	}
 	lines := []string{pc.Translate("Own rules that will act on payments: %d.", len(program.Rules())-len(inShadow))}
 	if len(inShadow) > 0 {
-		lines = append(lines, pc.Translate("in shadow mode, without effect")+pc.Translate(": ")+pc.JoinWords(inShadow...))
+		lines = append(lines, pc.Translate("in shadow mode, without effect: %s", pc.JoinWords(inShadow...)))
 	}
 	return lines
-}
-
-func planNewOwnSet(pc *web.Page, plan *web.Plan, source []byte) error {
-	program, err := rules.CompileOwn(source)
-	if err != nil {
-		return err
-	}
-	set := rules.OwnSetID(program.Hash())
-	pc.PostForm.Set("new_set", set) // for the trail
-	plan.Fields, plan.Upload = []string{"new_set"}, pc.WholeForm()
-	plan.Add(pc.Translate("Rule set"), set)
-	for _, warning := range program.Warnings() {
-		plan.Lines = append(plan.Lines, pc.Translate("Warning about line %d: %s", warning.Line, warning))
-	}
-	return nil
 }
 
 // previewOwnRules shows the editor, a trial of the rules, or their changes.
@@ -175,9 +174,6 @@ func (h *Handlers) previewOwnRules(pc *web.Page) error {
 			Source: string(source), IsOwn: true, After: pc.PostForm.Get("after"), MayStop: pc.PostForm.Get("may_stop"),
 		})
 	}
-	if err := h.switchOwnRule(pc, source); err != nil {
-		return err
-	}
 	plan, err := h.planOwnRules(pc)
 	if err != nil {
 		return err
@@ -188,38 +184,19 @@ func (h *Handlers) previewOwnRules(pc *web.Page) error {
 	})
 }
 
-// switchOwnRule turns a form that names a rule in the field "on" or "shadow" into the text with that mode.
-func (h *Handlers) switchOwnRule(pc *web.Page, source []byte) error {
-	id, mode := pc.PostForm.Get("on"), rules.On
-	if id == "" {
-		id, mode = pc.PostForm.Get("shadow"), rules.Shadow
-	}
-	if id == "" {
-		return nil
-	}
-	if len(source) == 0 {
-		status, err := h.ownRules(pc, "")
-		if err != nil {
-			return err
-		}
-		source = status.Source
-	}
-	changed, err := rules.SetOwnRuleMode(source, id, mode)
-	pc.PostForm.Set("source", string(changed))
-	return err
-}
-
 func (h *Handlers) changeOwnRules(pc *web.Page) error {
 	node, err := h.Client()
 	if err != nil {
 		return err
 	}
-	call, err := submittedOwnChange(pc)
+	plan, err := h.planOwnChange(pc)
 	if err != nil {
 		return err
 	}
-	if _, err := node.ChangeOwnRules(pc.Context(), call); err != nil {
+	_, warnings, err := plan.Apply(pc.Context(), node)
+	if err != nil {
 		return err
 	}
+	h.ownWarnings.Store(&warnings)
 	return pc.Redirect("own-rules")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,8 +20,9 @@ type Handlers struct {
 	*web.Session
 	signing *signing.Handlers
 
-	hits       sync.Map // maps a set and a period to its *web.BackgroundValue[countedHits]
-	memberHits atomic.Pointer[memberHits]
+	hits        sync.Map // maps a set and a period to its *web.BackgroundValue[countedHits]
+	memberHits  atomic.Pointer[memberHits]
+	ownWarnings atomic.Pointer[usecase.Warnings] // of the last change of the own rules, until a page shows them
 }
 
 // New returns the handlers of one session.

@@ -3,108 +3,96 @@ package rulesets
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
-// minProtocolForStages is the first protocol that can run a rule set in shadow.
-const minProtocolForStages = 8
-
-// chosenStage offers the next stage if the user has chosen none. A form without a stage activates at once.
-func chosenStage(pc *web.Page, values url.Values, version uint32, sets *apiv1.RuleSetsResponse) string {
+// chosenStage offers the next stage if the user has chosen none.
+func chosenStage(values url.Values, version uint32, staged *apiv1.StagedRules) (risk.RulesStage, error) {
 	switch {
 	case values.Has("stage"):
-		return values.Get("stage")
-	case pc.Method == http.MethodPost:
-		return risk.RulesEverywhere.String()
-	case sets.Staged.GetVersion() != version:
-		return risk.RulesInShadow.String()
-	case sets.Staged.Stage == risk.RulesInShadow.String():
-		return risk.RulesAtSomeInstitutions.String()
-	}
-	return risk.RulesEverywhere.String()
-}
-
-// prepareStage turns the activation in cmd into the chosen stage of a rollout.
-func (h *Handlers) prepareStage(pc *web.Page, cmd *signing.Command, values url.Values, version uint32, sets *apiv1.RuleSetsResponse) error {
-	stage := chosenStage(pc, values, version, sets)
-	cmd.HiddenFields = append(cmd.HiddenFields, web.Field{Name: "stage", Value: stage})
-	for _, step := range []web.Option{
-		{Value: risk.RulesInShadow.String(), Text: pc.Translate("1. In shadow, without effect")},
-		{Value: risk.RulesAtSomeInstitutions.String(), Text: pc.Translate("2. At some institutions")},
-		{Value: risk.RulesEverywhere.String(), Text: pc.Translate("3. Everywhere")},
-	} {
-		link := fmt.Sprintf("rules/change?do=activate&version=%d&stage=%s", version, step.Value)
-		cmd.Steps = append(cmd.Steps, web.ViewLink{Title: step.Text, URL: link, IsSelected: step.Value == stage})
-	}
-	if other := sets.Staged.GetVersion(); other != 0 && other != version {
-		cmd.ExtraWarnings = append(cmd.ExtraWarnings, strings.TrimSpace(pc.Translate(" This ends the rollout of rule set %d.", other)))
-	}
-	params := &risk.SetRulesStage{Version: version}
-	switch stage {
-	case risk.RulesNotStaged.String():
-		params.Stage = risk.RulesNotStaged
-		cmd.Params, cmd.NeedsQuorum, cmd.Steps = params, false, nil
-	case risk.RulesInShadow.String():
-		params.Stage = risk.RulesInShadow
-		cmd.Params, cmd.NeedsQuorum = params, false
-	case risk.RulesAtSomeInstitutions.String():
-		params.Stage = risk.RulesAtSomeInstitutions
-		cmd.Params = params
-		addStopLimit(cmd, values, params, sets.Staged)
-		return h.addInstitutions(pc, cmd, values, params)
-	case risk.RulesEverywhere.String():
-		params.Stage = risk.RulesEverywhere
-		if values.Has("stage") || pc.Method == http.MethodGet {
-			cmd.Params = params
-			addStopLimit(cmd, values, params, sets.Staged)
+		for stage := range risk.RulesEverywhere + 1 {
+			if strings.EqualFold(values.Get("stage"), stage.String()) {
+				return stage, nil
+			}
 		}
-	default:
-		return web.ErrPageNotFound
+		return 0, web.ErrPageNotFound
+	case staged.GetVersion() != version:
+		return risk.RulesInShadow, nil
+	case staged.Stage == risk.RulesInShadow.String():
+		return risk.RulesAtSomeInstitutions, nil
 	}
-	return nil
+	return risk.RulesEverywhere, nil
 }
 
-const millionthsPerPercent = 10_000
+// planStage plans a stage of a rollout, and gives cmd the fields of that stage.
+func (h *Handlers) planStage(
+	pc *web.Page, cmd *signing.Command, values url.Values, version uint32, staged *apiv1.StagedRules,
+) (*usecase.RulesPlan, error) {
+	stage, err := chosenStage(values, version, staged)
+	if err != nil {
+		return nil, err
+	}
+	request := usecase.StageRules{Version: version, Stage: stage}
+	cmd.HiddenFields = append(cmd.HiddenFields, web.Field{Name: "stage", Value: stage.String()})
+	if stage != risk.RulesNotStaged {
+		cmd.Steps = stageSteps(pc, version, stage)
+	}
+	if stage >= risk.RulesAtSomeInstitutions {
+		field := stopLimitField(values, version, staged)
+		addEditable(cmd, field)
+		request.StopLimitPPM, cmd.Err = parseStopLimit(field.Value)
+	}
+	if stage == risk.RulesAtSomeInstitutions {
+		request.Institutions = values["institution"]
+		if err := h.addInstitutions(pc, cmd, request.Institutions); err != nil {
+			return nil, err
+		}
+	}
+	return request.Plan(pc.Context(), h.Node)
+}
 
-// addStopLimit suggests the limit of the stage before.
-func addStopLimit(cmd *signing.Command, values url.Values, params *risk.SetRulesStage, staged *apiv1.StagedRules) {
-	suggested := uint32(risk.DefaultStopLimit)
-	if staged.GetVersion() == params.Version {
+func stageSteps(pc *web.Page, version uint32, chosen risk.RulesStage) []web.ViewLink {
+	step := func(stage risk.RulesStage, title string) web.ViewLink {
+		link := fmt.Sprintf("rules/change?do=activate&version=%d&stage=%s", version, stage)
+		return web.ViewLink{Title: title, URL: link, IsSelected: stage == chosen}
+	}
+	return []web.ViewLink{
+		step(risk.RulesInShadow, pc.Translate("1. In shadow, without effect")),
+		step(risk.RulesAtSomeInstitutions, pc.Translate("2. At some institutions")),
+		step(risk.RulesEverywhere, pc.Translate("3. Everywhere")),
+	}
+}
+
+// stopLimitField suggests the limit of the stage before.
+func stopLimitField(values url.Values, version uint32, staged *apiv1.StagedRules) web.Field {
+	suggested := risk.DefaultStopLimit
+	if staged.GetVersion() == version {
 		suggested = cmp.Or(staged.MayStop, suggested)
 	}
 	field := web.Field{Name: "may_stop", Label: "Further payments that it may stop, in percent"}
-	field.Value = cmp.Or(values.Get(field.Name), strconv.FormatFloat(float64(suggested)/millionthsPerPercent, 'f', -1, 64))
-	cmd.EditableFields = append(cmd.EditableFields, field)
-	cmd.HiddenFields = append(cmd.HiddenFields, field)
-	limit, err := parseStopLimit(field.Value)
-	if err != nil {
-		cmd.Params, cmd.Err = nil, err
-		return
-	}
-	params.StopLimitPPM = limit
-	cmd.NeedsQuorum = cmd.NeedsQuorum || params.StopLimitPPM > risk.DefaultStopLimit
+	field.Value = cmp.Or(values.Get(field.Name), strings.TrimSuffix(explain.FormatMillionths(suggested), "%"))
+	return field
 }
 
-// parseStopLimit converts a percentage to millionths.
 func parseStopLimit(text string) (uint32, error) {
-	percent, _ := strconv.ParseFloat(strings.Trim(text, " %"), 64)
-	if isValid := percent*millionthsPerPercent >= 1 && percent <= 100; !isValid {
-		return 0, web.Errorf("may_stop: must be a number above 0 and up to 100, such as 1.5")
+	millionths, isValid := usecase.ParsePercent(text)
+	if !isValid {
+		return 0, web.Errorf("may_stop: must be a number above 0 and up to 100, with up to 4 decimals, such as 1.5")
 	}
-	return uint32(math.Round(percent * millionthsPerPercent)), nil
+	return millionths, nil
 }
 
-func (h *Handlers) addInstitutions(pc *web.Page, cmd *signing.Command, values url.Values, params *risk.SetRulesStage) error {
+// addInstitutions adds a box for each institution that has a node.
+func (h *Handlers) addInstitutions(pc *web.Page, cmd *signing.Command, ticked []string) error {
 	network, err := h.Node.Network(pc.Context())
 	if err != nil {
 		return err
@@ -116,15 +104,14 @@ func (h *Handlers) addInstitutions(pc *web.Page, cmd *signing.Command, values ur
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		box := web.Field{Name: "institution", Type: "checkbox", Label: name, Value: name}
-		if slices.Contains(values[box.Name], name) {
+		if slices.Contains(ticked, name) {
 			box.Example = "checked"
-			params.Institutions = append(params.Institutions, name)
 			cmd.HiddenFields = append(cmd.HiddenFields, box)
 		}
 		cmd.EditableFields = append(cmd.EditableFields, box)
 	}
-	if len(params.Institutions) == 0 {
-		cmd.Params, cmd.Hint = nil, pc.Translate("Tick the institutions at which the set comes into force first.")
+	if len(ticked) == 0 {
+		cmd.Hint = pc.Translate("Tick the institutions at which the set comes into force first.")
 	}
 	return nil
 }

@@ -124,7 +124,11 @@ func (h *Handlers) startTrial(pc *web.Page, input *trialInput) error {
 		if err != nil {
 			return nil, err
 		}
-		h.signing.RememberTrial(source, formatOneLine(lang, explain.Trial(result)))
+		summary := client.DraftTrial{Text: formatOneLine(lang, explain.Trial(result))}
+		if stopped, isKnown := explain.StoppedShare(result); isKnown {
+			summary.Stopped = &stopped
+		}
+		h.signing.RememberTrial(source, summary)
 		return &trialResult{result, input, days}, nil
 	})
 	return pc.Redirect("rules/trials/" + strconv.Itoa(number))

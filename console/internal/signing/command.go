@@ -35,6 +35,8 @@ type Command struct {
 	ExtraWarnings  []string       // shown after the warnings from package explain
 	Err            error
 	AfterSend      func(context.Context) error // optional; called once the command is accepted
+	// Apply is that of the job's plan. If it is nil, Params are sent as they are.
+	Apply func(context.Context, *client.Author) (*apiv1.Receipt, error)
 }
 
 // valuesHash returns a hash of the values and warnings shown. The form posts it back, so that
@@ -262,8 +264,12 @@ func (h *Handlers) signCommand(pc *web.Page, cmd *Command) error {
 		cmd.Err = cmp.Or(cmd.Err, errFieldsChanged)
 		return h.showCommand(pc, cmd)
 	}
-	send := func(author *client.Author) error {
-		_, err := author.Do(pc.Context(), cmd.Params, nil, nil)
+	send := func(author *client.Author) (err error) {
+		if cmd.Apply != nil {
+			_, err = cmd.Apply(pc.Context(), author)
+		} else {
+			_, err = author.Do(pc.Context(), cmd.Params, nil, nil)
+		}
 		if err == nil && cmd.AfterSend != nil {
 			err = cmd.AfterSend(pc.Context())
 		}

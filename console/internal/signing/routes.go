@@ -16,7 +16,7 @@ var templates embed.FS
 type Handlers struct {
 	*web.Session
 
-	TrialSummaries sync.Map // maps a rule set's SHA-256 to the summary of its last test on past payments
+	trialSummaries sync.Map // maps a rule set's SHA-256 to the summary of its last test on past payments
 }
 
 // New returns the handlers of one session.

@@ -139,15 +139,15 @@ func formatPhases(l web.Locale, set *rules.Set, id string) (text string) {
 }
 
 // RememberTrial saves a trial's summary, to be shown to whoever cosigns the rule set's activation.
-func (h *Handlers) RememberTrial(source []byte, text string) {
-	h.TrialSummaries.Store(sha256.Sum256(source), text)
+func (h *Handlers) RememberTrial(source []byte, summary client.DraftTrial) {
+	hash := sha256.Sum256(source)
+	summary.Set = fmt.Sprintf("%x", hash)
+	h.trialSummaries.Store(hash, &summary)
 }
 
 // LastTrial returns the summary of the last trial that this console ran for a rule set, or nil.
 func (h *Handlers) LastTrial(source []byte) *client.DraftTrial {
-	text, ok := h.TrialSummaries.Load(sha256.Sum256(source))
-	if !ok {
-		return nil
-	}
-	return &client.DraftTrial{Set: fmt.Sprintf("%x", sha256.Sum256(source)), Text: text.(string)}
+	stored, _ := h.trialSummaries.Load(sha256.Sum256(source))
+	summary, _ := stored.(*client.DraftTrial)
+	return summary
 }

@@ -1,15 +1,14 @@
 package cli
 
 import (
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,10 +20,8 @@ func (p *Percentage) String() string { return explain.FormatMillionths(uint32(*p
 func (p *Percentage) Type() string   { return "percent" }
 
 func (p *Percentage) Set(text string) error {
-	number, hasPercent := strings.CutSuffix(norm.NFKC.String(text), "%") // NFKC converts full-width characters
-	integer, decimals, _ := strings.Cut(number, ".")
-	millionths, err := strconv.ParseUint(integer+(decimals + "0000")[:4], 10, 32)
-	if !hasPercent || err != nil || len(decimals) > 4 || millionths == 0 || millionths > 1_000_000 {
+	millionths, isValid := usecase.ParsePercent(text)
+	if !isValid || !strings.ContainsAny(text, "%％") { // without the sign, 0.03 could mean 3%
 		return problem.Errorf("must be above %s and at most %s, with up to 4 decimals, such as %s", "0%", "100%", "3%")
 	}
 	*p = Percentage(millionths)

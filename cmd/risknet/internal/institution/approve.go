@@ -1,9 +1,7 @@
 package institution
 
 import (
-	"cmp"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +10,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -54,32 +53,22 @@ The answer to a new institution lasts 24 hours. Run the command again for a new 
 }
 
 func (o *approveOptions) approve(cmd *cobra.Command, c *client.Client, author *client.Author, r *joining.Request) error {
-	suffrage := risk.NonVoter
-	if o.voter {
-		suffrage = risk.Voter
-	}
-	review := func() (*joining.Approval, error) {
-		return joining.Review(cmd.Context(), c, cli.InstitutionNamesFile(cmd), r, suffrage)
-	}
-	approval, err := review()
+	request := usecase.ApproveAdmission{Request: r, NamesFile: cli.InstitutionNamesFile(cmd), Vetted: o.vetted, IsVoter: o.voter}
+	plan, err := request.Plan(cmd.Context(), c)
 	if err != nil {
 		return err
 	}
-	vetted := cmp.Or(strings.Join(strings.Fields(o.vetted), " "), approval.EarlierVetting())
-	if r.Kind == joining.NewInstitution && vetted == "" {
-		return cli.Usagef("vetted: is missing; a new institution gets the token key and every listing, so say with --vetted how it was vetted")
-	}
-	noteApproval(cmd, approval)
+	noteApproval(cmd, plan.Approval)
 	if err := cli.Confirm(cmd, o.yes, "Hand this out?"); err != nil {
 		return err
 	}
-	if approval, err = review(); err != nil { // the question may have waited for long
+	if plan, err = request.Plan(cmd.Context(), c); err != nil { // the question may have waited for long
 		return err
 	}
 	for _, certificate := range r.Certificates {
 		shared.SaveCertificateCopy(cmd, c.Profile().CA, joining.PEM(certificate))
 	}
-	answer, err := approval.Answer(cmd.Context(), author, vetted)
+	answer, err := plan.Apply(cmd.Context(), author)
 	if err != nil {
 		return err
 	}

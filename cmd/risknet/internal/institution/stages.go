@@ -2,7 +2,6 @@ package institution
 
 import (
 	"cmp"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"os"
@@ -10,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
@@ -92,86 +90,29 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 }
 
 func (o *advanceOptions) advance(cmd *cobra.Command) error {
-	params := &risk.ChangeStage{Comment: o.comment}
-	var err error
-	if params.Reporter, err = risk.ParseID(o.reporter); err != nil {
-		return cli.Usagef("reporter: %v; see institution list", err)
-	}
-	if params.To, err = risk.ParseStage(o.to); err != nil {
-		return cli.Usagef("to: %v", err)
-	}
-	if params.Purposes, err = client.ParsePurposes(o.purposes); err != nil {
-		return cli.Usagef("purposes: %v", err)
+	request, err := o.request(cmd)
+	if err != nil {
+		return err
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		if o.name != "" {
-			if err := o.prepareStage(cmd, c, signer, params.To); err != nil {
+		if request.Prepares && request.To == risk.StageShadow && o.proof == "" {
+			if err := testNode(cmd, c, &request.Institution); err != nil {
 				return err
 			}
 		}
-		if o.proof != "" || o.node != "" {
-			if err := o.inspectNode(cmd, c, params); err != nil {
-				return err
-			}
-		}
-		receipt, err := signer.Do(cmd.Context(), params, nil, nil)
+		plan, err := request.Plan(cmd.Context(), c)
 		if err != nil {
 			return err
 		}
-		out := stageJSON{o.reporter, params.To.String(), receipt.Leaf + 1}
+		receipt, err := plan.Apply(cmd.Context(), signer)
+		if err != nil {
+			return err
+		}
+		out := stageJSON{o.reporter, request.To.String(), receipt.Leaf + 1}
 		return cli.Emit(cmd, out, func(w io.Writer) {
 			cli.Printf(w, "{institution}%s is %s now\n", cmp.Or(o.name, out.Reporter), cli.GlossedStages.Text(out.Stage))
 		})
 	})
-}
-
-// inspectNode uses the salt to verify that the node belongs to the institution. It then adds evidence to params.
-// With --proof, the evidence is the hash of the conformance report. Otherwise it is the size and root hash
-// of the ledger, on which the node and the hub must agree.
-func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, params *risk.ChangeStage) error {
-	if o.node == "" {
-		return cli.Usagef("node: is missing; specify the institution's own node with --node")
-	}
-	salt, err := hex.DecodeString(o.salt)
-	if err != nil || len(salt) != 16 {
-		return cli.Usagef("salt: %q is not a salt of 32 hex digits; use the salt printed by `institution apply --send`; it proves that %s is the institution's node", o.salt, o.node)
-	}
-	// Look up the node. This fails if another institution owns it.
-	node, err := c.ItsNode(cmd.Context(), client.CommitmentOpening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
-	if err != nil {
-		return err
-	}
-	if o.proof != "" {
-		// The node must be configured with its institution's reporting id.
-		if err := c.KnowsItsReporter(cmd.Context(), node.Name); err != nil {
-			return err
-		}
-		text, err := os.ReadFile(o.proof)
-		if err != nil {
-			return problem.Errorf("proof: %w; specify the report file written by `institution conformance`", err)
-		}
-		if params.Proof, err = c.ProveNode(cmd.Context(), node, text); err != nil {
-			return problem.Errorf("proof: %s: %w", o.proof, err)
-		}
-		return nil
-	}
-	head, err := o.verifySameLedger(cmd, node)
-	params.Size, params.Root = head.Size, head.Root
-	return err
-}
-
-// verifySameLedger verifies that the institution's node has the same ledger as the hub's node.
-func (o *advanceOptions) verifySameLedger(cmd *cobra.Command, n *apiv1.Node) (risk.Head, error) {
-	record, err := client.NodeRecord(n)
-	if err != nil {
-		return risk.Head{}, err
-	}
-	session, err := shared.OpenAuditSession(cmd)
-	if err != nil {
-		return risk.Head{}, err
-	}
-	defer session.Log.Close()
-	return audit.SameRoot(cmd.Context(), session.Log, audit.Network{TLS: session.TLS}, record)
 }
 
 type applyOptions struct {
@@ -358,6 +299,10 @@ func (o *applyOptions) printApplicationResult(
 ) error {
 	if err != nil {
 		return err
+	}
+	if reporter, err := risk.ParseID(app.Reporter); err == nil && o.name != "" {
+		opening := client.CommitmentOpening{Reporter: reporter, Salt: app.Salt}
+		cli.SaveOpening(cmd, client.NamedCommitmentOpening{Opening: opening, Name: o.name})
 	}
 	out := admittedInstitutionJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
 	return cli.Emit(cmd, out, func(w io.Writer) {

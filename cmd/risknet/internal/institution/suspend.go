@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -81,11 +82,10 @@ JSON: {"reporter","stage","size"}.`,
 			if err != nil {
 				return err
 			}
-			network, err := c.Network(cmd.Context())
+			canBeUndone, err := usecase.CanUndoSuspension(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			canBeUndone := network.Protocol >= firstProtocolWithUndo
 			o.to, err = confirmSuspensionStage(cmd, institution, forGood, yes, cli.IsTerminal(os.Stdin), canBeUndone)
 			if err != nil {
 				return err
@@ -112,9 +112,6 @@ JSON: {"reporter","stage","size"}.`,
 	}
 	return cmd
 }
-
-// firstProtocolWithUndo is the first protocol in which a suspension can be undone within a day.
-const firstProtocolWithUndo = 4
 
 // confirmSuspensionStage asks for confirmation and returns the institution's new stage.
 //
@@ -158,9 +155,9 @@ func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		network, err := c.Network(cmd.Context())
+		canBeUndone, err := usecase.CanUndoSuspension(cmd.Context(), c)
 		if err == nil {
-			_, err = confirmSuspensionStage(cmd, institution, true, false, true, network.Protocol >= firstProtocolWithUndo)
+			_, err = confirmSuspensionStage(cmd, institution, true, false, true, canBeUndone)
 		}
 		return err
 	})
@@ -173,21 +170,21 @@ func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
+		request, err := o.request(cmd)
+		if err != nil {
+			return err
+		}
+		plan, err := request.Plan(cmd.Context(), c)
+		if err != nil {
+			return err
+		}
 		err = cli.Confirm(cmd, !cli.IsTerminal(os.Stdin),
 			"%s is %s. An institution that has left can never return. Remove it from the network?",
 			institution, cli.GlossedStages.Text(institution.Stage))
 		if err != nil {
 			return err
 		}
-		id, err := risk.ParseID(o.reporter)
-		if err != nil {
-			return err
-		}
-		receipt, err := signer.Do(cmd.Context(), &risk.ChangeStage{
-			Reporter: id,
-			To:       risk.StageExited,
-			Comment:  o.comment,
-		}, nil, nil)
+		receipt, err := plan.Apply(cmd.Context(), signer)
 		if err != nil {
 			return err
 		}

@@ -3,20 +3,20 @@ package rules
 import (
 	"crypto/sha256"
 	"errors"
-	"io"
 	"io/fs"
 	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -59,63 +59,35 @@ protocol 8 or later.`,
 			if err != nil {
 				return err
 			}
-			if *stopLimit != cli.Percentage(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
-				params := &risk.SetRulesStage{
-					Version:      version,
-					Stage:        risk.RulesEverywhere,
-					StopLimitPPM: uint32(*stopLimit),
-				}
-				return changeRulesStage(cmd, c, signer, sets, params, *yes)
+			request := usecase.ActivateRules{Version: version}
+			if cmd.Flags().Changed("may-stop") {
+				request.StopLimitPPM = uint32(*stopLimit)
 			}
-			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)
-			question := cli.Tr("Put rule set %d in force on every node, in place of %d?%s%s",
-				version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
-			if err := confirmRules(cmd, c, sets, *yes, question); err != nil {
-				return err
-			}
-			receipt, err := client.ActivateRules(cmd.Context(), signer, version)
+			plan, err := request.Plan(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == version {
-				noteRulesOff(cmd, current)
-			}
-			out := activationJSON{
-				Version: version,
-				Before:  sets.Active,
-				Ended:   endedRolloutVersion(sets, version),
-				Size:    receipt.Leaf + 1,
-			}
-			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "rule set %d is in force\n", version)
-				printEndedRollout(w, out.Ended)
-			})
+			return changeStage(cmd, c, signer, plan, *yes)
 		})
 	}
 	return cmd
 }
 
-// previewRules shows the effect of a published rule set: its warnings, its differences from the
-// active set, and a trial on the last day's payments. It returns the trial, or nil if the set
-// cannot be read.
+// previewRules shows the effect of the set that comes into force: its warnings, its differences from
+// the active set, and a trial on the last day's payments. It returns the trial.
 func previewRules(
-	cmd *cobra.Command, c *client.Client, signer *client.Author,
-	sets *apiv1.RuleSetsResponse, version uint32, stopLimit cli.Percentage,
+	cmd *cobra.Command, c *client.Client, signer *client.Author, plan *usecase.RulesPlan, version uint32,
 ) *client.DraftTrial {
-	source, err := c.RuleSource(cmd.Context(), version)
-	if err != nil {
-		return nil
-	}
-	if program, err := rules.Compile(source); err == nil {
+	if program, err := rules.Compile(plan.Source); err == nil {
 		noteWarnings(cmd, cli.Tr("rule set %d", version), warningsOf(program))
-		for _, warning := range explain.ReenabledRuleWarnings(sets, version, program.Rules()) {
+		for _, warning := range explain.ReenabledRuleWarnings(plan.Before.RuleSetsResponse, version, program.Rules()) {
 			cli.Note(cmd, "warning: %s", warning)
 		}
 	}
-	noteRuleChanges(cmd, c, sets.Active, source)
-	trial := tryRulesOnLastDay(cmd, source)
+	noteRuleChanges(cmd, c, plan.Before.Active, plan.Source)
+	trial := tryRulesOnLastDay(cmd, plan.Source)
 	signer.AttachTrial(trial)
-	warnAboveStopLimit(cmd, stopLimit, sets.Active, trial)
+	shared.NoteWarnings(cmd, usecase.RulesTrialWarnings(trial, plan.StopLimitPPM, plan.Before.Active))
 	return trial
 }
 
@@ -158,48 +130,36 @@ func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.A
 	if cli.WritesDraft(cmd) {
 		return nil
 	}
-	network, err := c.Network(cmd.Context())
+	state, err := usecase.ReadRulesState(cmd.Context(), c)
 	if err != nil {
 		return err
 	}
-	keyCount := len(signer.KeyIDs())
-	if network.Protocol < firstProtocolWithApproval || keyCount >= int(network.Threshold) {
-		return nil
-	}
-	sets, err := c.RuleSets(cmd.Context())
-	if err != nil || explain.WasInForce(sets, ruleSetText) {
-		return err
-	}
-	return problem.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign",
-		network.Threshold, keyCount)
+	return state.VerifyKeysToActivate(signer, ruleSetText)
 }
 
-// confirmRules asks the user to confirm a change to the active or staged rule set, unless yes is
-// true. It then rereads both sets, and fails if another operator changed one of them while the
-// prompt was open.
-func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsResponse, yes bool, question string) error {
+// confirmRules asks the question, unless yes is true. It fails if another operator has changed the
+// active or staged set while the prompt was open.
+func confirmRules(cmd *cobra.Command, c *client.Client, plan *usecase.RulesPlan, yes bool, question []i18n.Text) error {
 	if yes {
 		return nil
 	}
-	if err := cli.Confirm(cmd, false, "%s", question); err != nil {
+	if err := cli.Confirm(cmd, false, "%s", joinSentences(question)); err != nil {
 		return err
 	}
-	current, err := c.RuleSets(cmd.Context())
+	current, err := usecase.ReadRulesState(cmd.Context(), c)
 	if err != nil {
 		return err
 	}
-	// MayStop caps the extra share of payments that a new set may stop.
-	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs ||
-		current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
-		return problem.Errorf("rules: the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again")
-	}
-	return nil
+	return current.VerifySeen(plan.Before.Fingerprint())
 }
 
-// firstProtocolWithStages is the first protocol version that supports staged rollouts and a
-// configurable stop limit. The stop limit is the share of all payments that a new rule set may stop
-// in addition to those that the previous set stops.
-const firstProtocolWithStages = 8
+func joinSentences(sentences []i18n.Text) i18n.Text {
+	joined := sentences[0]
+	for _, sentence := range sentences[1:] {
+		joined = i18n.Pair("%s %s", "%s%s", joined, sentence)
+	}
+	return joined
+}
 
 // addStopLimitFlag adds --may-stop, which sets a rule set's stop limit.
 func addStopLimitFlag(cmd *cobra.Command) *cli.Percentage {
@@ -208,32 +168,12 @@ func addStopLimitFlag(cmd *cobra.Command) *cli.Percentage {
 	return &limit
 }
 
-// stopLimitText returns a sentence for the activation prompt. It compares the stop limit with the
-// result of a trial on past payments.
-func stopLimitText(stopLimit cli.Percentage, previousVersion uint32, trial *client.DraftTrial) string {
-	if previousVersion == 0 {
-		return ""
+// stopLimitSentence compares the stop limit with the result of a trial on past payments.
+func stopLimitSentence(plan *usecase.RulesPlan, trial *client.DraftTrial) i18n.Text {
+	limit, active := explain.FormatMillionths(plan.StopLimitPPM), plan.Before.Active
+	if trial.Stopped == nil {
+		return i18n.Textf("It may stop an extra %s of all payments, compared with rule set %d; no trial result is available.", limit, active)
 	}
-	trialText := cli.Tr("no trial result is available")
-	if trial != nil && trial.Stopped != nil {
-		trialText = cli.Tr("in the trial it stopped %s", formatRoundedPercent(*trial.Stopped))
-	}
-	return cli.Tr(" It may stop an extra %s of all payments, compared with rule set %d; %s.",
-		&stopLimit, previousVersion, trialText)
-}
-
-// formatRoundedPercent formats millionths as a percentage. One decimal is enough, because a trial
-// is only a sample.
-func formatRoundedPercent(millionths uint32) string {
-	return strconv.FormatFloat(float64(millionths)/10_000, 'f', 1, 64) + "%"
-}
-
-// warnAboveStopLimit warns if a rule set exceeded its stop limit in the trial. If the set were
-// activated, nodes would revert the rules that stop too many payments.
-func warnAboveStopLimit(cmd *cobra.Command, stopLimit cli.Percentage, previousVersion uint32, trial *client.DraftTrial) {
-	if previousVersion == 0 || trial.Stopped == nil || *trial.Stopped <= uint32(stopLimit) {
-		return
-	}
-	cli.Note(cmd, "warning: in the trial, the new set stopped an extra %s of all payments compared with rule set %d, but the limit is %s. Once the set is in force, each node would revert the rules that stop too many. If this increase is intended, raise the limit with --may-stop",
-		formatRoundedPercent(*trial.Stopped), previousVersion, &stopLimit)
+	return i18n.Textf("It may stop an extra %s of all payments, compared with rule set %d; in the trial it stopped %s.",
+		limit, active, usecase.FormatTrialShare(*trial.Stopped))
 }

@@ -3,17 +3,14 @@ package rules
 import (
 	"io"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 type ruleOffJSON struct {
@@ -21,9 +18,6 @@ type ruleOffJSON struct {
 	Version uint32 `json:"version"`
 	Until   string `json:"until,omitempty"` // when the rule turns on again; empty if it is on
 }
-
-// maxOffHours limits how long a rule can be turned off.
-const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func newRulesOffCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -46,57 +40,43 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes",
 		Args:    cobra.ExactArgs(1),
 	}
-	hours := cmd.Flags().Int("hours", maxOffHours, "number of `hours` to keep the rule off, from 1 to 24")
+	hours := cmd.Flags().Int("hours", usecase.MaxRuleOffHours, "number of `hours` to keep the rule off, from 1 to 24")
 	turnOn := cmd.Flags().Bool("end", false, "turn the rule back on now")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		switch {
-		case *turnOn && cmd.Flags().Changed("hours"):
+		if *turnOn && cmd.Flags().Changed("hours") {
 			return cli.Usagef("hours: cannot be used with --end; omit one of the two flags")
-		case *hours < 1 || *hours > maxOffHours:
-			return cli.Usagef("hours: must be 1 to %d; to turn off a rule for longer, publish a new rule set (risknet rules publish)", maxOffHours)
 		}
-		duration := time.Duration(*hours) * time.Hour
-		if *turnOn {
-			duration = 0
+		request := usecase.SwitchRule{Rule: args[0], IsOff: !*turnOn, Hours: *hours}
+		if err := request.Validate(); err != nil {
+			return err
 		}
-		return switchRule(cmd, args[0], duration, *yes)
+		return switchRule(cmd, request, *yes)
 	}
 	return cli.WithDraftFlag(cmd)
 }
 
-// switchRule turns a rule off for the given duration, or back on if the duration is zero.
-func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
+func switchRule(cmd *cobra.Command, request usecase.SwitchRule, yes bool) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		// Turning off rules was added in the same protocol version as two-person approval.
-		err := cli.RequireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule")
+		plan, err := request.Plan(cmd.Context(), c)
 		if err != nil {
 			return err
 		}
-		sets, err := c.RuleSets(cmd.Context())
-		if err != nil {
-			return err
-		}
-		if sets.Active == 0 {
-			return problem.Errorf("rules: no rule set is in force")
-		}
+		id := request.Rule
 		question := cli.Tr("Turn rule %s on again, on every node?", id)
-		if duration > 0 {
-			rule, err := explain.RuleInForce(cmd.Context(), c, sets.Active, id)
-			if err != nil {
-				return err
-			}
+		if request.IsOff {
 			cli.Note(cmd, "{rules off}rule %s advises %s when %s",
-				id, ruleAdviceText(rule.Advice.String()), cli.OneLine(rule.When))
-			question = cli.Tr("Turn rule %s off for %s, on every node?", id, i18n.Count(int(duration.Hours()), "hour"))
+				id, ruleAdviceText(plan.Rule.Advice.String()), cli.OneLine(plan.Rule.When))
+			question = cli.Tr("Turn rule %s off for %s, on every node?", id, i18n.Count(request.Hours, "hour"))
 		}
 		if err := cli.Confirm(cmd, yes, "%s", question); err != nil {
 			return err
 		}
-		if _, err := client.TurnRuleOff(cmd.Context(), signer, sets.Active, id, duration); err != nil {
+		if _, err := plan.Apply(cmd.Context(), signer); err != nil {
 			return err
 		}
-		if sets, err = c.RuleSets(cmd.Context()); err != nil {
+		sets, err := c.RuleSets(cmd.Context())
+		if err != nil {
 			return err
 		}
 		out := ruleOffJSON{Rule: id, Version: sets.Active}

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -97,12 +97,10 @@ func readOwnFileOrSet(cmd *cobra.Command, name string) (source []byte, err error
 		return err
 	})
 	if err == nil && len(source) == 0 {
-		return nil, errNoOwnSet
+		return nil, usecase.ErrNoOwnRules
 	}
 	return source, err
 }
-
-var errNoOwnSet = problem.Errorf("rules: your institution has no own rule set in force; publish one with risknet rules publish --here")
 
 func (o *ownCommand) show() error {
 	status, err := o.node.OwnRules(o.cmd.Context(), o.arg)
@@ -110,7 +108,7 @@ func (o *ownCommand) show() error {
 		return err
 	}
 	if len(status.Source) == 0 {
-		return errNoOwnSet
+		return usecase.ErrNoOwnRules
 	}
 	out := struct {
 		Set    string `json:"set"`
@@ -163,7 +161,7 @@ type ownBrakeJSON struct {
 
 func (o *ownCommand) brake() error {
 	if len(o.status.Source) == 0 {
-		return errNoOwnSet
+		return usecase.ErrNoOwnRules
 	}
 	if o.arg != "" {
 		if err := o.switchBrake(); err != nil {

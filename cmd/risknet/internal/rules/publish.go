@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -73,7 +74,7 @@ once. It can only add to the network's answer, and nothing of it reaches the led
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
-			warnAboveStopLimit(cmd, cli.Percentage(risk.DefaultStopLimit), activeVersion, trial)
+			shared.NoteWarnings(cmd, usecase.RulesTrialWarnings(trial, risk.DefaultStopLimit, activeVersion))
 		}
 		set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(out.Rules, "rule"))
 		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
@@ -213,7 +214,7 @@ of the last 24 hours.`,
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
-			warnAboveStopLimit(cmd, cli.Percentage(risk.DefaultStopLimit), out.Before, trial)
+			shared.NoteWarnings(cmd, usecase.RulesTrialWarnings(trial, risk.DefaultStopLimit, out.Before))
 		}
 		set := i18n.Textf("the combined set with %s", i18n.Count(out.Rules, "rule"))
 		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {

@@ -1,28 +1,19 @@
 package rules
 
 import (
+	"cmp"
 	"io"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/wallclock"
-	"github.com/risknet/risknet/risk"
 )
-
-// firstProtocolWithApproval is the first protocol version that requires two people to approve a new
-// rule set. From that version on, any earlier set can be restored, and individual rules can be
-// turned off.
-const firstProtocolWithApproval = 5
-
-// rollbackCooldown is the period after a rollback during which another rollback must specify a
-// version. Without it, two operators reacting to the same fault could each go back one set.
-const rollbackCooldown = 10 * time.Minute
 
 func newRulesRollbackCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -43,25 +34,31 @@ With --here, VERSION is a hash from "risknet rules history --here", or "none" to
 	fromVersion := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		toVersion := uint32(0)
+		request := usecase.RollBackRules{Now: wallclock.Now()}
+		if cmd.Flags().Changed("from") {
+			request.From = fromVersion
+		}
 		if len(args) > 0 {
 			n, err := strconv.ParseUint(args[0], 10, 32)
 			if err != nil || n == 0 {
 				return cli.Usagef("version: %q is not the number of a rule set; run risknet rules history to list the versions", args[0])
 			}
-			toVersion = uint32(n)
+			request.To = uint32(n)
 		}
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			replaced, err := versionToRollBack(cmd, c, *fromVersion, toVersion)
+			plan, err := request.Plan(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
+			replaced := *cmp.Or(request.From, &plan.Before.Active)
+			shared.NoteWarnings(cmd, plan.Warnings)
 			if !*yes {
-				if err := cli.Confirm(cmd, false, "%s", rollbackQuestion(cmd, c, replaced, toVersion)); err != nil {
+				question := append([]i18n.Text{rollbackQuestion(cmd, c, plan, replaced, request.To)}, plan.SideEffects()...)
+				if err := cli.Confirm(cmd, false, "%s", joinSentences(question)); err != nil {
 					return err
 				}
 			}
-			if err := rollBack(cmd, c, signer, replaced, toVersion); err != nil {
+			if _, err := plan.Apply(cmd.Context(), signer); err != nil {
 				return err
 			}
 			sets, err := c.RuleSets(cmd.Context())
@@ -78,59 +75,13 @@ With --here, VERSION is a hash from "risknet rules history --here", or "none" to
 	return cmd
 }
 
-// versionToRollBack returns the version to deactivate: the value of --from, or else the active
-// version.
-func versionToRollBack(cmd *cobra.Command, c *client.Client, fromVersion, toVersion uint32) (uint32, error) {
-	if cmd.Flags().Changed("from") {
-		return fromVersion, nil
+// rollbackQuestion first prints what the rollback would change, if it names a set.
+func rollbackQuestion(cmd *cobra.Command, c *client.Client, plan *usecase.RulesPlan, from, to uint32) i18n.Text {
+	if to == 0 {
+		return i18n.Textf("Roll back rule set %d and restore the previous set on every node?", from)
 	}
-	sets, err := c.RuleSets(cmd.Context())
-	if err != nil {
-		return 0, err
+	if source, err := c.RuleSource(cmd.Context(), to); err == nil && plan.Before.Active == from {
+		noteRuleChanges(cmd, c, from, source)
 	}
-	if sets.Active == 0 {
-		return 0, problem.Errorf("rules: no rule set is in force; publish and activate one")
-	}
-	return sets.Active, enforceRollbackCooldown(sets, toVersion, wallclock.Now())
-}
-
-// rollbackQuestion returns the confirmation prompt. If a target version was specified, it first
-// prints what the rollback would change.
-func rollbackQuestion(cmd *cobra.Command, c *client.Client, fromVersion, toVersion uint32) string {
-	if toVersion == 0 {
-		return cli.Tr("Roll back rule set %d and restore the previous set on every node?", fromVersion)
-	}
-	if sets, err := c.RuleSets(cmd.Context()); err == nil && sets.Active == fromVersion {
-		if source, err := c.RuleSource(cmd.Context(), toVersion); err == nil {
-			noteRuleChanges(cmd, c, fromVersion, source)
-		}
-	}
-	return cli.Tr("Restore rule set %d in place of %d on every node?", toVersion, fromVersion)
-}
-
-// rollBack replaces the rule set fromVersion with toVersion. If toVersion is zero, it restores the
-// set that preceded fromVersion. The network refuses the command if fromVersion is no longer
-// active, so concurrent rollbacks take effect only once.
-func rollBack(cmd *cobra.Command, c *client.Client, signer *client.Author, fromVersion, toVersion uint32) error {
-	if toVersion == 0 {
-		_, err := signer.Do(cmd.Context(), &risk.RollbackRules{From: fromVersion}, nil, nil)
-		return err
-	}
-	if err := cli.RequireProtocol(cmd, c, firstProtocolWithApproval, "use risknet rules activate %d", toVersion); err != nil {
-		return err
-	}
-	_, err := client.RestoreRules(cmd.Context(), signer, fromVersion, toVersion)
-	return err
-}
-
-// enforceRollbackCooldown returns an error if the last rollback was less than rollbackCooldown ago
-// and no target version was specified.
-func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now time.Time) error {
-	elapsed := now.Sub(time.UnixMilli(sets.ActiveSinceMs))
-	// TookBack is the version that was rolled back, or zero if the last change was not a rollback.
-	if toVersion != 0 || sets.TookBack == 0 || elapsed >= rollbackCooldown {
-		return nil
-	}
-	return problem.Errorf("rules: rule set %d was rolled back %s ago, and %d is in force; nothing was done. To roll back %d too, run: risknet rules rollback --from %d",
-		sets.TookBack, max(0, elapsed).Round(time.Second), sets.Active, sets.Active, sets.Active)
+	return i18n.Textf("Restore rule set %d in place of %d on every node?", to, from)
 }

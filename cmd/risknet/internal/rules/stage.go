@@ -2,19 +2,17 @@ package rules
 
 import (
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 type ruleStageJSON struct {
@@ -59,14 +57,12 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 		if _, err := strconv.ParseUint(args[0], 10, 32); err != nil {
 			return cli.Usagef("version: %q must be the number of a rule set; write the number first, as in risknet rules stage 3 shadow", args[0])
 		}
-		params, err := parseStage(args[1:])
+		request, err := parseStage(args[1:])
 		if err != nil {
 			return err
 		}
-		switch {
-		case params.Stage == risk.RulesAtSomeInstitutions || params.Stage == risk.RulesEverywhere:
-			params.StopLimitPPM = uint32(*stopLimit)
-		case cmd.Flags().Changed("may-stop"):
+		request.StopLimitPPM = uint32(*stopLimit)
+		if cmd.Flags().Changed("may-stop") && request.Stage <= risk.RulesInShadow {
 			return cli.Usagef("may-stop: this flag applies only to stages that put the set in force; omit it for the stage %s", args[1])
 		}
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -74,10 +70,14 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 			if err != nil {
 				return err
 			}
-			if params.Version, err = chooseVersion(sets, args[:1]); err != nil {
+			if request.Version, err = chooseVersion(sets, args[:1]); err != nil {
 				return err
 			}
-			return changeRulesStage(cmd, c, signer, sets, params, *yes)
+			plan, err := request.Plan(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			return changeStage(cmd, c, signer, plan, *yes)
 		})
 	}
 	return cmd
@@ -85,7 +85,7 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 
 // parseStage parses a rollout stage: "shadow", "everywhere", "off", or a list of the institutions
 // at which the set becomes active.
-func parseStage(words []string) (*risk.SetRulesStage, error) {
+func parseStage(words []string) (*usecase.StageRules, error) {
 	stages := map[string]risk.RulesStage{
 		"off":        risk.RulesNotStaged,
 		"shadow":     risk.RulesInShadow,
@@ -96,34 +96,29 @@ func parseStage(words []string) (*risk.SetRulesStage, error) {
 			if len(words) > 1 {
 				return nil, cli.Usagef("stage: %s cannot be combined with another stage or an institution name", word)
 			}
-			return &risk.SetRulesStage{Stage: stage}, nil
+			return &usecase.StageRules{Stage: stage}, nil
 		}
 	}
-	names := slices.Clone(words)
-	slices.Sort(names)
-	return &risk.SetRulesStage{Stage: risk.RulesAtSomeInstitutions, Institutions: slices.Compact(names)}, nil
+	return &usecase.StageRules{Stage: risk.RulesAtSomeInstitutions, Institutions: words}, nil
 }
 
-// changeRulesStage asks for confirmation and moves a rule set to a rollout stage.
-func changeRulesStage(
-	cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage, yes bool,
-) error {
-	err := cli.RequireProtocol(cmd, c, firstProtocolWithStages,
-		"use risknet rules activate %d without --may-stop", params.Version)
-	if err != nil {
+// changeStage confirms and applies the plan of an activation or a stage, and prints the result.
+func changeStage(cmd *cobra.Command, c *client.Client, signer *client.Author, plan *usecase.RulesPlan, yes bool) error {
+	params, isStage := plan.Params.(*risk.SetRulesStage)
+	if activation, ok := plan.Params.(*risk.ActivateRules); ok {
+		params = &risk.SetRulesStage{Version: activation.Version, Stage: risk.RulesEverywhere}
+	}
+	question := append([]i18n.Text{stageQuestion(plan, params)}, plan.SideEffects()...)
+	if plan.Source != nil {
+		trial := previewRules(cmd, c, signer, plan, params.Version)
+		if plan.Before.Active != 0 {
+			question = append(question, stopLimitSentence(plan, trial))
+		}
+	}
+	if err := confirmRules(cmd, c, plan, yes, question); err != nil {
 		return err
 	}
-	if err := verifyInstitutions(cmd, c, params.Institutions); err != nil {
-		return err
-	}
-	question, err := stageQuestion(cmd, c, signer, sets, params)
-	if err != nil {
-		return err
-	}
-	if err := confirmRules(cmd, c, sets, yes, question); err != nil {
-		return err
-	}
-	receipt, err := signer.Do(cmd.Context(), params, nil, nil)
+	receipt, err := plan.Apply(cmd.Context(), signer)
 	if err != nil {
 		return err
 	}
@@ -132,8 +127,8 @@ func changeRulesStage(
 		Stage:        params.Stage.String(),
 		Institutions: params.Institutions,
 		MayStop:      float64(params.StopLimitPPM) / 10_000,
-		InForce:      sets.Active,
-		Ended:        endedRolloutVersion(sets, params.Version),
+		InForce:      plan.Before.Active,
+		Ended:        plan.EndedRollout,
 		Size:         receipt.Leaf + 1,
 	}
 	if params.Stage == risk.RulesEverywhere {
@@ -142,57 +137,28 @@ func changeRulesStage(
 			noteRulesOff(cmd, current)
 		}
 	}
-	return cli.Emit(cmd, out, out.print)
+	if isStage {
+		return cli.Emit(cmd, out, out.print)
+	}
+	activation := activationJSON{Version: out.Version, Before: plan.Before.Active, Ended: out.Ended, Size: out.Size}
+	return cli.Emit(cmd, activation, out.print)
 }
 
-// verifyInstitutions returns an error if any of the named institutions has no node. Such a name is
-// probably a typo, either for an institution or for a stage such as "shadow".
-func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []string) error {
-	missing, err := explain.InstitutionsWithoutNodes(cmd.Context(), c, institutions)
-	if err != nil || len(missing) == 0 {
-		return err
-	}
-	nodes, err := c.Status(cmd.Context())
-	if err != nil {
-		return err
-	}
-	validNames := []string{"shadow", "everywhere", "off"}
-	for _, node := range nodes {
-		validNames = append(validNames, node.Institution)
-	}
-	err = problem.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status",
-		strings.Join(missing, ", "))
-	if nearest := rules.Nearest(strings.ToLower(missing[0]), validNames); nearest != "" {
-		return problem.Errorf("%w; did you mean %q?", err, nearest)
-	}
-	return err
-}
-
-// stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
-// set at any institution, stageQuestion first prints what would change.
-func stageQuestion(
-	cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage,
-) (string, error) {
-	stopLimit := cli.Percentage(params.StopLimitPPM)
-	warning := endedRolloutWarning(sets, params.Version)
+func stageQuestion(plan *usecase.RulesPlan, params *risk.SetRulesStage) i18n.Text {
+	before := plan.Before
 	switch {
 	case params.Stage == risk.RulesNotStaged:
-		return cli.Tr("Stop running rule set %d, on every node?", params.Version), nil
+		return i18n.Textf("Stop running rule set %d, on every node?", params.Version)
 	case params.Stage == risk.RulesInShadow:
-		return cli.Tr("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
-	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
-		return "", problem.Errorf("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
-	case params.Version == sets.Active:
-		return cli.Tr("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.",
-			params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+		return i18n.Textf("Run rule set %d in shadow beside %d, on every node?", params.Version, before.Active)
+	case params.Stage == risk.RulesAtSomeInstitutions:
+		institutions := strings.Join(params.Institutions, ", ")
+		return i18n.Textf("Put rule set %d in force at %s, in place of %d?", params.Version, institutions, before.Active)
+	case plan.Source == nil:
+		return i18n.Textf("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.",
+			params.Version, explain.FormatMillionths(params.StopLimitPPM), explain.FormatMillionths(before.MayStop))
 	}
-	trial := previewRules(cmd, c, signer, sets, params.Version, stopLimit)
-	question := cli.Tr("Put rule set %d in force on every node, in place of %d?", params.Version, sets.Active)
-	if params.Stage == risk.RulesAtSomeInstitutions {
-		question = cli.Tr("Put rule set %d in force at %s, in place of %d?",
-			params.Version, strings.Join(params.Institutions, ", "), sets.Active)
-	}
-	return question + warning + stopLimitText(stopLimit, sets.Active, trial), nil
+	return i18n.Textf("Put rule set %d in force on every node, in place of %d?", params.Version, before.Active)
 }
 
 func (s ruleStageJSON) print(w io.Writer) {
@@ -207,29 +173,7 @@ func (s ruleStageJSON) print(w io.Writer) {
 	default:
 		cli.Printf(w, "rule set %d is in force\n", s.Version)
 	}
-	printEndedRollout(w, s.Ended)
-}
-
-// endedRolloutVersion returns the version whose staged rollout would end if nextVersion were staged
-// or activated, or zero if there is none. Only one set can be staged at a time.
-func endedRolloutVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
-	if staged := sets.Staged.GetVersion(); staged != nextVersion && nextVersion != sets.Active {
-		return staged
-	}
-	return 0
-}
-
-// endedRolloutWarning returns a sentence for the prompt if another set's rollout would end, and ""
-// otherwise.
-func endedRolloutWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
-	if displaced := endedRolloutVersion(sets, nextVersion); displaced != 0 {
-		return cli.Tr(" This ends the rollout of rule set %d.", displaced)
-	}
-	return ""
-}
-
-func printEndedRollout(w io.Writer, displaced uint32) {
-	if displaced != 0 {
-		cli.Printf(w, "this ended the rollout of rule set %d\n", displaced)
+	if s.Ended != 0 {
+		cli.Printf(w, "this ended the rollout of rule set %d\n", s.Ended)
 	}
 }
