@@ -171,7 +171,7 @@ func commandFrontEnd(site *desktest.Site) func(frontEndJob) string {
 }
 
 // fillInForm goes through the trial of a report. If that offers a button, it presses it.
-func fillInForm(b *desktest.Browser, root string, job frontEndJob) (trial string, sent *desktest.Page) {
+func fillInForm(t *testing.T, b *desktest.Browser, root string, job frontEndJob) (trial string, sent *desktest.Page) {
 	if job.currency != "" {
 		return b.Upload(root+"month/close", "file", job.file, "amounts", "yuan", "currency", job.currency).HTML, nil
 	}
@@ -183,7 +183,11 @@ func fillInForm(b *desktest.Browser, root string, job frontEndJob) (trial string
 		form = append(form, "exact", "yes")
 	}
 	address := b.Upload(root+"report", form...).URL.String()
-	tried := b.Await(address, "</form>")
+	var tried desktest.Page
+	await.Condition(t, "the trial has ended", func() bool {
+		tried = b.Get(address)
+		return tried.Has("Change the form") || tried.Has("Whom to report")
+	})
 	if !tried.Has(`<button class="first">Report `) && !tried.Has("Propose it") {
 		return tried.HTML, nil
 	}
@@ -205,7 +209,7 @@ func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) 
 	browser := site.Nobody()
 	root := strings.TrimSuffix(browser.Get(c.Link("report")).URL.String(), "report")
 	return func(job frontEndJob) string {
-		trial, sent := fillInForm(browser, root, job)
+		trial, sent := fillInForm(site.T, browser, root, job)
 		if sent != nil {
 			browser.Await(sent.URL.String(), "The report is done")
 		}
@@ -216,7 +220,7 @@ func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) 
 func deskFrontEnd(site *desktest.Site) func(frontEndJob) string {
 	officer, approver := site.SignIn("olga", "officers"), site.SignIn("arno", "approvers")
 	return func(job frontEndJob) string {
-		trial, sent := fillInForm(officer, "", job)
+		trial, sent := fillInForm(site.T, officer, "", job)
 		switch {
 		case sent == nil:
 			return trial
