@@ -23,7 +23,7 @@ func TestPassedInspectionEndsWatchListing(t *testing.T) {
 	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV("2025-10-15", "2025-10-14")), "Ended: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
 	today := time.Now().Format(time.DateOnly)
 	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV(today, "2025-10-14")), "On the watch list now: 0. Changed: 0. Ended: 1. Rejected: 1.", "line 2 has a later result")
-	wantTexts(t, web.postFile(200, "inspections", "r.csv", []byte("merchant,result\n0102/4711,passed\n")), "Results without a date: 1.")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", []byte("merchant,result\n0102/4711,passed\n")), "Results without a date (1)")
 }
 
 // The page shows only the first errors of a bad file, and explains how the file was parsed.

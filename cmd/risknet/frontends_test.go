@@ -60,6 +60,7 @@ func TestFrontEndsAgree(t *testing.T) {
 			{"mistyped card", frontEndJob{kind: "card", value: "6222020200119014"}, "fails its check digit", "", false},
 			{"two devices", frontEndJob{kind: "device", value: device}, "if it is one identifier", "device=" + device, false},
 			{"exact device", frontEndJob{kind: "device", value: device, exact: true}, "", "device=" + device, true},
+			{"sign of a comment", frontEndJob{kind: "device", value: "Redmi-" + name + "-7788 #12"}, "", "device=Redmi-" + name + "-7788 #12", true},
 			{"white list", frontEndJob{kind: "ip", file: "203.0.114.1\n白名单\n203.0.114.2\n"}, "白名单", "ip=203.0.114.1", false},
 			{"day in 人民币", frontEndJob{currency: "人民币", file: "time,amount\n" + yesterday + " 12:00,5.00\n"}, "5.00 CNY", "", false},
 		} {
@@ -244,7 +245,7 @@ func programFrontEnd(site *desktest.Site) func(frontEndJob) string {
 		if job.value == "" {
 			return ""
 		}
-		body := fmt.Sprintf(`{"key":"%s-%t","code":99,"exact":%[2]t,"subjects":[{"kind":%[1]q,"value":%[3]q}]}`, job.kind, job.exact, job.value)
+		body := fmt.Sprintf(`{"key":%[3]q,"code":99,"exact":%[2]t,"subjects":[{"kind":%[1]q,"value":%[3]q}]}`, job.kind, job.exact, job.value)
 		return program.Do("POST", "https://"+site.Config.Programs.Listen+"/risknet.v1.Desk/Report", "application/json", strings.NewReader(body)).HTML
 	}
 }

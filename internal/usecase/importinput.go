@@ -11,6 +11,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // Input is what an import reads: a file, a typed identifier, or a case.
@@ -30,21 +32,33 @@ type Input struct {
 }
 
 // open returns the input as a file.
-func (in *Input) open() (io.Reader, client.RowOptions, error) {
+func (in *Input) open(kind risk.Kind) (io.Reader, client.RowOptions, error) {
 	switch {
 	case in.Open != nil:
 		file, err := in.Open()
 		return file, in.Options, err
 	case len(in.Case) > 0:
-		record, err := json.Marshal(in.Case)
-		return bytes.NewReader(record), client.RowOptions{Format: client.FormatNDJSON}, err
+		return openRecord(in.Case)
+	case hasCommentSign(kind, in.Value):
+		return openRecord(map[string]string{kind.String(): in.Value})
 	}
 	return strings.NewReader(in.Value), client.RowOptions{Format: client.FormatValues}, nil
 }
 
+func openRecord(fields any) (io.Reader, client.RowOptions, error) {
+	record, err := json.Marshal(fields)
+	return bytes.NewReader(record), client.RowOptions{Format: client.FormatNDJSON}, err
+}
+
+// hasCommentSign reports whether a valid identifier has a sign at which a line of a list would be cut.
+func hasCommentSign(kind risk.Kind, value string) bool {
+	_, err := token.Normalise(kind, value)
+	return err == nil && strings.ContainsAny(value, "#;")
+}
+
 // rows begins a pass over the input. The template learns the file's date and zone.
 func (in *Input) rows(template *client.Report) (*client.RowReader, error) {
-	file, options, err := in.open()
+	file, options, err := in.open(template.Kind)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/internal/payers"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
 )
 
 // An import compares its list with the institution's own payments. If customers have just paid many of its
@@ -43,7 +44,8 @@ func (p *ImportPlan) compareWithPayments(ctx context.Context, open func() (*clie
 	importer.Own = nil
 	err := p.prepareWithNode(ctx, importer)
 	if p.request.OnlyHere {
-		importer.Source = "" // the shared list of this name is another one
+		// The shared list of this name is another one, and what is listed there is not denied yet.
+		importer.Source, importer.Reporter = "", risk.ID{}
 	}
 	var forecast *client.ImportForecast
 	if err == nil {

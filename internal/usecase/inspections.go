@@ -1,9 +1,7 @@
 package usecase
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 
 	"github.com/risknet/risknet/client"
@@ -88,8 +86,9 @@ func (r *Inspections) rows() (*client.RowReader, error) {
 
 func (r *Inspections) open() (io.Reader, client.RowOptions, error) {
 	if r.File.Open != nil {
-		return r.File.open()
+		return r.File.open(risk.KindMerchant)
 	}
-	record, err := json.Marshal(r.Typed)
-	return bytes.NewReader(record), client.RowOptions{Format: client.FormatNDJSON, Zone: r.File.Options.Zone}, err
+	record, options, err := openRecord(r.Typed)
+	options.Zone = r.File.Options.Zone
+	return record, options, err
 }

@@ -50,6 +50,7 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	}
 	if head.Sync {
 		head.Entries += list.carryOver()
+		result.Lifted = read.Lifted
 	}
 	if p.request.DryRun {
 		return result, nil

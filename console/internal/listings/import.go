@@ -57,7 +57,7 @@ func (h *Handlers) importTask(r *report, l web.Locale, isDryRun bool) func(conte
 		if err != nil {
 			return result, err
 		}
-		if format := plan.Rows.Format(); isDryRun && (format == client.FormatCSV || format == client.FormatNDJSON) {
+		if format := plan.Rows.Format(); isDryRun && r.file != nil && (format == client.FormatCSV || format == client.FormatNDJSON) {
 			result.Preview = previewRows(l, plan.Rows)
 		}
 		result.ImportResult, err = plan.Apply(ctx, author, result.watcher(l, t, tried.Read))
