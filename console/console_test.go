@@ -25,6 +25,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+const progressPage = `<div id="live"><p role="status">`
+
 // fakeNode is a node with canned responses.
 type fakeNode struct {
 	fakeRiskData
@@ -149,8 +151,18 @@ func (web *webClient) readBody(wantStatus int, response *http.Response, err erro
 	if err != nil {
 		web.t.Fatal(err)
 	}
-	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
+	_ = response.Body.Close()
+	if address := response.Request.URL; strings.Contains(address.Path, "/report/") && strings.Contains(string(text), progressPage) {
+		await.Condition(web.t, "the report's task has ended", func() bool { // a browser reloads such a page
+			if response, err = web.client.Get(address.String()); err != nil {
+				web.t.Fatal(err)
+			}
+			defer response.Body.Close()
+			text, err = io.ReadAll(response.Body)
+			return !strings.Contains(string(text), progressPage)
+		})
+	}
 	if err != nil || response.StatusCode != wantStatus {
 		web.t.Fatalf("%s: %s (%v), want %d\n%s", response.Request.URL.Path, response.Status, err, wantStatus, text)
 	}
