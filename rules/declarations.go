@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -22,7 +23,9 @@ const (
 	declarationExample = "{type: 0..1000, default: -1, meaning: {en: …, zh: …}}"
 )
 
-var factWordPattern = regexp.MustCompile(fmt.Sprintf(`^[\pL\pN_.+-]{1,%d}$`, maxWordLength))
+var factWordPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(fmt.Sprintf(`^[\pL\pN_.+-]{1,%d}$`, maxWordLength))
+})
 
 // Declaration describes an own fact. Its value is held as a number: a bool as 0 or 1, and a word as
 // its index.
@@ -155,7 +158,7 @@ func (reader *yamlReader) readWords(d *Declaration, n *yaml.Node) {
 }
 
 func (reader *yamlReader) addWord(d *Declaration, n *yaml.Node) {
-	if n.Kind != yaml.ScalarNode || !factWordPattern.MatchString(n.Value) {
+	if n.Kind != yaml.ScalarNode || !factWordPattern().MatchString(n.Value) {
 		reader.errorAt(n, "facts.%s: %q is not a word; use up to %d letters, digits and underscores", d.Name, n.Value, maxWordLength)
 	}
 	d.words = append(d.words, n.Value)

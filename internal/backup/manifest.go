@@ -23,6 +23,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"regexp"
+	"sync"
 
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -146,28 +147,32 @@ func DecodeManifest(data []byte) (*Manifest, error) {
 
 // Names become paths, so they must not lead out of their directory.
 var (
-	plainName  = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
-	streamName = regexp.MustCompile(`^([a-z0-9-]{1,40}/)?[a-z0-9][a-z0-9._-]{0,99}$`)
-	hexSHA256  = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	plainName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
+	})
+	streamName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([a-z0-9-]{1,40}/)?[a-z0-9][a-z0-9._-]{0,99}$`)
+	})
+	hexSHA256 = regexp.MustCompile(`^[0-9a-f]{64}$`)
 )
 
 func (m *Manifest) validate() error {
 	isSeen := map[string]bool{}
 	for _, kind := range m.Kinds {
-		if !plainName.MatchString(kind.Name) || isSeen[kind.Name] {
+		if !plainName().MatchString(kind.Name) || isSeen[kind.Name] {
 			return problem.Errorf("its manifest has an invalid or repeated kind %.40q", kind.Name)
 		}
 		isSeen[kind.Name] = true
 		for _, stream := range kind.Streams {
 			name := kind.Name + "/" + stream.Name
-			if !streamName.MatchString(stream.Name) || isSeen[name] {
+			if !streamName().MatchString(stream.Name) || isSeen[name] {
 				return problem.Errorf("its manifest has an invalid or repeated stream %.80q", name)
 			}
 			isSeen[name] = true
 		}
 	}
 	for _, part := range append(m.ownParts(), m.State) {
-		hasValidName := part.File == "" || plainName.MatchString(part.File)
+		hasValidName := part.File == "" || plainName().MatchString(part.File)
 		if !hasValidName || !hexSHA256.MatchString(part.SHA256) || part.Bytes < 0 {
 			return problem.Errorf("its manifest has an invalid part %.80q", part.path())
 		}

@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -185,11 +186,13 @@ func algorithmOf(signer *x509.Certificate) (x509.SignatureAlgorithm, crypto.Hash
 	return x509.ECDSAWithSHA256, crypto.SHA256
 }
 
-var hostPattern = regexp.MustCompile(`^(?i)[a-z0-9][a-z0-9.-]{0,252}$`)
+var hostPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?i)[a-z0-9][a-z0-9.-]{0,252}$`)
+})
 
 func (w *Wish) validate() error {
 	for _, host := range w.Hosts {
-		if net.ParseIP(host) == nil && !hostPattern.MatchString(host) {
+		if net.ParseIP(host) == nil && !hostPattern().MatchString(host) {
 			return problem.Errorf("host: %q is invalid; use a host name or IP address without a port", host)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/i18n"
@@ -30,7 +31,9 @@ const (
 )
 
 var (
-	factWord  = regexp.MustCompile(`^[\pL\pN_.+-]{1,32}$`)
+	factWord = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[\pL\pN_.+-]{1,32}$`)
+	})
 	boolWords = map[string]string{
 		"true": "true", "yes": "true", "y": "true", "是": "true", "false": "false", "no": "false", "n": "false", "否": "false",
 	}
@@ -132,7 +135,7 @@ func wordFeature(name string, counts map[string]int) *feature {
 	words := mostFrequent(counts)
 	isUnfit := func(word string) bool {
 		_, err := strconv.ParseFloat(word, 64)
-		return !factWord.MatchString(word) || err == nil && strings.Contains(word, ".")
+		return !factWord().MatchString(word) || err == nil && strings.Contains(word, ".")
 	}
 	if len(words) > maxFactWords || slices.ContainsFunc(words, isUnfit) {
 		return nil
