@@ -208,7 +208,9 @@ func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) 
 		serving.Wait()
 	})
 	browser := site.Nobody()
-	root := strings.TrimSuffix(browser.Get(c.Link("report")).URL.String(), "report")
+	link := c.Link("")
+	browser.Get(link)
+	root, _, _ := strings.Cut(link, "open/")
 	return func(job frontEndJob) string {
 		trial, sent := fillInForm(site.T, browser, root, job)
 		if sent != nil {

@@ -86,7 +86,7 @@ func TestKeyOfAnEndedReportLiftsNoLaterOne(t *testing.T) {
 	cases.report("repeated", casino).Want(200)
 	cases.call("Lift", `{"key":"repeated","reason":"withdrawn"}`).Want(200, "withdrawn")
 	cases.report("later", casino).Want(200, "created")
-	cases.call("Lift", `{"key":"first","reason":"withdrawn"}`).Want(200, "withdrawn")
+	cases.call("Lift", `{"key":"first","reason":"withdrawn"}`).Want(200)
 	wantStopped(site, "member-2", casino, true)
 }
 

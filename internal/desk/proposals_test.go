@@ -196,7 +196,7 @@ func TestOneOfficerCannotWeakenAListingOrReportMany(t *testing.T) {
 	size := site.Network.Node("n1").Head().Size
 	report(officer, "value", casino, "level", "3").Want(200, waiting)
 	report(officer, "value", "0102/B-1", "here", "deny").Want(200, waiting)
-	report(officer, "value", "0102/B-2\n0102/B-3")
+	officer.Await(officer.Upload("report", "kind", "merchant", "value", "0102/B-2\n0102/B-3").Path, "must be exactly one identifier")
 	inspection := officer.Upload("inspections", "merchant", "0102/B-4", "result", "failed", "next", inDays(20))
 	liftPath := officer.Post("listings", "kind", "merchant", "value", casino).Find(`(listings/[\d.]+/lift\?[^"]+)`)
 	extension := officer.Post(strings.Replace(liftPath, "lift", "extend", 1), "until", inDays(60))
