@@ -3,7 +3,6 @@ package complaints
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"slices"
 
@@ -58,7 +57,7 @@ func (h *Handlers) withAuditor(pc *web.Page, author *client.Author) (*client.Aut
 func (h *Handlers) storeDecisionDraft(pc *web.Page, complaint string, draft *client.CommandDraft) error {
 	draft.Comment = pc.Translate("Decision about complaint %s", complaint)
 	if err := h.Node.PutDraft(pc.Context(), draft); err != nil {
-		return fmt.Errorf("draft: %w", err)
+		return problem.InField("draft", err)
 	}
 	return pc.Redirect("complaints/" + complaint + "?draft=" + draft.ID().String())
 }

@@ -2,12 +2,12 @@ package institutions
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -63,11 +63,11 @@ func (h *Handlers) admitInstitution(pc *web.Page) error {
 func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, text []byte) error {
 	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {
-		return fmt.Errorf("file: %w", err)
+		return problem.InField("file", err)
 	}
 	role, err := risk.ParseInstitutionRole(pc.PostForm.Get("role"))
 	if err != nil {
-		return fmt.Errorf("role: %w", err)
+		return problem.InField("role", err)
 	}
 	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
 	if pc.PostForm.Get("do") == "admit" {

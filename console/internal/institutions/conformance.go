@@ -2,7 +2,6 @@ package institutions
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"os"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 )
 
@@ -25,7 +25,7 @@ func (h *Handlers) handleConformance(pc *web.Page) error {
 	}
 	if pc.PostForm.Get("do") != "run" {
 		if _, err = h.Node.ProveNode(pc.Context(), node, text); err != nil {
-			return fmt.Errorf("file: %w", err)
+			return problem.InField("file", err)
 		}
 		if err := os.WriteFile(candidate.ReportPath(), text, 0o600); err != nil {
 			return err

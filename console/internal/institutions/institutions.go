@@ -67,9 +67,9 @@ func describeMissingRequirements(l web.Locale, institution *apiv1.Institution, h
 	case risk.StageApplied:
 		return l.Translate("Check its licence and papers, and approve them.")
 	case risk.StageVetted:
-		return strings.TrimSpace(l.Translate("Open the conformance test for it.") + " " + nodeProblem)
+		return l.JoinSentences(l.Translate("Open the conformance test for it."), nodeProblem)
 	case risk.StageSandbox:
-		return strings.TrimSpace(l.Translate("Its node has to pass the conformance test.") + " " + nodeProblem)
+		return l.JoinSentences(l.Translate("Its node has to pass the conformance test."), nodeProblem)
 	case risk.StageShadow:
 		return strings.TrimSpace(l.Translate("A contract that says what the institution may use the data for. Two persons have to sign.") +
 			" " + nodeProblem)

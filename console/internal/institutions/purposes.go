@@ -1,7 +1,6 @@
 package institutions
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,7 +49,7 @@ func (h *Handlers) buildPurposesCommand(pc *web.Page, values url.Values) (*signi
 	if !values.Has("comment") && len(chosen) == 0 { // the form has not been submitted yet
 		chosen = strings.Split(institution.Purposes, "+")
 	} else if params.To, err = client.ParsePurposes(chosen); err != nil {
-		return nil, fmt.Errorf("purposes: %w", err)
+		return nil, problem.InField("purposes", err)
 	}
 	if params.From, err = client.PurposesOf(institution); err != nil {
 		return nil, err

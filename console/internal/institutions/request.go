@@ -3,12 +3,12 @@ package institutions
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -56,7 +56,7 @@ func submittedRequest(pc *web.Page) (*joining.Request, error) {
 	}
 	request, err := joining.ParseRequest(pc.File.Content)
 	if err != nil {
-		return nil, fmt.Errorf("file: %w", err)
+		return nil, problem.InField("file", err)
 	}
 	return request, request.Fingerprint().Verify(pc.PostForm.Get("fingerprint"))
 }

@@ -91,11 +91,11 @@ func (h *Handlers) previewAdvice(pc *web.Page, node previewNode, subject *apiv1.
 func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResponse) web.Verdict {
 	verdict := web.Verdict{Advice: preview.Advice, Text: causeOf(pc, preview)}
 	if preview.Settlement != "" && preview.Settlement != preview.Advice {
-		verdict.Explanation = pc.Translate("For its money: %s. ", pc.TermLabel(preview.Settlement))
+		verdict.Explanation = pc.Translate("For its money: %s.", pc.TermLabel(preview.Settlement))
 	}
-	verdict.Explanation += pc.Translate("Rules can make the advice for a payment stricter.")
+	verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("Rules can make the advice for a payment stricter."))
 	if slices.Contains([]string{"ip", "domain", "url", "email"}, kind) {
-		verdict.Explanation += pc.Translate(" A range or parent domain is not looked up here; check a payment for that.")
+		verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("A range or parent domain is not looked up here; check a payment for that."))
 	}
 	return verdict
 }

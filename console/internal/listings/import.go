@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/risknet/risknet/client"
@@ -128,10 +127,10 @@ func describeCommonValues(l web.Locale, r *importResult) string {
 	var texts []string
 	for _, value := range []struct{ field, text string }{
 		{"code", l.RiskTypeName(uint32(r.Item.Code))},
-		{"level", l.Translate("Risk level") + " " + strconv.Itoa(int(r.Item.Level))},
+		{"level", l.Translate("{preview}Risk level %d", r.Item.Level)},
 		{"tier", l.TierText(uint32(r.Tier))},
 		{"list", l.TermLabel(r.Item.List.String())},
-		{"expires", l.Translate("Ends") + " " + web.FormatTime(r.Item.Expiry)},
+		{"expires", l.Translate("{preview}Ends %s", web.FormatTime(r.Item.Expiry))},
 	} {
 		if !slices.ContainsFunc(r.Columns, func(c client.Column) bool { return c.Field == value.field }) {
 			texts = append(texts, value.text)

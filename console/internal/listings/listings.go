@@ -273,11 +273,10 @@ func (h *Handlers) currentCountLabel(pc *web.Page, request *apiv1.FindListingsRe
 	if err != nil || len(listings) == 0 {
 		return ""
 	}
-	count := strconv.Itoa(len(listings))
 	if next != "" {
-		count = pc.Translate("more than ") + count
+		return pc.Translate("All current listings: more than %d", len(listings))
 	}
-	return pc.Translate("All current listings") + pc.Translate(": ") + count
+	return pc.Translate("All current listings: %d", len(listings))
 }
 
 func showListings(pc *web.Page, page *listingsView, err error) error {
@@ -291,7 +290,7 @@ func showListings(pc *web.Page, page *listingsView, err error) error {
 func listingsTitle(pc *web.Page, otherName string) string {
 	switch {
 	case otherName != "":
-		return pc.Translate("Reports by ") + otherName
+		return pc.Translate("Reports by %s", otherName)
 	case pc.Session.Role == web.RoleHub:
 		return web.HubListingsTab.Title
 	}

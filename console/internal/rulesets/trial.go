@@ -311,9 +311,9 @@ func newTrialCharts(l web.Locale, stopped *apiv1.Change) *trialCharts {
 	// "stop", "all" and "main" are CSS classes that set the colors.
 	charts := &trialCharts{
 		Legend: []legendRow{
-			{"stop", l.Translate("fraud or charged back: ") + l.Format(explain.Payments(fraud))},
-			{"all", l.Translate("outcome unknown: ") + explain.FormatNumber(unknown)},
-			{"main", l.Translate("good customers: ") + l.Format(explain.Payments(good))},
+			{"stop", l.Translate("fraud or charged back: %s", l.Format(explain.Payments(fraud)))},
+			{"all", l.Translate("outcome unknown: %s", explain.FormatNumber(unknown))},
+			{"main", l.Translate("good customers: %s", l.Format(explain.Payments(good)))},
 		},
 	}
 	charts.OutcomeBar = sharesSVG([]web.ColumnPart{

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -394,7 +395,7 @@ func (h *Handlers) SubmitCommand(pc *web.Page, cmd *Command, send func(*client.A
 	}
 	draftedErr.Draft.Comment = h.draftComment(pc, draftedErr.Draft)
 	if err := h.Node.PutDraft(pc.Context(), draftedErr.Draft); err != nil {
-		return fmt.Errorf("draft: %w", err)
+		return problem.InField("draft", err)
 	}
 	return pc.Redirect("drafts/" + draftedErr.Draft.ID().String())
 }

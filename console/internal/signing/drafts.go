@@ -251,7 +251,7 @@ func (h *Handlers) ExplainDraft(
 	if subject.Value != "" {
 		kind, err := risk.ParseKind(subject.Kind)
 		if err != nil {
-			return nil, "", fmt.Errorf("kind: %w", err)
+			return nil, "", problem.InField("kind", err)
 		}
 		keys, err := h.Node.FreshKeyring(pc.Context())
 		if err != nil {
@@ -276,9 +276,12 @@ func (h *Handlers) ExplainDraft(
 	return effects, author, explainer.VerifyExpectedSubjects()
 }
 
-// DraftError prefixes err with the field name "draft", unless err already starts with a field name.
+// DraftError prefixes err with the field name "draft", unless err already starts with a field name
+// or with a kind of refusal.
 func DraftError(err error) error {
-	if problem.FieldOf(err) != "" {
+	_, isRefusal := errors.AsType[*risk.Error](err)
+	_, isRefused := errors.AsType[*client.RefusedError](err)
+	if isRefusal || isRefused || problem.FieldOf(err) != "" {
 		return err
 	}
 	return problem.Errorf("draft: it %w", err)

@@ -177,10 +177,10 @@ func describeAddedOrChangedRules(oldSet, set *rules.Set) (text string) {
 		if len(condition) > maxConditionLength {
 			condition = append(condition[:maxConditionLength], '…')
 		}
-		text += cli.Tr("\n  %s: %s when\n    %s", r.ID, ruleAdviceText(r.Advice.String()), string(condition))
+		text = cli.Tr("%s\n  %s: %s when\n    %s", text, r.ID, ruleAdviceText(r.Advice.String()), string(condition))
 	}
 	if count > maxNewRules {
-		text += cli.Tr("\n  and %d more", count-maxNewRules)
+		text = cli.Tr("%s\n  and %d more", text, count-maxNewRules)
 	}
 	return text
 }
