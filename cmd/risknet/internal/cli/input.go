@@ -133,7 +133,12 @@ const MaxPipedBytes = 128 << 20
 // OpenSeekable opens a file that will be read twice. Piped input is buffered in memory, because raw
 // identifiers must never be written to disk.
 func OpenSeekable(cmd *cobra.Command, path string) (io.ReadSeekCloser, error) {
-	in, _, _, err := OpenInput(cmd, path)
+	return OpenSeekableUpTo(cmd, path, maxInputBytes)
+}
+
+// OpenSeekableUpTo is like OpenSeekable with a custom size limit in bytes.
+func OpenSeekableUpTo(cmd *cobra.Command, path string, limit int64) (io.ReadSeekCloser, error) {
+	in, _, _, err := OpenInputUpTo(cmd, path, limit)
 	if err != nil {
 		return nil, err
 	}

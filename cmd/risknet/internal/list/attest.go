@@ -249,7 +249,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			return err
 		}
 	} else {
-		file, err := cli.OpenSeekable(cmd, o.file)
+		file, err := cli.OpenSeekableUpTo(cmd, o.file, cli.MaxBytesInMemory) // each merchant's results are kept
 		if err != nil {
 			return err
 		}

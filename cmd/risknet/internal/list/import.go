@@ -175,15 +175,21 @@ func (o *importOptions) confirm(cmd *cobra.Command, plan *usecase.ImportPlan) er
 	if !plan.NeedsConfirmation || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) {
 		return nil
 	}
+	var err error
 	list := cli.GlossedLists.Text(plan.Template.Item.List.String())
-	switch {
-	case plan.Warnings.Has(usecase.WarnUnusualList):
-		plan.Confirm()
-		return cli.Confirm(cmd, false, "Report them anyway?")
-	case r.Input.Value != "":
-		return cli.Confirm(cmd, r.Anyway, "Add %s to the network's shared %s list?", r.Input.Value, list)
-	case r.Input.Name != "":
-		return cli.Confirm(cmd, r.Anyway, "Add the identifiers in %s to the network's shared %s list?", r.Input.Name, list)
+	if r.Input.Value != "" {
+		err = cli.Confirm(cmd, r.Anyway, "Add %s to the network's shared %s list?", r.Input.Value, list)
+	} else if r.Input.Name != "" && !r.OnlyHere {
+		err = cli.Confirm(cmd, r.Anyway, "Add the identifiers in %s to the network's shared %s list?", r.Input.Name, list)
+	}
+	if err != nil {
+		return err
+	}
+	for _, warning := range plan.Warnings {
+		if warning.Kind == usecase.WarnUnusualList { // a question of its own, which --yes does not answer
+			plan.Confirm()
+			return cli.Confirm(cmd, false, "%s. Report them anyway?", warning.Text)
+		}
 	}
 	return nil
 }
