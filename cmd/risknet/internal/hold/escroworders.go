@@ -31,7 +31,7 @@ func parseOrderNumbers(texts []string) (numbers []string, err error) {
 	return numbers, nil
 }
 
-// escrowOrderText returns the state of an order in an escrow, and what a person should know before moving its money.
+// escrowOrderText returns the state of an order in an escrow, and the warnings to read before its money is moved.
 func escrowOrderText(o *apiv1.EscrowOrder) string {
 	clauses := []string{escrowOrderStateText(o)}
 	if o.Hold != "" {

@@ -29,7 +29,7 @@ func (o *advanceOptions) resolveName(cmd *cobra.Command) error {
 // catchUpTime is how long a node may need for the commands of the stage before.
 const catchUpTime = 10 * time.Second
 
-// request reads the flags. With the institution's name, the move does what its stage needs.
+// request reads the flags. The steps that a stage needs run only if the institution is given by name.
 func (o *advanceOptions) request(cmd *cobra.Command) (request usecase.MoveInstitution, err error) {
 	request = usecase.MoveInstitution{Comment: o.comment, Purposes: o.purposes, Prepares: o.name != ""}
 	candidate := &request.Institution

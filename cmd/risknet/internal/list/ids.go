@@ -44,7 +44,7 @@ func (l *bulkListingChange) run(ids []risk.ListingID) (changedListings, error) {
 	})
 }
 
-// trackListingChange shows the progress of a change to ids, and notes what it has left out.
+// trackListingChange shows the progress of a change to ids, and notes the listings that it has left out.
 func trackListingChange(
 	cmd *cobra.Command, verb string, ids []risk.ListingID, apply func(progress func(int)) (*client.ListingOutcomes, error),
 ) (result changedListings, err error) {

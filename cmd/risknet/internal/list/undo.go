@@ -85,7 +85,7 @@ func (o *undoOptions) readAction() (selected usecase.UndoAction, err error) {
 	return selected, nil
 }
 
-// readRequest leaves out the reporter, whose name only a node can resolve.
+// readRequest leaves out the reporter, because resolving its name needs a node.
 func (o *undoOptions) readRequest(cmd *cobra.Command, args []string) (r usecase.Undo, err error) {
 	r = usecase.Undo{AllSources: o.allSources, Note: o.note, ForDraft: cli.WritesDraft(cmd) && !o.dryRun}
 	r.Action, err = o.readAction()

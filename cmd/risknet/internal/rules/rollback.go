@@ -75,7 +75,7 @@ With --here, VERSION is a hash from "risknet rules history --here", or "none" to
 	return cmd
 }
 
-// rollbackQuestion first prints what the rollback would change, if it names a set.
+// rollbackQuestion first prints the changes of the rollback, if it names a set.
 func rollbackQuestion(cmd *cobra.Command, c *client.Client, plan *usecase.RulesPlan, from, to uint32) i18n.Text {
 	if to == 0 {
 		return i18n.Textf("Roll back rule set %d and restore the previous set on every node?", from)
