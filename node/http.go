@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/peer"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
@@ -19,16 +21,21 @@ import (
 	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/node/connect"
 	"github.com/risknet/risknet/node/internal/conflicts"
+	"github.com/risknet/risknet/node/internal/keepalive"
 	"github.com/risknet/risknet/node/partners"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
 )
 
+// usualCheckBytes is the size up to which a check in JSON takes the fast path.
+const usualCheckBytes = 64 << 10
+
 // serveHTTP serves health checks, metrics, the ledger and the JSON API over mutual TLS, until ctx
 // ends.
 func (n *Node) serveHTTP(ctx context.Context) error {
 	server := &http.Server{
-		Handler:           n.access.authorizeHTTP(n.routes().mux),
+		Handler:           n.routes().mux,
+		ConnContext:       withHTTPPeer,
 		ReadHeaderTimeout: identity.HandshakeTimeout,
 		ReadTimeout:       10 * time.Second,
 		WriteTimeout:      partners.MaxWait + 10*time.Second,
@@ -41,26 +48,28 @@ func (n *Node) serveHTTP(ctx context.Context) error {
 		defer cancel()
 		_ = server.Shutdown(shutdownCtx)
 	})()
-	err := server.Serve(tls.NewListener(n.listeners.http, n.creds.ServerTLS(httpListener)))
+	checks := keepalive.Route{Path: apiv1.Checks_Check_FullMethodName, MaxBodyBytes: min(usualCheckBytes, int64(n.cfg.Limits.Message))}
+	err := keepalive.Serve(server, tls.NewListener(n.listeners.http, n.creds.ServerTLS(httpListener)), checks)
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
 	return err
 }
 
-// routes is a ServeMux that also records its patterns, so that they can be listed.
+// routes is a ServeMux that authorizes each request, and records its patterns so that they can be listed.
 type routes struct {
+	access   *access
 	mux      *http.ServeMux
 	patterns []string
 }
 
 func (r *routes) HandleFunc(pattern string, handle http.HandlerFunc) {
 	r.patterns = append(r.patterns, pattern)
-	r.mux.HandleFunc(pattern, handle)
+	r.mux.HandleFunc(pattern, r.access.authorizeHTTP(pattern, handle))
 }
 
 func (n *Node) routes() *routes {
-	r := &routes{mux: http.NewServeMux()}
+	r := &routes{access: n.access, mux: http.NewServeMux()}
 	r.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	r.HandleFunc("GET /readyz", n.readyz)
 	r.HandleFunc("GET /metrics", n.metrics.handler(n.access))
@@ -70,12 +79,25 @@ func (n *Node) routes() *routes {
 	return r
 }
 
-// callerOfHTTP returns the identity in the client certificate of a request.
+// withHTTPPeer gives a new connection the place in which callerOfHTTP remembers its caller.
+func withHTTPPeer(ctx context.Context, conn net.Conn) context.Context {
+	return peer.NewContext(ctx, &peer.Peer{Addr: conn.RemoteAddr()})
+}
+
+// callerOfHTTP returns the identity in the client certificate of a request. The server speaks only HTTP/1, so a
+// connection has one request at a time.
 func (a *access) callerOfHTTP(r *http.Request) Identity {
 	if r.TLS == nil {
 		return Identity{}
 	}
-	return a.creds.Caller(*r.TLS)
+	p, ok := peer.FromContext(r.Context())
+	if !ok {
+		return a.creds.Caller(*r.TLS)
+	}
+	if p.AuthInfo == nil {
+		p.AuthInfo = newCallerInfo(a.creds, *r.TLS)
+	}
+	return identityOf(p)
 }
 
 // readyz answers 200 if the node is ready, and otherwise 503 with the reason.

@@ -435,17 +435,13 @@ func (a *access) authorize(ctx context.Context, method string) error {
 	return nil
 }
 
-// authorizeHTTP returns a handler that authorizes each request before it calls mux. If a request
-// matches no pattern, mux answers it with an error.
-func (a *access) authorizeHTTP(mux *http.ServeMux) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, pattern := mux.Handler(r)
-		if pattern != "" {
-			if err := a.mayUse(a.callerOfHTTP(r), pattern); err != nil {
-				http.Error(w, err.Error(), http.StatusForbidden)
-				return
-			}
+// authorizeHTTP returns a handler that authorizes each request for a pattern before it calls next.
+func (a *access) authorizeHTTP(pattern string, next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if err := a.mayUse(a.callerOfHTTP(r), pattern); err != nil {
+			http.Error(w, err.Error(), http.StatusForbidden)
+			return
 		}
-		mux.ServeHTTP(w, r)
-	})
+		next(w, r)
+	}
 }

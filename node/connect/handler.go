@@ -31,6 +31,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/internal/jsonwire"
 )
 
 // Config holds the components shared with the gRPC server for the same services.
@@ -55,6 +56,7 @@ type method struct {
 	service                   any
 	path                      string
 	requestType, responseType protoreflect.MessageType
+	schema                    *jsonwire.Schema // of the request; nil unless the method answers checks
 }
 
 // New returns an empty Handler. It implements [grpc.ServiceRegistrar].
@@ -71,6 +73,9 @@ func (h *Handler) RegisterService(desc *grpc.ServiceDesc, service any) {
 		methodDesc := serviceDesc.(protoreflect.ServiceDescriptor).Methods().ByName(protoreflect.Name(m.MethodName))
 		entry := &method{MethodDesc: m, service: service, path: "/" + desc.ServiceName + "/" + m.MethodName,
 			requestType: messageType(methodDesc.Input()), responseType: messageType(methodDesc.Output())}
+		if desc.ServiceName == apiv1.Checks_ServiceDesc.ServiceName {
+			entry.schema = jsonwire.NewSchema(methodDesc.Input())
+		}
 		h.methods[entry.path] = entry
 	}
 }
@@ -140,11 +145,7 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method) ([]byt
 
 // newContext returns a context that carries the caller's certificate and deadline, as gRPC would.
 func (h *Handler) newContext(r *http.Request) (context.Context, context.CancelFunc, error) {
-	p := &peer.Peer{Addr: address(r.RemoteAddr)}
-	if r.TLS != nil {
-		p.AuthInfo = h.config.AuthInfo(*r.TLS)
-	}
-	ctx, err := withPerson(peer.NewContext(r.Context(), p), r.Header)
+	ctx, err := withPerson(h.withPeer(r), r.Header)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -170,6 +171,18 @@ func (h *Handler) newContext(r *http.Request) (context.Context, context.CancelFu
 	return ctx, cancel, nil
 }
 
+// withPeer returns the context of a request with its caller. A server may have identified the connection already.
+func (h *Handler) withPeer(r *http.Request) context.Context {
+	if known, ok := peer.FromContext(r.Context()); ok && known.AuthInfo != nil {
+		return r.Context()
+	}
+	p := &peer.Peer{Addr: address(r.RemoteAddr)}
+	if r.TLS != nil {
+		p.AuthInfo = h.config.AuthInfo(*r.TLS)
+	}
+	return peer.NewContext(r.Context(), p)
+}
+
 type address string
 
 func (address) Network() string  { return "tcp" }
@@ -177,10 +190,22 @@ func (a address) String() string { return string(a) }
 
 var _ net.Addr = address("")
 
+// maxTrustedLength is the length up to which a body gets its memory before it has arrived.
+const maxTrustedLength = 16 << 10
+
+func (h *Handler) readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	if r.ContentLength <= 0 || r.ContentLength > min(maxTrustedLength, h.config.MaxBytes) {
+		return io.ReadAll(http.MaxBytesReader(w, r.Body, h.config.MaxBytes))
+	}
+	body := make([]byte, r.ContentLength)
+	_, err := io.ReadFull(r.Body, body)
+	return body, err
+}
+
 // readRequest reads the JSON request and converts it to the binary form that the gRPC codec
 // expects.
 func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method) (mem.BufferSlice, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, h.config.MaxBytes))
+	body, err := h.readBody(w, r)
 	if _, isTooLong := errors.AsType[*http.MaxBytesError](err); isTooLong {
 		return nil, status.Errorf(codes.InvalidArgument, "request: the body is longer than %d bytes; send smaller requests, or raise the node's limits.message", h.config.MaxBytes)
 	}
@@ -191,10 +216,15 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, status.Error(codes.InvalidArgument, "request: the body is empty; send {} for a message without fields")
 	}
-	message := m.requestType.New().Interface()
-	if err := rejectMajorUnits(m.path, body, message.ProtoReflect().Descriptor()); err != nil {
+	if err := rejectMajorUnits(m.path, body, m.requestType.Descriptor()); err != nil {
 		return nil, err
 	}
+	if m.schema != nil {
+		if wire, ok := m.schema.Convert(body); ok {
+			return mem.BufferSlice{mem.SliceBuffer(wire)}, nil
+		}
+	}
+	message := m.requestType.New().Interface()
 	if protojson.Unmarshal(body, message) != nil {
 		body = clearPlaceholderTransactionIDs(body)
 		if err := protojson.Unmarshal(body, message); err != nil {

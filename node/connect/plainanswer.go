@@ -11,6 +11,23 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
+// answerField is a field of an answer. It has no kind if it is a list.
+type answerField struct {
+	prefix string // the JSON before its value
+	kind   protoreflect.Kind
+}
+
+// answerFields has the fields by their numbers.
+var answerFields = func() (table [64]answerField) {
+	fields := (&apiv1.CheckResponse{}).ProtoReflect().Descriptor().Fields()
+	for number := range table {
+		if field := fields.ByNumber(protowire.Number(number)); field != nil && !field.IsList() {
+			table[number] = answerField{`,"` + field.JSONName() + `":`, field.Kind()}
+		}
+	}
+	return table
+}()
+
 // encodePlainAnswer returns the same JSON as protojson, which takes a third as long as the check. It returns
 // nil unless the answer has only single numbers, hashes and words, as nearly all "allow" answers do.
 func encodePlainAnswer(answer *apiv1.CheckResponse) []byte {
@@ -18,19 +35,16 @@ func encodePlainAnswer(answer *apiv1.CheckResponse) []byte {
 	if err != nil || len(wire) == 0 {
 		return nil
 	}
-	fields := answer.ProtoReflect().Descriptor().Fields()
 	text := make([]byte, 0, 3*len(wire))
 	for len(wire) > 0 {
 		number, kind, tagBytes := protowire.ConsumeTag(wire)
-		field := fields.ByNumber(number)
-		if field == nil || field.IsList() {
+		if int(number) >= len(answerFields) {
 			return nil
 		}
+		field := &answerFields[number]
 		wire = wire[tagBytes:]
-		text = append(text, `,"`...)
-		text = append(text, field.JSONName()...)
-		text = append(text, `":`...)
-		if text = appendPlainValue(text, field.Kind(), wire); text == nil {
+		text = append(text, field.prefix...)
+		if text = appendPlainValue(text, field.kind, wire); text == nil {
 			return nil
 		}
 		wire = wire[protowire.ConsumeFieldValue(number, kind, wire):]
