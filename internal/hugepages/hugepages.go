@@ -4,10 +4,19 @@
 // takes longer than the read itself.
 package hugepages
 
-import "unsafe"
+import (
+	"runtime"
+	"sync/atomic"
+	"unsafe"
+)
 
 // pageBytes is the size of a huge page on amd64, and on arm64 with its usual settings.
 const pageBytes = 2 << 20
+
+var heapBytes atomic.Int64
+
+// HeapBytes returns how much of the heap the tables in huge pages take.
+func HeapBytes() uint64 { return uint64(heapBytes.Load()) }
 
 // Make returns a slice of n zero elements, like make. If the slice is at least two huge pages long,
 // it starts at a page boundary, or as soon after one as the element size allows.
@@ -18,6 +27,9 @@ func Make[T any](n int) []T {
 		return make([]T, n)
 	}
 	table := make([]T, n+pageBytes/size+1)
+	bytes := int64(len(table) * size)
+	heapBytes.Add(bytes)
+	runtime.AddCleanup(&table[0], func(bytes int64) { heapBytes.Add(-bytes) }, bytes)
 	padding := int(-uintptr(unsafe.Pointer(&table[0])) % pageBytes)
 	wholePages := (len(table)*size - padding) / pageBytes * pageBytes
 	advise(unsafe.Slice((*byte)(unsafe.Add(unsafe.Pointer(&table[0]), padding)), wholePages))

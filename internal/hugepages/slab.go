@@ -15,8 +15,18 @@ type Slab[T any] struct {
 	madeBytes int
 }
 
-// Make returns a slice of n zero elements. The first tables are ordinary ones, so that a small program stays small.
+// Make returns a slice of n zero elements, whose huge pages the system has provided already. The first tables are
+// ordinary ones, so that a small program stays small.
 func (s *Slab[T]) Make(n int) []T {
+	table := s.cut(n)
+	if n > 0 { // a page fault can take long, so it happens here, and not at some later write
+		clear(table[:1])
+		clear(table[n-1:])
+	}
+	return table
+}
+
+func (s *Slab[T]) cut(n int) []T {
 	var element T
 	size := int(unsafe.Sizeof(element))
 	s.mu.Lock()

@@ -184,7 +184,7 @@ func (b *busySubject) read(p *Payment, earlier *countedPayment, into *rules.Velo
 			into.Count[w] += count
 			into.Amount[w] = addCapped(into.Amount[w], amount)
 		}
-		into.Parties[w] = b.parties.count(p.At-length, p.latest(), ownParty, ownAt)
+		into.Parties[w] = b.parties.count(w, p.At-length, p.latest(), ownParty, ownAt)
 	}
 	midnight := p.midnightBefore(p.At)
 	if !p.ReadsToday || !b.isToday(midnight) {
@@ -259,12 +259,17 @@ func (t *busyTable) isFull(limit int) bool {
 	return len(t.subjects) == limit && !slices.Contains(t.subjects, 0)
 }
 
-// reserve adds a free entry, unless there is one or the table has reached its limit.
-func (t *busyTable) reserve(limit int) {
-	if len(t.subjects) < limit && !slices.Contains(t.subjects, 0) {
-		t.subjects = append(t.subjects, 0)
-		t.entries = append(t.entries, &t.memory.Make(1)[0])
-	}
+// lacksFreeEntry reports whether the table has no free entry, and may get one.
+func (t *busyTable) lacksFreeEntry(limit int) bool {
+	return len(t.subjects) < limit && !slices.Contains(t.subjects, 0)
+}
+
+// allocate needs no lock.
+func (t *busyTable) allocate() *busySubject { return &t.memory.Make(1)[0] }
+
+func (t *busyTable) addFree(b *busySubject) {
+	t.subjects = append(t.subjects, 0)
+	t.entries = append(t.entries, b)
 }
 
 // busyReach returns the time within which payments make a subject busy.
@@ -301,7 +306,9 @@ const replaceFactor = 4
 // can be had.
 func (s *Store) promote(sh *shard, subject uint64, count int64, p *Payment) *busySubject {
 	t := &sh.busy
-	t.reserve(s.limits.busy)
+	if t.lacksFreeEntry(s.limits.busy) {
+		t.addFree(t.allocate())
+	}
 	index := slices.Index(t.subjects, 0)
 	if index < 0 {
 		fewest := count / replaceFactor

@@ -39,7 +39,7 @@ func TestCounterpartiesAreExactOrWithinAFifth(t *testing.T) {
 			for ; parties < size; parties++ {
 				c.add(PartyOf(rng.Uint64()), startTime, startTime)
 			}
-			got := c.count(startTime-minute, startTime, 0, 0)
+			got := c.count(0, startTime-minute, startTime, 0, 0)
 			if size <= exactParties && got != size {
 				t.Fatalf("%d counterparties are counted as %d", size, got)
 			}
@@ -57,6 +57,51 @@ func TestCounterpartiesAreExactOrWithinAFifth(t *testing.T) {
 		if misses[i]*100 > readings*5 {
 			t.Errorf("%d counterparties: %d of %d readings are off by more than 20%%", size, misses[i], readings)
 		}
+	}
+}
+
+func TestTalliesAgreeWithTheCells(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	var c, other partyCounter
+	now := startTime
+	for i := range 20_000 {
+		now += rng.Int64N(2 * second)
+		if rng.IntN(2000) == 0 {
+			now -= hour
+		}
+		at := now - rng.Int64N(2)*rng.Int64N(2)*rng.Int64N(hour)
+		c.add(PartyOf(rng.Uint64()), at, now)
+		other.add(PartyOf(rng.Uint64()), at, now)
+		if rng.IntN(1000) == 0 {
+			c.merge(&other)
+		}
+		window := rng.IntN(rules.Windows)
+		first, last := toSeconds(at-windowLengths[window]), toSeconds(at+rng.Int64N(2)*maxLead)
+		want := uint32(0)
+		for _, stamp := range &c.cells {
+			if first <= stamp && stamp <= last {
+				want++
+			}
+		}
+		if got := c.countCells(&c.tallies[window], first, last); got != want {
+			t.Fatalf("payment %d: got %d cells, want %d", i, got, want)
+		}
+	}
+}
+
+func TestTablesTakeLittleMoreThanTheirEntries(t *testing.T) {
+	const payments = 100_000
+	s := New(16<<20, 1, 1<<20)
+	p := Payment{Now: startTime, At: startTime, IsUsual: true, Amount: 100}
+	for n := range uint64(payments) {
+		p.Subject = MixHashes(n, 1)
+		s.Add(&p)
+		if n%1000 == 0 {
+			s.Grow()
+		}
+	}
+	if got, entries := s.memoryInUse(), payments*(bytesPerRecent+BytesPerHabit); got > entries*5/4 {
+		t.Errorf("entries of %d bytes take %d", entries, got)
 	}
 }
 
@@ -89,8 +134,8 @@ func TestOldestEntriesOfPaymentsAreReplaced(t *testing.T) {
 func (s *Store) memoryInUse() int {
 	bytes := 8 * len(s.payments.entries)
 	s.eachShard(func(sh *shard) {
-		bytes += cap(sh.recent.entries)*int(unsafe.Sizeof(recentPayment{})) + 4*len(sh.recent.heads)
-		bytes += cap(sh.habits.entries)*int(unsafe.Sizeof(habit{})) + 4*len(sh.habits.heads)
+		bytes += sh.recent.capacity()*int(unsafe.Sizeof(recentPayment{})) + 4*len(sh.recent.heads)
+		bytes += sh.habits.capacity()*int(unsafe.Sizeof(habit{})) + 4*len(sh.habits.heads)
 		bytes += len(sh.busy.entries) * BytesPerBusySubject
 	})
 	return bytes

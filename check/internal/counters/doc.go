@@ -12,7 +12,7 @@
 //   - buckets for busy subjects, whose payments would flood the ring (busy.go)
 //   - a habit for each subject and currency (habits.go)
 //
-// The tables start small and grow up to a limit. Two more have a fixed size. One tells the payments with
+// The tables grow by chunks, up to a limit (chained.go). Two more have a fixed size. One tells the payments with
 // the same transaction id apart (attempts.go), and one has the subjects that have counted each (payments.go).
 //
 // A payment changes the tables by sums and maxima only, so nodes that get the same payments in

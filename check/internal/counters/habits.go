@@ -128,23 +128,18 @@ func (h *habit) rank() int64 {
 // habitTable is a hash table with chains. All habits of a subject are in one chain, and an entry
 // keeps its position.
 type habitTable struct {
-	entries []habit
-	heads   []uint32 // position of the first entry of each chain, plus 1
-	cursor  int      // where the search for an entry to evict continues
-	memory  *tableMemory[habit]
+	chainedTable[habit] // a head is the position of the first entry of its chain, plus 1
+
+	cursor int // where the search for an entry to evict continues
 	// lostUntil is the time of the last payment of the customer's habit that was evicted last.
 	lostUntil int64
-}
-
-func (t *habitTable) head(subject uint64) *uint32 {
-	return &t.heads[mixBits(subject)&uint64(len(t.heads)-1)]
 }
 
 // of yields the positions and habits of a subject.
 func (t *habitTable) of(subject uint64) iter.Seq2[int, *habit] {
 	return func(yield func(int, *habit) bool) {
-		for link := *t.head(subject); link != 0; link = t.entries[link-1].next {
-			if h := &t.entries[link-1]; h.subject == subject && !yield(int(link-1), h) {
+		for link := *t.head(subject); link != 0; link = t.at(int(link - 1)).next {
+			if h := t.at(int(link - 1)); h.subject == subject && !yield(int(link-1), h) {
 				return
 			}
 		}
@@ -163,40 +158,34 @@ func (t *habitTable) positionOf(subject uint64, currency Currency) int {
 
 func (t *habitTable) find(subject uint64, currency Currency) *habit {
 	if position := t.positionOf(subject, currency); position >= 0 {
-		return &t.entries[position]
+		return t.at(position)
 	}
 	return nil
 }
 
 func (t *habitTable) link(position int) {
-	h := &t.entries[position]
+	h := t.at(position)
 	head := t.head(h.subject)
 	h.next, *head = *head, uint32(position+1)
 }
 
 func (t *habitTable) remove(position int) {
-	h := &t.entries[position]
+	h := t.at(position)
 	if h.subject == 0 {
 		return
 	}
 	link := t.head(h.subject)
 	for int(*link) != position+1 {
-		link = &t.entries[*link-1].next
+		link = &t.at(int(*link - 1)).next
 	}
 	*link = h.next
 	*h = habit{}
 }
 
-func (t *habitTable) grow(limit int) {
-	if cap(t.entries) < limit {
-		t.resize(min(limit, cap(t.entries)*3/2))
-	}
-}
-
-func (t *habitTable) resize(capacity int) {
-	t.entries, t.heads = t.memory.resize(t.entries, capacity)
-	for position := range t.entries {
-		if t.entries[position].subject != 0 {
+// relink builds the chains for new heads.
+func (t *habitTable) relink() {
+	for position := range t.length {
+		if t.at(position).subject != 0 {
 			t.link(position)
 		}
 	}
@@ -207,18 +196,18 @@ const evictionCandidates = 16
 
 // insert adds a new habit and returns its position. It returns -1 if the table is full of habits
 // that rank higher.
-func (t *habitTable) insert(h *habit, limit int) int {
-	if len(t.entries) == cap(t.entries) {
-		t.grow(limit)
-	}
-	position := len(t.entries)
-	if position < cap(t.entries) {
-		t.entries = t.entries[:position+1]
-	} else {
+func (t *habitTable) insert(h *habit) int {
+	position := t.length
+	if t.isFull() {
 		position = t.evict(h)
+	} else {
+		if t.makeRoom() {
+			t.relink()
+		}
+		t.length++
 	}
 	if position >= 0 {
-		t.entries[position] = *h
+		*t.at(position) = *h
 		t.link(position)
 	}
 	return position
@@ -228,8 +217,8 @@ func (t *habitTable) insert(h *habit, limit int) int {
 func (t *habitTable) evict(h *habit) int {
 	position, lowest := -1, h
 	for range evictionCandidates {
-		t.cursor = (t.cursor + 1) % len(t.entries)
-		candidate := &t.entries[t.cursor]
+		t.cursor = (t.cursor + 1) % t.length
+		candidate := t.at(t.cursor)
 		if candidate.subject == 0 {
 			return t.cursor
 		}
@@ -251,7 +240,7 @@ func (t *habitTable) evict(h *habit) int {
 
 // putHabit adds a habit that the shard does not have.
 func (s *Store) putHabit(sh *shard, h habit) {
-	if position := sh.habits.insert(&h, s.limits.habits); position >= 0 {
+	if position := sh.habits.insert(&h); position >= 0 {
 		s.touchHabitAt(sh, position)
 	}
 }
@@ -265,7 +254,7 @@ func (s *Store) touchHabit(sh *shard, p *Payment, currency Currency, mayCreate b
 		if p.IsAddress {
 			created.flags = habitOfAddress
 		}
-		position = sh.habits.insert(&created, s.limits.habits)
+		position = sh.habits.insert(&created)
 	}
 	if position < 0 {
 		return nil

@@ -1,27 +1,12 @@
 package counters
 
 import (
-	"math/bits"
 	"slices"
 	"time"
-
-	"github.com/risknet/risknet/internal/hugepages"
 )
 
 // maxRetention is the idle time after which a subject is forgotten even if there is enough memory.
 const maxRetention = time.Duration(IdleMillis) * time.Millisecond
-
-// tableMemory allocates one kind of table for all shards, which grow at about the same time.
-type tableMemory[Entry any] struct {
-	entries hugepages.Slab[Entry]
-	heads   hugepages.Slab[uint32]
-}
-
-// resize returns a copy of the entries with a new capacity, and empty heads for their chains.
-func (m *tableMemory[Entry]) resize(old []Entry, capacity int) (entries []Entry, heads []uint32) {
-	entries = append(m.entries.Make(capacity)[:0], old...)
-	return entries, m.heads.Make(1 << (bits.Len(uint(capacity)) - 1))
-}
 
 // eachShard calls visit for each shard, with its lock held.
 func (s *Store) eachShard(visit func(*shard)) {
@@ -60,8 +45,8 @@ func (s *Store) HabitRetention(now int64) time.Duration {
 func (s *Store) Reach(now int64) time.Duration {
 	oldest := now
 	s.eachShard(func(sh *shard) {
-		if r := &sh.recent; len(r.entries) > 0 {
-			oldest = min(oldest, r.entries[r.next].at)
+		if r := &sh.recent; r.length > 0 {
+			oldest = min(oldest, r.at(r.next).at)
 		}
 	})
 	return min(s.CountRetention(now), retentionSince(oldest, now))
@@ -82,14 +67,14 @@ func (s *Store) Subjects() int {
 			}
 		}
 		if sampledShards == 0 {
-			oneIn = 1 + len(sh.recent.entries)/sampleSize
+			oneIn = 1 + sh.recent.length/sampleSize
 		}
 		if len(sample) >= sampleSize {
 			return
 		}
 		sampledShards++
-		for i := range sh.recent.entries {
-			if subject := sh.recent.entries[i].subject; subject != 0 && uint32(mixBits(subject))%uint32(oneIn) == 0 {
+		for i := range sh.recent.length {
+			if subject := sh.recent.at(i).subject; subject != 0 && uint32(mixBits(subject))%uint32(oneIn) == 0 {
 				sample = append(sample, subject)
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sort"
 	"sync"
+
+	"github.com/risknet/risknet/rules"
 )
 
 // Party is the hash of a counterparty. Zero means none.
@@ -85,7 +87,28 @@ func (l *partyList) countSince(from int64) (count int64) {
 // Future: an Even More Nearly Optimal Cardinality Estimation Algorithm, 2017).
 type partyCounter struct {
 	newest [exactParties + 2]partyTimes // one to see that the list is not full, one for a repeated check
-	cells  [sketchRows * sketchColumns]uint32
+	// tallies spare most checks the counting of the cells. They are not saved.
+	tallies     [rules.Windows]cellTally
+	latestStamp uint32 // no cell is later, if there is a tally
+	cells       [sketchRows * sketchColumns]uint32
+}
+
+// cellTally is the number of cells from a time on. It holds for all times from first to oldest, because no cell lies
+// between them. The zero value holds for none.
+type cellTally struct{ first, oldest, cells uint32 }
+
+// restamp follows the change of a cell.
+func (t *cellTally) restamp(old, stamp uint32) {
+	if t.first == 0 {
+		return
+	}
+	if old >= t.first {
+		t.cells--
+	}
+	if stamp >= t.first {
+		t.cells++
+		t.oldest = min(t.oldest, stamp)
+	}
 }
 
 type partyTimes struct {
@@ -110,7 +133,10 @@ func (c *partyCounter) add(party Party, at, now int64) {
 	row := min(bits.TrailingZeros32(uint32(hash)), sketchRows-1)
 	cell := &c.cells[row*sketchColumns+int(hash>>32*sketchColumns>>32)]
 	if *cell < stamp || *cell > latest {
-		*cell = stamp
+		for w := range c.tallies {
+			c.tallies[w].restamp(*cell, stamp)
+		}
+		*cell, c.latestStamp = stamp, max(c.latestStamp, stamp)
 	}
 	for i := range c.newest {
 		if c.newest[i].last > latest { // stamped by a wrong clock
@@ -148,6 +174,7 @@ func (c *partyCounter) replaceOldest(t partyTimes) {
 
 // merge adds the counterparties of other.
 func (c *partyCounter) merge(other *partyCounter) {
+	c.tallies = [rules.Windows]cellTally{}
 	for i, stamp := range other.cells {
 		c.cells[i] = max(c.cells[i], stamp)
 	}
@@ -160,9 +187,9 @@ func (c *partyCounter) merge(other *partyCounter) {
 	}
 }
 
-// count returns the number of counterparties between two times. It leaves out a payment with the
-// counterparty own in the tick that begins at ownAt.
-func (c *partyCounter) count(from, to int64, own Party, ownAt int64) int64 {
+// count returns the number of counterparties in a window that lies between two times. It leaves out a payment with
+// the counterparty own in the tick that begins at ownAt.
+func (c *partyCounter) count(window int, from, to int64, own Party, ownAt int64) int64 {
 	first, last := toSeconds(from), toSeconds(to)
 	listed := int64(0)
 	for _, t := range c.newest {
@@ -176,20 +203,35 @@ func (c *partyCounter) count(from, to int64, own Party, ownAt int64) int64 {
 	if listed <= exactParties {
 		return listed
 	}
-	return max(listed, int64(partyEstimates()[c.countCells(first, last)]))
+	return max(listed, int64(partyEstimates()[c.countCells(&c.tallies[window], first, last)]))
 }
 
-// countCells returns the number of cells with first <= stamp <= last. It has no branches and takes four cells at a
-// time, because a check can call it a dozen times.
-func (c *partyCounter) countCells(first, last uint32) int {
-	span := uint64(last - first)
-	isOutside := func(stamp uint32) uint64 { return (span - uint64(stamp-first)) >> 63 }
-	var outside uint64
-	for i := 0; i < len(c.cells); i += 4 {
-		four := (*[4]uint32)(c.cells[i:])
-		outside += isOutside(four[0]) + isOutside(four[1]) + isOutside(four[2]) + isOutside(four[3])
+// countCells returns the number of cells with first <= stamp <= last.
+func (c *partyCounter) countCells(t *cellTally, first, last uint32) uint32 {
+	if first < t.first || first > t.oldest {
+		c.tally(t, first)
 	}
-	return len(c.cells) - int(outside)
+	if c.latestStamp <= last {
+		return t.cells
+	}
+	cells := uint32(0) // for a row of a file, or after the clock was set back
+	for _, stamp := range &c.cells {
+		cells += uint32((uint64(stamp-first) - uint64(last-first) - 1) >> 63)
+	}
+	return cells
+}
+
+// tally counts the cells from first on. It has no branches, because the stamps are in no order.
+func (c *partyCounter) tally(t *cellTally, first uint32) {
+	var earlier, latest uint32
+	gap := math.MaxUint32 - first
+	for _, stamp := range &c.cells {
+		earlier += uint32((uint64(stamp) - uint64(first)) >> 63)
+		gap = min(gap, stamp-first) // that of an earlier stamp wraps around, and is larger
+		latest = max(latest, stamp)
+	}
+	*t = cellTally{first: first, oldest: first + gap, cells: uint32(len(c.cells)) - earlier}
+	c.latestStamp = latest
 }
 
 // maxEstimate is the estimate for a full sketch.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/risknet/risknet/rules"
@@ -37,12 +38,11 @@ const (
 // Payments whose subjects have the same low hash bits form a chain, newest first. A link to an
 // overwritten entry is recognised by its age, so overwriting needs no unlinking.
 type recentRing struct {
-	entries []recentPayment
-	heads   []uint32 // for each chain, the value of added after its newest entry
-	added   uint32   // number of entries ever added
-	next    int      // position of the oldest entry, once the ring is full
-	newest  int64    // latest time of an entry
-	memory  *tableMemory[recentPayment]
+	chainedTable[recentPayment] // a head is the value of added after the newest entry of its chain
+
+	added  uint32 // number of entries ever added
+	next   int    // position of the oldest entry, once the ring is full
+	newest int64  // latest time of an entry
 }
 
 const (
@@ -52,15 +52,11 @@ const (
 	maxAge = 30*day + 30*day/bucketsPerWindow
 )
 
-func (r *recentRing) head(subject uint64) *uint32 {
-	return &r.heads[mixBits(subject)&uint64(len(r.heads)-1)]
-}
-
 // positionAt returns the position of the entry after which age others were added.
 func (r *recentRing) positionAt(age uint64) int {
 	position := r.next - 1 - int(age)
 	if position < 0 {
-		position += len(r.entries)
+		position += r.length
 	}
 	return position
 }
@@ -68,9 +64,9 @@ func (r *recentRing) positionAt(age uint64) int {
 // since yields the positions and payments of a subject from a time on, the last added first.
 func (r *recentRing) since(subject uint64, from int64) iter.Seq2[int, *recentPayment] {
 	return func(yield func(int, *recentPayment) bool) {
-		for age := uint64(r.added - *r.head(subject)); age < uint64(len(r.entries)); {
+		for age := uint64(r.added - *r.head(subject)); age < uint64(r.length); {
 			position := r.positionAt(age)
-			e := &r.entries[position]
+			e := r.at(position)
 			if e.subject == subject && e.at >= from && !yield(position, e) {
 				return
 			}
@@ -108,65 +104,63 @@ func (r *recentRing) link(e *recentPayment) {
 	r.newest = max(r.newest, e.at)
 }
 
-// grow enlarges a ring that has not reached its limit, and so has never wrapped around.
-func (r *recentRing) grow(limit int) {
-	if cap(r.entries) < limit {
-		r.resize(min(limit, 2*cap(r.entries)))
-	}
-}
-
-func (r *recentRing) resize(capacity int) {
-	r.entries, r.heads = r.memory.resize(r.entries, capacity)
-	r.relink()
-}
-
 // relink rebuilds the chains of a ring whose oldest entry is the first.
 func (r *recentRing) relink() {
 	clear(r.heads)
 	r.added, r.next, r.newest = 0, 0, 0
-	for i := range r.entries {
-		r.link(&r.entries[i])
+	for position := range r.length {
+		r.link(r.at(position))
 	}
 }
 
 // pushRecent adds a payment to a shard's ring.
 func (s *Store) pushRecent(sh *shard, e *recentPayment, now int64) {
 	r := &sh.recent
-	if len(r.entries) == cap(r.entries) {
-		r.grow(s.limits.recent)
-	}
-	position := len(r.entries)
-	if position < cap(r.entries) {
-		r.entries = r.entries[:position+1]
-	} else {
+	position := r.length
+	if r.isFull() {
 		position = r.next
 		r.next++
-		if r.next == len(r.entries) {
+		if r.next == r.length {
 			r.next = 0
 		}
-		if oldest := &r.entries[position]; oldest.subject != 0 && oldest.at <= now {
+		if oldest := r.at(position); oldest.subject != 0 && oldest.at <= now {
 			sh.lostUntil = max(sh.lostUntil, oldest.at)
 		}
+	} else {
+		if r.makeRoom() {
+			r.relink()
+		}
+		r.length++
 	}
-	r.entries[position] = *e
-	r.link(&r.entries[position])
+	*r.at(position) = *e
+	r.link(r.at(position))
 	s.touchRecent(sh, position)
 }
 
 // sortRecent orders a ring by time, so that the oldest payment is the next to be replaced. It keeps
 // at most the newest limit payments.
-func (s *Store) sortRecent(sh *shard, limit int) {
-	r := &sh.recent
-	r.entries = slices.DeleteFunc(r.entries, func(e recentPayment) bool { return e.subject == 0 })
-	slices.SortFunc(r.entries, func(a, b recentPayment) int { return cmp.Compare(a.at, b.at) })
-	if excess := len(r.entries) - limit; excess > 0 {
-		sh.lostUntil = max(sh.lostUntil, r.entries[excess-1].at)
-		r.entries = slices.Delete(r.entries, 0, excess)
+func (r *Restorer) sortRecent(sh *shard, limit int) {
+	ring, sorted := &sh.recent, r.sorted[:0]
+	for position := range ring.length {
+		if e := ring.at(position); e.subject != 0 {
+			sorted = append(sorted, *e)
+		}
 	}
-	r.relink()
-	for position := range r.entries { // an entry may have moved into a group that is already saved
-		s.touchRecent(sh, position)
+	r.sorted = sorted
+	slices.SortFunc(sorted, func(a, b recentPayment) int { return cmp.Compare(a.at, b.at) })
+	if excess := len(sorted) - limit; excess > 0 {
+		sh.lostUntil = max(sh.lostUntil, sorted[excess-1].at)
+		sorted = sorted[excess:]
 	}
+	for position := len(sorted); position < ring.length; position++ {
+		*ring.at(position) = recentPayment{}
+	}
+	ring.length = len(sorted)
+	for position := range sorted {
+		*ring.at(position) = sorted[position]
+		r.store.touchRecent(sh, position) // the entry may have moved into a group that is already saved
+	}
+	ring.relink()
 }
 
 // read sets the facts about windows and about today.
@@ -192,8 +186,8 @@ func (r *recentRing) read(p *Payment, earlier *countedPayment, into *rules.Veloc
 		if e.currency == p.Currency {
 			amount = e.amount
 		}
-		for w := rules.Windows - 1; w >= 0 && p.At-e.at < windowLengths[w]; w-- {
-			if p.Windows>>w&1 == 1 {
+		for windows := p.Windows & AllWindows; windows != 0; windows &= windows - 1 {
+			if w := bits.TrailingZeros8(windows); p.At-e.at < windowLengths[w] {
 				into.Count[w]++
 				into.Amount[w] = addCapped(into.Amount[w], amount)
 			}
@@ -223,7 +217,7 @@ func (r *recentRing) estimateParties(p *Payment, from int64, into *rules.Velocit
 	}
 	for w, length := range windowLengths {
 		if p.Windows>>w&1 == 1 {
-			into.Parties[w] = max(into.Parties[w], parties.count(p.At-length, p.latest(), 0, 0))
+			into.Parties[w] = max(into.Parties[w], parties.count(w, p.At-length, p.latest(), 0, 0))
 		}
 	}
 }

@@ -23,6 +23,7 @@ type Restorer struct {
 	unsorted       []bool          // for each shard, whether its ring has got payments
 	legacySubjects map[uint64]bool // subjects whose counts were restored from an earlier release
 	buckets        busySubject
+	sorted         []recentPayment // a buffer for sortRecent
 }
 
 // Loaded tells what a Restorer has loaded.
@@ -63,7 +64,7 @@ func (r *Restorer) Done() {
 	}
 	r.store.eachShard(func(sh *shard) {
 		if r.unsorted[sh.index] {
-			r.store.sortRecent(sh, r.store.limits.recent)
+			r.sortRecent(sh, r.store.limits.recent)
 		}
 	})
 	r.unsorted, r.legacySubjects = nil, nil
@@ -145,11 +146,11 @@ func (r *Restorer) addRecent(e *recentPayment) {
 		}
 		return
 	}
-	if limit := s.limits.recent; len(sh.recent.entries) == limit {
+	if limit := s.limits.recent; sh.recent.isFull() {
 		if e.at <= sh.lostUntil {
 			return
 		}
-		s.sortRecent(sh, limit-limit/8) // portions are not in the order of time
+		r.sortRecent(sh, limit-limit/8) // portions are not in the order of time
 	}
 	s.pushRecent(sh, e, r.clock.Now)
 	r.unsorted[sh.index] = true
@@ -204,7 +205,7 @@ func (r *Restorer) addHabit(saved habit) {
 		r.Subjects++
 		return
 	}
-	known := &sh.habits.entries[position]
+	known := sh.habits.at(position)
 	if known.flags&habitRestored != 0 && !r.isCopy {
 		return
 	}

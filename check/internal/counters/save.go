@@ -112,12 +112,12 @@ func (s *Store) touchGroup(t table, sh *shard, group int) {
 }
 
 func (s *Store) touchRecent(sh *shard, position int) {
-	sh.recent.entries[position].flags |= recentUnsaved
+	sh.recent.at(position).flags |= recentUnsaved
 	s.touchGroup(ofRecent, sh, position/recentPerGroup)
 }
 
 func (s *Store) touchHabitAt(sh *shard, position int) *habit {
-	h := &sh.habits.entries[position]
+	h := sh.habits.at(position)
 	if h.flags&habitUnsaved == 0 {
 		h.flags |= habitUnsaved
 		s.touchGroup(ofHabits, sh, position/habitsPerGroup)
@@ -213,15 +213,15 @@ func (s *Store) writeGroup(w *portionWriter, t table, index int) {
 	defer sh.mu.Unlock()
 	switch t {
 	case ofRecent:
-		for i := group * recentPerGroup; i < min((group+1)*recentPerGroup, len(sh.recent.entries)); i++ {
-			w.writeRecent(&sh.recent.entries[i])
+		for i := group * recentPerGroup; i < min((group+1)*recentPerGroup, sh.recent.length); i++ {
+			w.writeRecent(sh.recent.at(i))
 		}
 	case ofBusy:
 		for i := group * busyPerGroup; i < min((group+1)*busyPerGroup, len(sh.busy.entries)); i++ {
 			w.writeBusy(&sh.busy, i)
 		}
 	default:
-		for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, len(sh.habits.entries)); i++ {
+		for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, sh.habits.length); i++ {
 			w.writeHabit(&sh.habits, i)
 		}
 	}
@@ -256,7 +256,7 @@ func (w *portionWriter) writeBusy(t *busyTable, i int) {
 }
 
 func (w *portionWriter) writeHabit(t *habitTable, i int) {
-	h := &t.entries[i]
+	h := t.at(i)
 	switch {
 	case h.subject == 0:
 	case w.bounds.isIdle(h.lastUntil()):

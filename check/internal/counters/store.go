@@ -50,8 +50,7 @@ const (
 	// busyDivisor gives busy subjects a quarter of the memory.
 	busyDivisor = 4
 	minBusy     = 2
-	// firstEntries is the size with which a table starts.
-	firstEntries = 64
+	minRecent   = 64
 )
 
 // New returns a store that takes up to the given bytes for counts. It also recognises that many
@@ -62,15 +61,11 @@ func New(bytes int64, payments, habits int) *Store {
 	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(max(1, payments))}
 	s.attempts = newAttemptTable(max(1, payments))
 	s.limits.busy = max(minBusy, bytesEach/busyDivisor/BytesPerBusySubject)
-	s.limits.recent = min(maxRecent, max(firstEntries, (bytesEach-bytesEach/busyDivisor)/bytesPerRecent))
-	empty := shard{
-		recent: recentRing{memory: &tableMemory[recentPayment]{}},
-		habits: habitTable{memory: &tableMemory[habit]{}},
-		busy:   busyTable{memory: &hugepages.Slab[busySubject]{}},
-	}
+	s.limits.recent = min(maxRecent, max(minRecent, (bytesEach-bytesEach/busyDivisor)/bytesPerRecent))
+	ringMemory, busyMemory := newTableMemory[recentPayment](len(s.shards), s.limits.recent), &hugepages.Slab[busySubject]{}
 	for i := range s.shards {
-		s.shards[i] = shard{index: i, recent: empty.recent, habits: empty.habits, busy: empty.busy}
-		s.shards[i].recent.resize(firstEntries)
+		ring := recentRing{chainedTable: newChainedTable(s.limits.recent, ringMemory)}
+		s.shards[i] = shard{index: i, recent: ring, busy: busyTable{memory: busyMemory}}
 	}
 	s.SetMaxHabits(habits)
 	return s
@@ -79,8 +74,9 @@ func New(bytes int64, payments, habits int) *Store {
 // SetMaxHabits replaces the number of habits given to New. Call it before any other method.
 func (s *Store) SetMaxHabits(habits int) {
 	s.limits.habits = max(1, (habits+len(s.shards)-1)/len(s.shards))
+	memory := newTableMemory[habit](len(s.shards), s.limits.habits)
 	for i := range s.shards {
-		s.shards[i].habits.resize(min(firstEntries, s.limits.habits))
+		s.shards[i].habits = habitTable{chainedTable: newChainedTable(s.limits.habits, memory)}
 	}
 }
 
@@ -94,25 +90,6 @@ func (s *Store) lock(subject uint64) *shard {
 	sh := s.shardOf(subject)
 	sh.mu.Lock()
 	return sh
-}
-
-// Grow enlarges the tables that are nearly full. If it is called every second, a check allocates
-// only when a burst fills a table in between.
-func (s *Store) Grow() {
-	for i := range s.shards {
-		sh := &s.shards[i]
-		sh.mu.Lock()
-		if entries := sh.recent.entries; 4*len(entries) >= 3*cap(entries) {
-			sh.recent.grow(s.limits.recent)
-		}
-		if entries := sh.habits.entries; 8*len(entries) >= 7*cap(entries) {
-			sh.habits.grow(s.limits.habits)
-		}
-		if len(sh.recent.entries) >= busyPayments {
-			sh.busy.reserve(s.limits.busy)
-		}
-		sh.mu.Unlock()
-	}
 }
 
 // Read stores the facts about a subject in *into, as they are without this payment. So a repeated

@@ -14,11 +14,17 @@ const MaxWarmed = 8
 // chainWalk follows the chains of one subject. The entries that it points to are being loaded.
 type chainWalk struct {
 	shard *shard // locked; nil when the walk is over
-	habit uint32 // a link of the habit table
-	age   uint64 // of an entry of the ring
+	habit *habit // nil at the end of its chain
+	link  ringLink
 
 	steps  int
-	passed [shortcutLinks]uint64 // ages of the last entries
+	passed [shortcutLinks]ringLink // the last entries
+}
+
+// ringLink is an entry of a ring, or nil, with its age.
+type ringLink struct {
+	*recentPayment
+	age uint64
 }
 
 // shortcutLinks is the number of links that a shortcut spans.
@@ -32,9 +38,9 @@ func (s *Store) Warm(p *Payment, subjects []uint64) {
 	for _, subject := range subjects {
 		sh := s.shardOf(subject)
 		prefetch.Line(&sh.mu)
-		prefetch.Line(&sh.recent.added)
+		prefetch.Line(&sh.recent.limit)
 		prefetch.Line(&sh.busy.entries)
-		prefetch.Line(&sh.habits.heads)
+		prefetch.Line(&sh.habits.length)
 	}
 	for i, subject := range subjects {
 		if sh := s.shardOf(subject); sh.mu.TryLock() {
@@ -64,82 +70,99 @@ func (sh *shard) prefetchHeads(subject uint64) {
 	for i := 0; i < len(sh.busy.subjects); i += 8 {
 		prefetch.Line(&sh.busy.subjects[i])
 	}
-	if r := &sh.recent; len(r.entries) < cap(r.entries) { // Add writes here
-		prefetch.Line(&r.entries[:cap(r.entries)][len(r.entries)].flags)
-	} else {
-		prefetch.Line(&r.entries[r.next].flags)
+	sh.habits.prefetchChunks()
+	sh.recent.prefetchChunks()
+}
+
+// prefetchChunks loads the numbers of the chunks.
+func (t *chainedTable[Entry]) prefetchChunks() {
+	for i := 0; i < len(t.chunks); i += 16 {
+		prefetch.Line(&t.chunks[i])
 	}
 }
 
-// endOfChain is older than all entries of a ring.
-const endOfChain = maxRecent + 1
+// prefetchNext loads the entries that Add will write.
+func (sh *shard) prefetchNext() {
+	if r := &sh.recent; r.isFull() {
+		prefetch.Line(&r.at(r.next).flags)
+	} else if r.length < r.capacity() {
+		prefetch.Line(&r.at(r.length).flags)
+	}
+	if t := &sh.habits; t.length < t.capacity() {
+		prefetch.Line(&t.at(t.length).flags)
+	}
+}
 
 func (w *chainWalk) start(subject uint64, readsCounts bool) {
 	sh := w.shard
 	if sh == nil {
 		return
 	}
-	w.habit, w.age = *sh.habits.head(subject), endOfChain
+	sh.prefetchNext()
+	w.habit = sh.habits.prefetch(*sh.habits.head(subject))
 	if b := sh.busy.find(subject); b != nil {
 		b.prefetch()
 	} else if readsCounts {
-		w.age = uint64(sh.recent.added - *sh.recent.head(subject))
+		w.link = sh.recent.prefetch(uint64(sh.recent.added - *sh.recent.head(subject)))
 	}
-	w.prefetchOrEnd()
+	w.unlockIfOver()
 }
 
 // step follows one link of each chain. Payments before from are not needed.
 func (w *chainWalk) step(from int64) {
-	if w.habit != 0 {
-		w.habit = w.shard.habits.entries[w.habit-1].next
+	if w.habit != nil {
+		w.habit = w.shard.habits.prefetch(w.habit.next)
 	}
-	if r := &w.shard.recent; w.age < uint64(len(r.entries)) {
-		e := &r.entries[r.positionAt(w.age)]
-		r.prefetch(w.age + uint64(e.shortcut))
-		w.leaveShortcut()
-		w.age += uint64(e.back)
-		if e.back == 0 || e.at < from {
-			w.age = endOfChain
+	if e := w.link; e.recentPayment != nil {
+		w.link = ringLink{}
+		if e.back != 0 && e.at >= from {
+			w.link = w.shard.recent.prefetch(e.age + uint64(e.back))
 		}
+		if e.shortcut != 0 {
+			w.shard.recent.prefetch(e.age + uint64(e.shortcut))
+		}
+		w.leaveShortcut(e)
 	}
-	w.prefetchOrEnd()
+	w.unlockIfOver()
 }
 
 // leaveShortcut points an earlier entry of the walk to the current one.
-func (w *chainWalk) leaveShortcut() {
-	r := &w.shard.recent
-	earlier := &w.passed[w.steps%shortcutLinks]
-	if w.steps >= shortcutLinks {
-		if e := &r.entries[r.positionAt(*earlier)]; e.shortcut == 0 {
-			e.shortcut = uint16(w.age - *earlier)
-		}
+func (w *chainWalk) leaveShortcut(current ringLink) {
+	earlier := &w.passed[uint(w.steps)%shortcutLinks]
+	if earlier.recentPayment != nil && earlier.shortcut == 0 {
+		earlier.shortcut = uint16(current.age - earlier.age)
 	}
-	*earlier = w.age
+	*earlier = current
 	w.steps++
 }
 
-// prefetch loads an entry, which can span two cache lines. It returns false if the ring has none of this age.
-func (r *recentRing) prefetch(age uint64) bool {
-	if age >= uint64(len(r.entries)) {
-		return false
-	}
-	e := &r.entries[r.positionAt(age)]
-	prefetch.Line(&e.subject)
-	prefetch.Line(&e.flags)
-	return true
-}
-
-func (w *chainWalk) prefetchOrEnd() {
-	sh := w.shard
-	if w.habit != 0 {
-		h := &sh.habits.entries[w.habit-1]
-		prefetch.Line(&h.subject)
-		prefetch.Line(&h.flags)
-	}
-	if !sh.recent.prefetch(w.age) && w.habit == 0 {
-		sh.mu.Unlock()
+func (w *chainWalk) unlockIfOver() {
+	if w.habit == nil && w.link.recentPayment == nil {
+		w.shard.mu.Unlock()
 		w.shard = nil
 	}
+}
+
+// prefetch loads the entry of an age, if the ring has one. An entry can span two cache lines.
+func (r *recentRing) prefetch(age uint64) ringLink {
+	if age >= uint64(r.length) {
+		return ringLink{}
+	}
+	e := r.at(r.positionAt(age))
+	prefetch.Line(&e.subject)
+	prefetch.Line(&e.flags)
+	return ringLink{e, age}
+}
+
+// prefetch loads the habit to which a link leads. It returns nil at the end of a chain.
+func (t *habitTable) prefetch(link uint32) *habit {
+	if link == 0 {
+		return nil
+	}
+	h := t.at(int(link - 1))
+	prefetch.Line(&h.subject)
+	prefetch.Line(&h.flags)
+	return h
 }
 
 // prefetch loads the buckets of the first currency, and the start of the counterparties.
@@ -154,5 +177,6 @@ func (b *busySubject) prefetch() {
 	for i := 0; i < len(b.parties.newest); i += 5 {
 		prefetch.Line(&b.parties.newest[i])
 	}
-	prefetch.Line(&b.isUnsaved)
+	prefetch.Line(&b.parties.tallies[0])
+	prefetch.Line(&b.parties.latestStamp)
 }
