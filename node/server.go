@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
-	"runtime"
 	"time"
 
 	"google.golang.org/grpc"
@@ -18,6 +17,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
@@ -40,7 +40,7 @@ const minCallWorkers = 64
 func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	server := grpc.NewServer(append(checks.ServerOptions(),
 		grpc.Creds(&callerCredentials{credentials.NewTLS(n.creds.ServerTLS(apiListener)), n.creds}),
-		grpc.NumStreamWorkers(uint32(max(minCallWorkers, runtime.GOMAXPROCS(0)))),
+		grpc.NumStreamWorkers(uint32(max(minCallWorkers, cores.Count()))),
 		grpc.StaticStreamWindowSize(apiv1.RequestWindow), grpc.StaticConnWindowSize(apiv1.ConnWindow),
 		grpc.MaxConcurrentStreams(n.cfg.Limits.Streams),
 		grpc.MaxRecvMsgSize(n.cfg.Limits.Message),

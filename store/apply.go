@@ -9,6 +9,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/internal/envelope"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -89,6 +90,8 @@ func (s *Store) Apply(entries []Entry) []Applied {
 	if err := s.WaitForChecksums(context.Background()); err != nil {
 		s.opts.Logger.Error("the store has failed and cannot apply further entries", "error", s.fail(err))
 	}
+	cores.BeginWork()
+	defer cores.EndWork()
 	s.opts.compactionGate.BeginBatch()
 	defer s.opts.compactionGate.EndBatch()
 	for from := 0; from < len(entries); {

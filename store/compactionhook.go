@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/risknet/risknet/internal/cores"
 )
 
 // Badger has no callback during a compaction except its logger. It holds no lock when it logs these
@@ -38,6 +40,7 @@ func (h *compactionHook) Debugf(format string, args ...any) {
 			h.audit.addTable(compactor, uint32(keys))
 		}
 		h.pauseIfPossible()
+		cores.NoteWork()
 	case strings.Contains(format, compactionDoneMessage):
 		h.endCompaction(args, true)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/cores"
 )
 
 // ErrVersionGone is returned if a version of the state is no longer kept. The caller should use a
@@ -178,6 +179,8 @@ func (g *generation) scan(version uint64, answer func(txn *badger.Txn) error) er
 		return err
 	}
 	defer release()
+	cores.BeginWork()
+	defer cores.EndWork()
 	return g.view(version, answer)
 }
 

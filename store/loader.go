@@ -6,12 +6,12 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"runtime"
 	"slices"
 
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"
@@ -93,7 +93,7 @@ func (l *loader) loadImage(r *imageReader, head *imageHead) (err error) {
 
 // startWorkers starts the workers; finishWorkers waits for them.
 func (l *loader) startWorkers() {
-	l.workers, l.work = make([]workerResult, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
+	l.workers, l.work = make([]workerResult, cores.Count()), make(chan loadBatch, 4)
 	l.group, l.ctx = errgroup.WithContext(context.Background())
 	work := l.work
 	for i := range l.workers {

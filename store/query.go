@@ -16,10 +16,13 @@ import (
 
 // Reader reads listings at given versions of the state. After an image has replaced the state, a
 // new Reader is needed.
-type Reader struct{ gen *generation }
+type Reader struct {
+	gen   *generation
+	store *Store
+}
 
 // Reader returns a reader of the current state.
-func (s *Store) Reader() *Reader { return &Reader{s.committed.Load().gen} }
+func (s *Store) Reader() *Reader { return &Reader{gen: s.committed.Load().gen, store: s} }
 
 // Standing is like [Reader.StandingAt], but uses the network's time.
 func (r *Reader) Standing(version uint64, kind risk.Kind, token risk.Token) (list []risk.ListingDetail, sum uint16, err error) {
@@ -60,9 +63,17 @@ func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 		if err != nil || len(list) == 0 {
 			return err
 		}
-		return addReporterInfo(txn, list)
+		return addReputations(r.stateAt(version, txn), list)
 	})
 	return list, sum, err
+}
+
+// stateAt returns a reader for the version of txn. For the newest version, it has the small tables in memory.
+func (r *Reader) stateAt(version uint64, txn *badger.Txn) risk.State {
+	if m := r.store.committed.Load(); m.gen == r.gen && m.version() == version {
+		return &reader{meta: m, txn: txn}
+	}
+	return &uncachedReader{reader{txn: txn}}
 }
 
 // ByID returns a listing, even if it has ended. It returns nil if the listing is no longer stored.
@@ -78,11 +89,7 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 	return one, err
 }
 
-// addReporterInfo sets each listing's Reputation and ByHub fields.
-func addReporterInfo(txn *badger.Txn, list []risk.ListingDetail) error {
-	return addReputations(&uncachedReader{reader{txn: txn}}, list)
-}
-
+// addReputations sets each listing's Reputation and ByHub fields.
 func addReputations(state risk.State, list []risk.ListingDetail) error {
 	net, err := risk.LoadNetwork(state)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/risk"
 )
@@ -139,7 +139,7 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 		return err
 	}
 	defer scan.close()
-	parts := make([]listingRangeVerifier, runtime.GOMAXPROCS(0))
+	parts := make([]listingRangeVerifier, cores.Count())
 	var group errgroup.Group
 	for i := range parts {
 		p := &parts[i]

@@ -7,7 +7,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/sst"
@@ -89,7 +89,7 @@ var (
 func inParallel(tables []tableRef, do func(t *sst.Checker, ref tableRef) error) error {
 	var group errgroup.Group
 	next := atomic.Int64{}
-	for range min(runtime.GOMAXPROCS(0), 4, len(tables)) {
+	for range min(cores.Count(), 4, len(tables)) {
 		group.Go(func() error {
 			var t sst.Checker
 			for i := next.Add(1) - 1; i < int64(len(tables)); i = next.Add(1) - 1 {

@@ -2,12 +2,12 @@ package store
 
 import (
 	"context"
-	"runtime"
 	"sync/atomic"
 
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +27,7 @@ func (r *Reader) Tokens(version uint64, yield func(risk.Kind, risk.Token, uint16
 		defer stop()
 		readers, ctx := errgroup.WithContext(ctx)
 		read, found := atomic.Uint64{}, make(chan []TokenChange, 4)
-		parts := min(runtime.GOMAXPROCS(0), 4)
+		parts := min(cores.Count(), 4)
 		for i := range parts {
 			p := tokenPart{from: 256 * i / parts, to: 256 * (i + 1) / parts, found: found, ctx: ctx}
 			readers.Go(func() error {

@@ -1,9 +1,7 @@
 package recordlog
 
 import (
-	"cmp"
 	"math"
-	"math/bits"
 	"slices"
 )
 
@@ -30,12 +28,6 @@ type index struct {
 type summary struct {
 	records        int
 	oldest, newest int64 // valid only if records > 0
-}
-
-// entry is a key and the offset of its record.
-type entry struct {
-	key   uint64
-	start uint32
 }
 
 func (x *index) add(start, end int64, timestamp int64, keys []uint64) {
@@ -85,38 +77,3 @@ func (x *index) find(key uint64) ([]uint32, error) {
 }
 
 func (x *index) allBlocks() ([]block, error) { return x.blocks, nil }
-
-// sorted returns the entries sorted by key and offset. It uses a bucket sort on the highest bits
-// of the keys. Keys are hashes, so the buckets are small.
-func (x *index) sorted() []entry {
-	n := len(x.keys)
-	if n == 0 {
-		return nil
-	}
-	shift := 64 - bits.Len(uint(n))
-	bucketEnds := make([]uint32, 1<<bits.Len(uint(n)))
-	for _, key := range x.keys {
-		bucketEnds[key>>shift]++
-	}
-	var sum uint32
-	for i, count := range bucketEnds {
-		bucketEnds[i] = sum
-		sum += count
-	}
-	result := make([]entry, n)
-	for i, key := range x.keys {
-		next := &bucketEnds[key>>shift]
-		result[*next] = entry{key, x.starts[i]}
-		*next++
-	}
-	var begin uint32
-	for _, end := range bucketEnds {
-		if end-begin > 1 {
-			slices.SortFunc(result[begin:end], func(a, b entry) int {
-				return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.start, b.start))
-			})
-		}
-		begin = end
-	}
-	return result
-}

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math/bits"
+	"slices"
 	"sort"
 )
 
@@ -55,17 +56,13 @@ func (x *index) encode(size int64) []byte {
 		b = byteOrder.AppendUint64(b, uint64(blk.newest))
 	}
 	b = appendChecksum(b, begin)
-	for remaining := x.sorted(); len(remaining) > 0; {
-		begin = len(b)
-		n := min(len(remaining), pageEntries)
-		for _, e := range remaining[:n] {
-			b = byteOrder.AppendUint64(b, e.key)
-			b = byteOrder.AppendUint32(b, e.start)
-		}
-		b = appendChecksum(b, begin)
-		remaining = remaining[n:]
+	file := b[:x.fileBytes()]
+	x.writeSorted(file[len(b):])
+	for page := range slices.Chunk(file[len(b):], pageBytes) {
+		end := len(page) - checksumBytes
+		byteOrder.PutUint32(page[end:], crc32.Checksum(page[:end], castagnoli))
 	}
-	return b
+	return file
 }
 
 func appendChecksum(b []byte, begin int) []byte {

@@ -6,6 +6,8 @@ import (
 	"math"
 	"os"
 	"slices"
+
+	"github.com/risknet/risknet/internal/cores"
 )
 
 // recordReadAhead is the read-ahead for a single record, in bytes. Most records are shorter.
@@ -67,6 +69,8 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 // Scan is like [Log.Find], but selects records by time instead of by key: from <= timeMillis < to.
 // If before is not zero, Scan yields only records before that position, which allows paging.
 func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield func(p Position, timeMillis int64, data []byte) bool) error {
+	cores.BeginWork()
+	defer cores.EndWork()
 	if before == 0 {
 		before = math.MaxUint64
 	}

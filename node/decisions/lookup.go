@@ -5,13 +5,13 @@ import (
 	"context"
 	"encoding/binary"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/node/internal/checklog"
@@ -53,7 +53,7 @@ type Archive struct {
 // NewArchive returns an archive for the logs of a node. now returns the time in Unix milliseconds.
 func NewArchive(logs *Logs, node string, now func() int64, containsPersonalData func(string) bool) *Archive {
 	return &Archive{logs: logs, node: node, now: now, containsPersonalData: containsPersonalData, walkSlot: make(chan struct{}, 1),
-		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leave half of the CPUs free for checks
+		searchSlots: make(chan struct{}, max(1, cores.Count()/2))} // leave half of the CPUs free for checks
 }
 
 // NotFoundError reports that a decision was not found. Its text includes the likely reason.

@@ -16,7 +16,7 @@ type RawRequest struct {
 	buffer mem.Buffer
 }
 
-// maxPooledBytes is the second largest buffer size in gRPC's pool. Larger requests bypass the pool,
+// maxPooledBytes is the second largest buffer size in gRPC's pool. Larger messages bypass the pool,
 // because the pool's next size is a megabyte, which would waste memory.
 const maxPooledBytes = 32 << 10
 
@@ -82,6 +82,9 @@ func (r *RawResponse) copyData() mem.BufferSlice {
 		small.buffer = small.data[:copy(small.data[:], r.Data)]
 		small.buffers[0] = &small.buffer
 		return small.buffers[:]
+	}
+	if len(r.Data) > maxPooledBytes {
+		return mem.BufferSlice{mem.SliceBuffer(slices.Clone(r.Data))}
 	}
 	return mem.BufferSlice{mem.Copy(r.Data, mem.DefaultBufferPool())}
 }

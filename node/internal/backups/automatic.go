@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/cores"
 	"github.com/risknet/risknet/internal/loop"
 )
 
@@ -76,6 +77,8 @@ func (s *Service) mayPrune() bool {
 
 // backUp makes a backup unless the folder has a recent one, and removes the old ones.
 func (s *Service) backUp(ctx context.Context) error {
+	cores.BeginWork()
+	defer cores.EndWork()
 	folder, err := backup.LockFolder(s.Config.Backup.Dir)
 	if err != nil {
 		return fmt.Errorf("backup.dir: %w", err)

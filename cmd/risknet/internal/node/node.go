@@ -20,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/hugepages"
 	"github.com/risknet/risknet/node"
 )
 
@@ -74,6 +75,7 @@ func runNode(ctx context.Context, cfg node.Config) error {
 	backgroundCtx, stop := context.WithCancel(ctx)
 	var background sync.WaitGroup
 	background.Go(func() { limitHeapGrowth(backgroundCtx) })
+	background.Go(func() { letChecksGoFirst(backgroundCtx) })
 	background.Go(func() { logHangups(backgroundCtx, hangups, log) })
 	defer background.Wait()
 	defer stop()
@@ -158,7 +160,7 @@ const (
 // collects the garbage that an import leaves behind. Collections run concurrently with other work, and
 // the runtime returns the freed memory to the operating system in the background.
 func limitHeapGrowth(ctx context.Context) {
-	gcPercent := smallHeapGCPercent
+	growth, gcPercent := smallHeapGCPercent, smallHeapGCPercent
 	limitsGrowth := os.Getenv("GOGC") == ""
 	if limitsGrowth {
 		debug.SetGCPercent(gcPercent)
@@ -174,7 +176,10 @@ func limitHeapGrowth(ctx context.Context) {
 			return
 		}
 		metrics.Read(heap)
-		if next := gcPercentFor(heap[1].Value.Uint64(), gcPercent); limitsGrowth && next != gcPercent {
+		live := heap[1].Value.Uint64()
+		changing := changingBytes(live, hugepages.HeapBytes())
+		growth = gcPercentFor(changing, growth)
+		if next := percentOfWhole(growth, changing, live); limitsGrowth && next != gcPercent {
 			debug.SetGCPercent(next)
 			gcPercent = next
 		}
@@ -196,6 +201,22 @@ func gcPercentFor(liveBytes uint64, gcPercent int) int {
 		return smallHeapGCPercent
 	}
 	return gcPercent
+}
+
+// changingBytes returns the live heap without the tables of counters, which need no room for garbage. Some of them
+// may be newer than the last collection, so the result is at least what an idle node has.
+func changingBytes(live, tables uint64) uint64 {
+	const idleHeap = 128 << 20
+	return min(live, max(idleHeap, live-min(live, tables)))
+}
+
+// percentOfWhole converts the growth of a part of the live heap to a GOGC value.
+func percentOfWhole(growth int, part, live uint64) int {
+	const lowest = 5 // keeps large nodes from collecting all the time
+	if live == 0 {
+		return growth
+	}
+	return max(lowest, int(uint64(growth)*part/live))
 }
 
 // idleHeapDetector detects an idle heap. The heap is idle if no collection has run since the last check.
