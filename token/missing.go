@@ -2,6 +2,7 @@ package token
 
 import (
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
@@ -46,6 +47,9 @@ const fillerCharacters = "-‐‑‒–—―−ー_/\\.…?~·"
 // trimBrackets removes one pair of brackets or quotation marks around a text.
 func trimBrackets(text string) string {
 	first, size := utf8.DecodeRuneInString(text)
+	if unicode.IsLetter(first) {
+		return text
+	}
 	last, lastSize := utf8.DecodeLastRuneInString(text)
 	for _, pair := range []string{"()", "[]", "<>", "{}", `""`, "''", "“”", "‘’", "【】", "〈〉", "《》", "「」"} {
 		openingBracket, openingSize := utf8.DecodeRuneInString(pair)

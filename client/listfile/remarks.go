@@ -97,7 +97,7 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 // skipIfRemarkOrTotal reports whether a line of a plain list is a remark or a total. If so, it
 // counts the line as skipped.
 func (r *RowReader) skipIfRemarkOrTotal(cells []string) bool {
-	if len(cells) == 1 && r.layout.isIDWithColons(cells[0]) {
+	if len(cells) == 1 && (isDottedName(cells[0]) || r.layout.isIDWithColons(cells[0])) {
 		return false
 	}
 	var filledCells []string
@@ -115,6 +115,18 @@ func (r *RowReader) skipIfRemarkOrTotal(cells []string) bool {
 	}
 	r.countSkippedRemark()
 	return true
+}
+
+// isDottedName quickly recognises domains and mailboxes. Like isIDWithColons, it is only a shortcut.
+func isDottedName(cell string) bool {
+	for i := range len(cell) {
+		c := cell[i]
+		isLetter := 'a' <= c|0x20 && c|0x20 <= 'z'
+		if !isLetter && (i == 0 || c != '.' && c != '-' && c != '_' && c != '@') {
+			return false
+		}
+	}
+	return strings.Contains(cell, ".")
 }
 
 // isIDWithColons quickly recognises identifiers such as "wallet:4711" and "2001:db8::1". It is

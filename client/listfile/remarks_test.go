@@ -37,3 +37,18 @@ func TestNameOrPageWithPunctuationIsNoRemark(t *testing.T) {
 		}
 	}
 }
+
+func FuzzDottedNameIsNoRemark(f *testing.F) {
+	for _, cell := range []string{"example.com", "total.", "end.", "eof.--", "li_na@mail-box.example.org", "Confidential.", "sub.total"} {
+		if !isDottedName(cell) {
+			f.Errorf("%s is passed to the patterns", cell)
+		}
+		f.Add(cell)
+	}
+	f.Fuzz(func(t *testing.T, cell string) {
+		row := []string{normaliseRemark(cell)}
+		if isDottedName(cell) && (isRemarkRow(row, func(string) bool { return false }) || isSumRow(row)) {
+			t.Errorf("%q is a remark", cell)
+		}
+	})
+}

@@ -2,8 +2,11 @@ package listfile
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -50,10 +53,21 @@ func announcesWhiteList(caption string) bool {
 		whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
 }
 
-// mayBeWhiteList is a quick test that excludes most lines before the slower announcesWhiteList.
+// Each text that whiteListWords matches has one of these parts. In JSON, an escape can stand for any of them.
+var (
+	whiteListParts        = []string{"white", "allow", "no longer", "delisted", "following", `\u`}
+	chineseWhiteListParts = []string{"白名单", "解除", "移出", "移除", "撤销", "删除", "失效", "豁免", "不再列入"}
+)
+
+// mayBeWhiteList is a quick test that excludes nearly all lines before the slower announcesWhiteList.
 func mayBeWhiteList(line string) bool {
-	return len(line) < 1024 &&
-		strings.ContainsFunc(line, func(c rune) bool { return c >= utf8.RuneSelf || c == 'l' || c == 'L' })
+	if len(line) >= 1024 {
+		return false
+	}
+	text := strings.ToLower(norm.NFKC.String(line))
+	isInText := func(part string) bool { return strings.Contains(text, part) }
+	isASCII := utf8.RuneCountInString(text) == len(text)
+	return slices.ContainsFunc(whiteListParts, isInText) || !isASCII && slices.ContainsFunc(chineseWhiteListParts, isInText)
 }
 
 // refuseWhiteListLine returns an error if a line of a plain list or JSON file marks the lines below

@@ -51,6 +51,31 @@ func TestExclusionInCaption(t *testing.T) {
 	}
 }
 
+func FuzzQuickTestMissesNoWhiteList(f *testing.F) {
+	for _, caption := range []string{
+		"White list", "ALLOWLIST", "ｗｈｉｔｅｌｉｓｔ", "no longer listed", "deliſted", "The following are cleared", "白名单", "不再列入",
+		"已解除", "被移出", "均移除", "已撤销", "已删除", "已失效", "豁免名单", "下列商户豁免",
+	} {
+		if !announcesWhiteList(normaliseRemark(caption)) {
+			f.Errorf("%s announces no white list", caption)
+		}
+		f.Add(caption)
+	}
+	f.Fuzz(func(t *testing.T, line string) {
+		if len(line) < 1024 && whiteListWords.MatchString(normaliseRemark(line)) && !mayBeWhiteList(line) {
+			t.Errorf("%q is not looked at", line)
+		}
+	})
+}
+
+func TestUsualLinesNeedNoPattern(t *testing.T) {
+	for _, line := range []string{"mail.example.com", "risknet-bench-listed-7", "name/北京某某贸易有限公司", `{"value":"li@example.org"}`} {
+		if mayBeWhiteList(line) {
+			t.Errorf("%s is passed to the patterns", line)
+		}
+	}
+}
+
 // expectRefusal reads a file once with ValidateRest and once row by row, and expects an error from
 // both or from neither.
 func expectRefusal(t *testing.T, name, text string, o RowOptions, wantErr bool) {

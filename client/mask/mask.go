@@ -83,6 +83,7 @@ func MayContainNumber[T string | []byte](text T) bool {
 	digits := 0
 	for i := range len(text) {
 		switch c := text[i]; {
+		case !mayBeInNumber[c]:
 		case '0' <= c && c <= '9':
 			digits++
 		case c == '@' && i > 0 && i+1 < len(text) && text[i-1] > ' ' && text[i+1] > ' ':
@@ -95,6 +96,14 @@ func MayContainNumber[T string | []byte](text T) bool {
 	}
 	return digits >= minDigits
 }
+
+// mayBeInNumber has the bytes at which MayContainNumber looks. It spares the others five comparisons.
+var mayBeInNumber = func() (table [256]bool) {
+	for _, c := range []byte("0123456789@\xef\xf0") {
+		table[c] = true
+	}
+	return table
+}()
 
 // fold converts a full-width character or mathematical digit to ASCII.
 func fold(r rune) rune {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -131,6 +132,7 @@ func runImport(cmd *cobra.Command, o *importOptions, paths []string) error {
 		return err
 	}
 	defer file.Close()
+	collectGarbageRarely()
 	o.rejects = cmp.Or(o.rejects, defaultRejectsPath(paths[0]))
 	if file, err = o.openRejects(cmd, paths, file); err != nil {
 		return err
@@ -299,4 +301,12 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 		return nil
 	}
 	return cobra.ExactArgs(1)(cmd, args)
+}
+
+// collectGarbageRarely suits an import, which keeps little and discards much. Its input has set a memory limit.
+func collectGarbageRarely() {
+	const gcPercent = 400
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
 }
