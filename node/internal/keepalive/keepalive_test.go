@@ -26,7 +26,7 @@ const (
 	longTimeout = time.Minute
 )
 
-// testServer describes each request in its response. Headers make it ignore the body, wait, or panic.
+// testServer describes each request in its response. Headers make it ignore the body, say that it waits for it, or panic.
 type testServer struct {
 	http.Server
 	address  string
@@ -45,12 +45,11 @@ func (s *testServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Header.Get("Panic") != "":
 		panic("on purpose")
 	default:
-		body, err := io.ReadAll(r.Body)
 		if r.Header.Get("Wait") != "" {
 			s.awaiting <- struct{}{}
-			<-s.awaiting
 		}
-		fmt.Fprintln(w, r.Method, r.URL, r.Host, r.Header, r.TLS != nil, r.RemoteAddr != "", r.Context().Err(), body, err != nil)
+		body, err := io.ReadAll(r.Body)
+		fmt.Fprintln(w, r.Method, r.URL, r.Host, r.Header, r.TLS != nil, r.RemoteAddr != "", r.Context().Err(), string(body), err != nil)
 	}
 }
 
@@ -221,7 +220,7 @@ func TestLoopKeepsTheTimeouts(t *testing.T) {
 func TestShutdownClosesIdleConnectionsAndFinishesRequests(t *testing.T) {
 	s := startServer(t, true, keepSettings)
 	idle, busy := s.dial(t), s.dial(t)
-	busy.send(simpleHead + "Wait: 1\r\n\r\n{}")
+	busy.send(simpleHead + "Wait: 1\r\n\r\n")
 	<-s.awaiting
 	if err := s.Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
@@ -229,8 +228,8 @@ func TestShutdownClosesIdleConnectionsAndFinishesRequests(t *testing.T) {
 	if got := idle.readToEnd(t); len(got) != 0 {
 		t.Errorf("the idle connection got %q", got)
 	}
-	s.awaiting <- struct{}{}
-	if got := busy.readToEnd(t); len(got) != 1 {
+	busy.send("{}")
+	if got := busy.readToEnd(t); len(got) != 1 || !strings.HasSuffix(got[0], "{} false\n") {
 		t.Errorf("the running request got %q", got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -38,6 +39,7 @@ type loop struct {
 	unparsed []byte // what in had buffered before the last request was parsed
 	body     body
 	response response
+	isIdle   atomic.Bool // it waits for a request
 }
 
 func newLoop(d *dispatcher, taken net.Conn, buffers *bufio.ReadWriter) *loop {
@@ -64,7 +66,7 @@ func (l *loop) run(first *http.Request) {
 			_ = l.conn.Close()
 		}
 	}()
-	defer context.AfterFunc(l.returned.ctx, func() { _ = l.conn.SetReadDeadline(time.Now()) })()
+	defer context.AfterFunc(l.returned.ctx, l.interruptIfIdle)()
 	for r := first; l.answer(r.WithContext(first.Context())) && l.awaitRequest(); {
 		if r = l.readSimpleRequest(); r == nil {
 			l.conn.rewind(l.unparsed)
@@ -97,6 +99,8 @@ func (l *loop) answer(r *http.Request) bool {
 // awaitRequest returns false if the connection ends, stays idle for too long, or the server stops.
 func (l *loop) awaitRequest() bool {
 	_ = l.conn.SetReadDeadline(time.Now().Add(l.server.IdleTimeout))
+	l.isIdle.Store(true)
+	defer l.isIdle.Store(false)
 	if l.returned.ctx.Err() != nil {
 		return false
 	}
@@ -107,6 +111,13 @@ func (l *loop) awaitRequest() bool {
 	// Like a server, it forgives a line break after a body.
 	_, _ = l.in.Discard(len(start) - len(bytes.TrimLeft(start, "\r\n")))
 	return true
+}
+
+// interruptIfIdle lets a request that has begun finish.
+func (l *loop) interruptIfIdle() {
+	if l.isIdle.Load() {
+		_ = l.conn.SetReadDeadline(time.Now())
+	}
 }
 
 // readSimpleRequest returns nil unless the whole header of a simple request has arrived. It never waits.
