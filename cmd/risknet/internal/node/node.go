@@ -212,7 +212,7 @@ func changingBytes(live, tables uint64) uint64 {
 
 // percentOfWhole converts the growth of a part of the live heap to a GOGC value.
 func percentOfWhole(growth int, part, live uint64) int {
-	const lowest = 5 // keeps large nodes from collecting all the time
+	const lowest = 20 // at 10, collections took a tenth of the time for checks of listed subjects
 	if live == 0 {
 		return growth
 	}
