@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -17,7 +18,8 @@ import (
 	"github.com/risknet/risknet/internal/loop"
 )
 
-// runJSONLoadTest runs a load test over HTTPS. Each caller has a connection of its own.
+// runJSONLoadTest runs a load test over HTTPS. Each caller has a connection of its own, which is open before the
+// test begins.
 func (c *Client) runJSONLoadTest(ctx context.Context, l Load, newSource func(int) loadSource) (LoadResult, error) {
 	address := l.Address
 	if address == "" {
@@ -28,14 +30,20 @@ func (c *Client) runJSONLoadTest(ctx context.Context, l Load, newSource func(int
 	}
 	url := "https://" + address + apiv1.Checks_Check_FullMethodName
 	callers := cmp.Or(l.Callers, defaultUnaryCallers)
-	transport := &http.Transport{TLSClientConfig: c.tls.Clone(), MaxIdleConnsPerHost: callers, DisableCompression: true}
-	defer transport.CloseIdleConnections()
+	transports := make([]*http.Transport, callers)
+	var opening sync.WaitGroup
+	for i := range transports {
+		transports[i] = &http.Transport{TLSClientConfig: c.tls.Clone(), DisableCompression: true}
+		defer transports[i].CloseIdleConnections()
+		opening.Go(func() { openConnection(ctx, transports[i], address) })
+	}
+	opening.Wait()
 	return l.measure(ctx, callers, 1, func(ctx context.Context, i int, p *pace, stats *loadStats) {
 		drainCtx, cancel := withDrainTime(ctx)
 		defer cancel()
 		next := newSource(i)
 		for started, ok := p.next(ctx); ok; started, ok = p.next(ctx) {
-			err := postCheck(drainCtx, transport, url, next().wire[0].ReadOnlyData())
+			err := postCheck(drainCtx, transports[i], url, next().wire[0].ReadOnlyData())
 			if err == nil {
 				stats.recordLatency(started, 1, 0)
 				continue
@@ -46,6 +54,20 @@ func (c *Client) runJSONLoadTest(ctx context.Context, l Load, newSource func(int
 			}
 		}
 	})
+}
+
+// openConnection ignores errors, because the checks will meet and count them.
+func openConnection(ctx context.Context, transport *http.Transport, address string) {
+	ctx, cancel := context.WithTimeout(ctx, drainTime)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+"/livez", nil)
+	if err != nil {
+		return
+	}
+	if response, err := transport.RoundTrip(request); err == nil {
+		_, _ = io.Copy(io.Discard, response.Body)
+		_ = response.Body.Close()
+	}
 }
 
 // postCheck sends one check, and returns an error unless the answer has an advice.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -67,6 +68,7 @@ type network struct {
 	listed    int            // members that are listed until now
 	learnt    bool           // the Redis door has them by heart
 	customers int            // of the realistic load, once it is prepared
+	checks    int            // of the realistic load, that the node has answered
 	beside    *badgerTimes   // what badger takes for as much
 }
 
@@ -153,6 +155,29 @@ func (n *network) close() {
 	_ = os.RemoveAll(n.dir)
 }
 
+// save keeps a copy of the network for restoreSaved, and starts it again.
+func (n *network) save(ctx context.Context) error {
+	return n.copyWhileDown(ctx, n.path(), n.path()+".saved")
+}
+
+func (n *network) restoreSaved(ctx context.Context) error {
+	n.checks = 0
+	return n.copyWhileDown(ctx, n.path()+".saved", n.path())
+}
+
+func (n *network) copyWhileDown(ctx context.Context, from, to string) error {
+	if err := n.testnet(ctx, "down"); err != nil {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(to), run(ctx, "cp", "-a", from, to)); err != nil { // cp keeps files sparse
+		return err
+	}
+	if err := errors.Join(n.testnet(ctx, "restart"), n.load()); err != nil {
+		return err
+	}
+	return errors.Join(n.together(ctx), n.idleFor(ctx, time.Second))
+}
+
 func (n *network) path(parts ...string) string {
 	return filepath.Join(append([]string{n.dir, "net"}, parts...)...)
 }
@@ -186,7 +211,7 @@ func (n *network) list(ctx context.Context, until int) error {
 		return err
 	}
 	defer os.Remove(file)
-	fmt.Printf("listing %d devices …\n", until-n.listed)
+	fmt.Fprintf(os.Stderr, "listing %d devices …\n", until-n.listed)
 	var result struct{ Accepted, Rejected int }
 	if err := n.risknet(ctx, &result, "list", "import", "--kind", "device", file); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/benchload"
@@ -21,64 +22,113 @@ const (
 	listedShare     = 0.01
 )
 
-func (n *network) realisticTrials(o options) (trials []trial) {
+func (n *network) realisticTrials(o options) []trial {
+	trials := []trial{n.memoryTrial(o), n.listedTrial(o)}
 	for _, mode := range realisticModes {
-		rate := row{name: "real-" + mode, peer: echoPeerName, unit: "checks/s"}
-		attempts := row{name: rate.name + "-attempts", unit: "attempts"}
-		trials = append(trials, trial{
-			rows:    []row{rate, attempts},
-			maxRuns: slowTrialRuns,
-			prepare: func(ctx context.Context) (func(), error) {
-				return func() {}, n.prepareRealistic(ctx, o.importListingCount)
-			},
-			measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
-				echo, err := n.loadEcho(ctx, client.Load{Mode: mode, Duration: o.runDuration, Customers: n.customers, Hits: listedShare})
-				if err != nil {
-					return nil, nil, err
-				}
-				theirs, ours = valuesByRow{}, valuesByRow{}
-				theirs.addLoad(rate.name, echo)
-				ours[rate.name], err = highestCompleteRate(func(limit float64) (realisticRun, error) {
-					ours[attempts.name]++
-					return n.runRealistic(ctx, client.Load{Mode: mode, Duration: sustainedFactor * o.runDuration, Rate: limit})
-				})
-				return theirs, ours, err
-			},
-		})
+		trials = append(trials, n.rateTrial(o, mode))
 	}
-	return append(trials, n.latencyTrial(o))
+	for _, state := range tailStates {
+		trials = append(trials, n.tailTrial(o, state))
+	}
+	return trials
 }
 
-// latencyTrial sends JSON at a steady rate. A check's time counts from the moment for which it was scheduled.
-func (n *network) latencyTrial(o options) trial {
-	const checksPerSecond = 2000
-	percentiles := func(r client.LoadResult) valuesByRow {
-		return valuesByRow{"real-p50": r.Percentile(50).Seconds() * 1000, "real-p99": r.Percentile(99).Seconds() * 1000}
-	}
+func (n *network) rateTrial(o options, mode string) trial {
+	rate := row{name: "real-" + mode, peer: echoPeerName, unit: "checks/s"}
+	attempts := row{name: rate.name + "-attempts", unit: "attempts"}
+	cpu := row{name: rate.name + "-cpu", unit: "µs"}
 	return trial{
-		rows: []row{{name: "real-p50", peer: echoPeerName, unit: "ms"}, {name: "real-p99", peer: echoPeerName, unit: "ms"}},
+		rows:    []row{rate, attempts, cpu},
+		maxRuns: slowTrialRuns,
+		prepare: n.warmedUp(o),
+		measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
+			echo, err := n.loadEcho(ctx, client.Load{Mode: mode, Duration: o.runDuration, Customers: n.customers, Hits: listedShare})
+			if err != nil {
+				return nil, nil, err
+			}
+			theirs, ours = valuesByRow{}, valuesByRow{}
+			theirs.addLoad(rate.name, echo)
+			ours[rate.name], err = highestCompleteRate(func(limit float64) (realisticRun, error) {
+				ours[attempts.name]++
+				run, err := n.runRealistic(ctx, client.Load{Mode: mode, Duration: sustainedFactor * o.runDuration, Rate: limit, Hits: listedShare})
+				ours[cpu.name] = run.cpuMicros
+				return run, err
+			})
+			return theirs, ours, err
+		},
+	}
+}
+
+// listedLoad has a listed device in each check. The list is so long that few are asked for twice.
+func listedLoad(o options) client.Load {
+	return client.Load{Mode: "batch", Duration: o.runDuration, Hits: 1}
+}
+
+func (n *network) listedTrial(o options) trial {
+	cpu := row{name: "real-listed-cpu", unit: "µs"}
+	return trial{rows: []row{cpu}, prepare: n.warmedUp(o), measure: func(ctx context.Context) (_, ours valuesByRow, err error) {
+		run, err := n.runRealistic(ctx, listedLoad(o))
+		return nil, valuesByRow{cpu.name: run.cpuMicros}, err
+	}}
+}
+
+func (n *network) memoryTrial(o options) trial {
+	half, whole := row{name: "real-half-anon", unit: "MiB"}, row{name: "real-anon", unit: "MiB"}
+	return trial{
+		rows:    []row{half, whole},
+		maxRuns: slowTrialRuns,
 		prepare: func(ctx context.Context) (func(), error) {
 			return func() {}, n.prepareRealistic(ctx, o.importListingCount)
 		},
-		measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
-			load := client.Load{Mode: "json", Duration: o.runDuration, Rate: checksPerSecond, Customers: n.customers, Hits: listedShare}
-			echo, err := n.loadEcho(ctx, load)
-			if err != nil {
-				return nil, nil, err
+		measure: func(ctx context.Context) (_, ours valuesByRow, err error) {
+			ours = valuesByRow{}
+			if ours[half.name], err = n.memoryAfter(ctx, n.customers/2); err == nil {
+				ours[whole.name], err = n.memoryAfter(ctx, n.customers)
 			}
-			node, err := n.sendLoad(ctx, load)
-			if err != nil {
-				return nil, nil, err
-			}
-			if node.Refused > 0 {
-				return nil, nil, fmt.Errorf("the node refused %d checks", node.Refused)
-			}
-			return percentiles(echo), percentiles(node), nil
+			return nil, ours, err
 		},
 	}
 }
 
-// prepareRealistic activates the rules, and lists as many devices as there are customers.
+// memoryAfter returns the node's memory, in MiB, when it has answered a number of checks.
+func (n *network) memoryAfter(ctx context.Context, checks int) (float64, error) {
+	if n.checks > 0 && n.checks+warmUpSlack >= checks {
+		if err := n.restoreSaved(ctx); err != nil {
+			return 0, err
+		}
+	}
+	if err := n.warmUp(ctx, checks); err != nil {
+		return 0, err
+	}
+	return anonOf(n.nodes[0].PID)
+}
+
+// warmedUp prepares a trial with as many checks as there are customers, because a check costs more as counters fill.
+func (n *network) warmedUp(o options) func(context.Context) (func(), error) {
+	return func(ctx context.Context) (func(), error) {
+		if err := n.prepareRealistic(ctx, o.importListingCount); err != nil {
+			return nil, err
+		}
+		return func() {}, n.warmUp(ctx, n.customers)
+	}
+}
+
+// warmUpSlack is the number of checks by which a warm-up may fall short.
+const warmUpSlack = 500
+
+// warmUp sends batches until the node has answered a number of checks. Its rate keeps a fast node from getting more.
+func (n *network) warmUp(ctx context.Context, checks int) error {
+	const checksPerSecond = 40_000
+	for n.checks+warmUpSlack < checks {
+		duration := time.Duration(checks-n.checks) * time.Second / checksPerSecond
+		if _, err := n.runRealistic(ctx, client.Load{Mode: "batch", Duration: duration, Rate: checksPerSecond, Hits: listedShare}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareRealistic activates the rules, lists as many devices as there are customers, and saves that state.
 func (n *network) prepareRealistic(ctx context.Context, customers int) error {
 	if n.customers == customers {
 		return nil
@@ -102,14 +152,15 @@ func (n *network) prepareRealistic(ctx context.Context, customers int) error {
 		return err
 	}
 	n.customers = customers
-	return nil
+	return n.save(ctx)
 }
 
-// realisticRun has the answers per second, and the shares of the checks for which the node skipped some work.
-type realisticRun struct{ rate, unrecorded, uncounted float64 }
+// realisticRun has the answers per second, the node's CPU time for each, and the shares of the checks for which the
+// node skipped some work.
+type realisticRun struct{ rate, cpuMicros, unrecorded, uncounted float64 }
 
 func (n *network) runRealistic(ctx context.Context, load client.Load) (run realisticRun, err error) {
-	load.Customers, load.Hits = n.customers, listedShare
+	load.Customers = n.customers
 	before, err := n.client.ServerUse(ctx)
 	if err != nil {
 		return run, err
@@ -120,7 +171,9 @@ func (n *network) runRealistic(ctx context.Context, load client.Load) (run reali
 	}
 	after, err := n.client.ServerUse(ctx)
 	checks := float64(result.Checks)
+	n.checks += int(result.Checks)
 	run.rate = checks / result.Seconds
+	run.cpuMicros = (after.CPU - before.CPU) * 1e6 / checks
 	run.unrecorded = float64(max(after.NotInJournal-before.NotInJournal, after.AllowsNotStored-before.AllowsNotStored)) / checks
 	run.uncounted = float64(after.Uncounted-before.Uncounted) / checks
 	return run, err

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os/exec"
@@ -19,9 +20,11 @@ func (n *network) redisTrials(o options) []trial {
 	for _, depth := range []int{1, 16, 128} {
 		r := row{name: fmt.Sprintf("redis-%d", depth), peer: "Redis", unit: "answers/s"}
 		port := ""
-		t := newAlternatingTrial(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, depth, o.redisSetSize, 1) },
+		t := newAlternatingTrial(r, func(ctx context.Context) (float64, error) {
+			return redisBenchmark(ctx, port, depth, o.redisSetSize, 1, redisCommands(depth))
+		},
 			func(ctx context.Context) (float64, error) {
-				return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1)
+				return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1, redisCommands(depth))
 			})
 		t.prepare = func(ctx context.Context) (stop func(), err error) {
 			if port, stop, err = startRedis(ctx, o.redisSetSize); err != nil {
@@ -37,6 +40,36 @@ func (n *network) redisTrials(o options) []trial {
 	return trials
 }
 
+// coldRedisTrial sends the first commands after an import, each time to a new node, whose cache is empty.
+func coldRedisTrial(o options) trial {
+	ask := func(ctx context.Context, port string) (float64, error) {
+		return redisBenchmark(ctx, port, 16, o.redisSetSize, subjectsPerCheck, max(1000, o.redisSetSize/10))
+	}
+	t := newAlternatingTrial(row{name: "redis-cold", peer: "Redis", unit: "answers/s"}, func(ctx context.Context) (float64, error) {
+		port, stop, err := startRedis(ctx, o.redisSetSize)
+		if err != nil {
+			return 0, err
+		}
+		defer stop()
+		return ask(ctx, port)
+	}, func(ctx context.Context) (float64, error) {
+		n, program, err := fresh(ctx, &network{size: 1})
+		if err != nil {
+			return 0, err
+		}
+		defer program.remove()
+		defer n.close()
+		if err := n.list(ctx, o.redisSetSize); err != nil {
+			return 0, err
+		}
+		port := portOf(n.nodes[0].Resp)
+		rate, err := ask(ctx, port)
+		return rate, errors.Join(err, knows(ctx, port, o.redisSetSize))
+	})
+	t.maxRuns = slowTrialRuns
+	return t
+}
+
 // redisChecksPerSecond is what somebody has today who asks a Redis set for the six subjects of a
 // payment, with a pipeline of 128.
 func redisChecksPerSecond(ctx context.Context, members int) (float64, error) {
@@ -45,7 +78,7 @@ func redisChecksPerSecond(ctx context.Context, members int) (float64, error) {
 		return 0, err
 	}
 	defer stop()
-	return redisBenchmark(ctx, port, 128, members, subjectsPerCheck)
+	return redisBenchmark(ctx, port, 128, members, subjectsPerCheck, redisCommands(128))
 }
 
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
@@ -65,13 +98,17 @@ func knows(ctx context.Context, port string, members int) error {
 	return nil
 }
 
+// redisCommands returns the number of commands in a run with a pipeline.
+func redisCommands(depth int) int {
+	if depth > 1 {
+		return 1_000_000
+	}
+	return 100_000
+}
+
 // redisBenchmark gives the commands a second that redis-benchmark sees answered, each
 // of which asks for so many keys.
-func redisBenchmark(ctx context.Context, port string, depth, members, keys int) (float64, error) {
-	count := 100_000
-	if depth > 1 {
-		count = 1_000_000
-	}
+func redisBenchmark(ctx context.Context, port string, depth, members, keys, count int) (float64, error) {
 	args := []string{"-p", port, "-r", strconv.Itoa(2 * members), "-n", strconv.Itoa(count), "-P", strconv.Itoa(depth), "-c", "50", "--csv"}
 	if keys == 1 {
 		args = append(args, "SISMEMBER", "risk:device", "key:__rand_int__")

@@ -41,7 +41,11 @@ func (m *measurement) page() ([]byte, error) {
 		"runs":     func(name string) string { return m.find(name).runs() },
 		"times":    func(name string, factor float64) string { return m.find(name).scaled(factor) },
 		"file":     func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
+		"theirs":   func(name string) string { return m.find(name).theirFigure() },
+		"machine":  m.otherMachine,
 		"growth":   growthRowName,
+		"tail":     tailRowName,
+		"half":     func(n int) int { return n / 2 },
 		"n":        explain.FormatNumber[int],
 	}
 	var page bytes.Buffer
@@ -49,11 +53,20 @@ func (m *measurement) page() ([]byte, error) {
 	return page.Bytes(), err
 }
 
+// otherMachine returns the machine of a row, unless it is that of the page.
+func (m *measurement) otherMachine(name string) string {
+	if machine := m.find(name).Machine; machine != m.Machine {
+		return machine
+	}
+	return ""
+}
+
 // summary is the data of page.tmpl.
 type summary struct {
 	conditions
 	Days             string
 	SustainedSeconds float64
+	TailSeconds      float64
 	ServerCounts     []int
 	FailedRows       []string
 	HasPlot          bool
@@ -64,6 +77,7 @@ type summary struct {
 func (m *measurement) summary() summary {
 	s := summary{conditions: m.conditions, ServerCounts: growthServerCounts}
 	s.SustainedSeconds = sustainedFactor * m.Seconds
+	s.TailSeconds = tailFactor * m.Seconds
 	s.HasPlot = len(m.plottedResults()) > 0
 	var days []string
 	for _, r := range m.results {
@@ -104,13 +118,17 @@ func (r *result) ourFigure() string {
 }
 
 func (r *result) peerFigure() string {
-	switch {
-	case r.Peer == "":
+	if r.Peer == "" {
 		return ""
-	case len(r.Theirs) == 0:
-		return r.Peer + ": not measured"
 	}
-	return r.Peer + ": " + formatSpread(r.Theirs, r.Unit)
+	return r.Peer + ": " + r.theirFigure()
+}
+
+func (r *result) theirFigure() string {
+	if len(r.Theirs) == 0 {
+		return "not measured"
+	}
+	return formatSpread(r.Theirs, r.Unit)
 }
 
 func (r *result) runs() string {

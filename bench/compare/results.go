@@ -27,7 +27,7 @@ type result struct {
 	conditions
 }
 
-// conditions are the same for all figures of a page.
+// conditions are those under which a row was measured. A page has the conditions of most of its rows.
 type conditions struct {
 	Machine      string  `json:"machine"`
 	Seconds      float64 `json:"seconds"`
@@ -79,14 +79,17 @@ func loadMeasurement(pagePath string) (*measurement, error) {
 	if err != nil {
 		return nil, err
 	}
+	rows := map[conditions]int{}
 	for line := range bytes.Lines(text) {
 		r := &result{}
 		if err := json.Unmarshal(line, r); err != nil {
 			return nil, fmt.Errorf("%s, line %d: %w; remove the line and measure its row again", path, len(m.results)+1, err)
 		}
 		r.Begun = max(r.Begun, len(r.Ours)) // older files lack the count
-		m.conditions = r.conditions
 		m.results = append(m.results, r)
+		if rows[r.conditions]++; rows[r.conditions] > rows[m.conditions] {
+			m.conditions = r.conditions
+		}
 	}
 	return m, nil
 }

@@ -13,6 +13,7 @@ func suitesOf(o options) []suite {
 		{network: realistic, trials: realistic.realisticTrials(o)},
 		{trials: []trial{inProcessTrial(o)}},
 		{network: one, trials: slices.Concat([]trial{one.checkTrial(o)}, one.overloadTrials(o), one.redisTrials(o))},
+		{trials: []trial{coldRedisTrial(o)}},
 		{network: five, trials: five.protectionTrials(o)},
 		{trials: []trial{importTrial(o)}},
 		{network: sendsImages, trials: sendsImages.millionTrials(o)},

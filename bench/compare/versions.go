@@ -79,12 +79,10 @@ func (o *options) benchmarks() ([]benchmark, error) {
 		available = append(available, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
 			return errors.Join(ensureRedisInstalled(ctx), n.cacheListedTokens(ctx, o.redisSetSize))
 		}, measure: func(ctx context.Context, n *network) (string, error) {
-			return formatRate(redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1))
+			return formatRate(redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1, redisCommands(depth)))
 		}})
 	}
-	for _, mode := range realisticModes { // last, because they replace the rules
-		available = append(available, o.realisticBenchmark(mode))
-	}
+	available = append(available, o.realisticBenchmarks()...) // last, because they replace the rules
 	if o.rows == "" {
 		return available, nil
 	}
@@ -101,16 +99,51 @@ func formatRate(rate float64, err error) (string, error) {
 	return fmt.Sprintf("%.0f answers/s", rate), err
 }
 
-// realisticBenchmark sends as fast as a node answers, and also reports the work that the node skips.
-func (o *options) realisticBenchmark(mode string) benchmark {
+func (o *options) realisticBenchmarks() []benchmark {
+	benchmarks := []benchmark{o.memoryBenchmark(), o.realisticBenchmark("real-listed", listedLoad(*o))}
+	for _, mode := range realisticModes {
+		load := client.Load{Mode: mode, Duration: o.runDuration, Hits: listedShare}
+		benchmarks = append(benchmarks, o.realisticBenchmark("real-"+mode, load))
+	}
+	for _, state := range tailStates {
+		benchmarks = append(benchmarks, o.tailBenchmark(state))
+	}
+	return benchmarks
+}
+
+func (o *options) warmUp(ctx context.Context, n *network) error {
+	_, err := n.warmedUp(*o)(ctx)
+	return err
+}
+
+func (o *options) memoryBenchmark() benchmark {
 	return benchmark{
-		row:     "real-" + mode,
+		row:     "real-half-anon",
 		prepare: func(ctx context.Context, n *network) error { return n.prepareRealistic(ctx, o.importListingCount) },
 		measure: func(ctx context.Context, n *network) (string, error) {
-			run, err := n.runRealistic(ctx, client.Load{Mode: mode, Duration: o.runDuration})
-			return fmt.Sprintf("%.0f answers/s %.3g unrecorded/op %.3g uncounted/op", run.rate, run.unrecorded, run.uncounted), err
+			anon, err := n.memoryAfter(ctx, n.customers/2)
+			return fmt.Sprintf("%.0f MiB", anon), err
 		},
 	}
+}
+
+// realisticBenchmark sends as fast as a node answers, and also reports the work that the node skips.
+func (o *options) realisticBenchmark(row string, load client.Load) benchmark {
+	return benchmark{row: row, prepare: o.warmUp, measure: func(ctx context.Context, n *network) (string, error) {
+		run, err := n.runRealistic(ctx, load)
+		return fmt.Sprintf("%.0f answers/s %.1f cpu-µs/op %.3g unrecorded/op %.3g uncounted/op", run.rate, run.cpuMicros, run.unrecorded, run.uncounted), err
+	}}
+}
+
+func (o *options) tailBenchmark(state string) benchmark {
+	return benchmark{row: "tail-" + state, prepare: o.warmUp, measure: func(ctx context.Context, n *network) (string, error) {
+		values, err := n.measureTail(ctx, *o, state)
+		var figures []string
+		for _, p := range tailPercentiles {
+			figures = append(figures, fmt.Sprintf("%.2f p%g-ms", values[tailRowName(state, p)], p))
+		}
+		return strings.Join(figures, " "), err
+	}}
 }
 
 // checksPerSecond returns the throughput of the first node.
