@@ -136,11 +136,16 @@ func (m *Member) Checkpoint() []byte { return m.newest.Load().text() }
 func (c *FakeCluster) Ledgers() http.Handler {
 	mux := http.NewServeMux()
 	for _, m := range c.Members {
-		ledger := &routes{mux: http.NewServeMux()}
+		ledger := openMux{http.NewServeMux()}
 		server := &ledgerhttp.Server{Env: &env.Env{Log: m.log}, State: m.store, Checkpoint: m.freshCheckpointText,
 			Head: func() risk.Head { return m.checker.Load().Head }}
 		server.Register(ledger)
-		mux.Handle("/"+m.Record.Name+"/", http.StripPrefix("/"+m.Record.Name, ledger.mux))
+		mux.Handle("/"+m.Record.Name+"/", http.StripPrefix("/"+m.Record.Name, ledger))
 	}
 	return mux
 }
+
+// openMux authorizes nothing.
+type openMux struct{ *http.ServeMux }
+
+func (m openMux) HandleFunc(pattern string, handle http.HandlerFunc) { m.Handle(pattern, handle) }
