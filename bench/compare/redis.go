@@ -40,7 +40,7 @@ func (n *network) redisTrials(o options) []trial {
 	return trials
 }
 
-// coldRedisTrial sends the first commands after an import, each time to a new node, whose cache is empty.
+// coldRedisTrial sends the first commands after an import. Each run has a new node with an empty cache.
 func coldRedisTrial(o options) trial {
 	ask := func(ctx context.Context, port string) (float64, error) {
 		return redisBenchmark(ctx, port, 16, o.redisSetSize, subjectsPerCheck, max(1000, o.redisSetSize/10))

@@ -27,7 +27,7 @@ type result struct {
 	conditions
 }
 
-// conditions are those under which a row was measured. A page has the conditions of most of its rows.
+// conditions are the machine and the sizes of a measured row. A page has the conditions of most of its rows.
 type conditions struct {
 	Machine      string  `json:"machine"`
 	Seconds      float64 `json:"seconds"`

@@ -20,7 +20,7 @@ const (
 	tailFactor = 2
 )
 
-// tailStates are what the node does meanwhile. The import comes last, because it makes the list longer.
+// tailStates name the node's background work during a run. The import comes last, because it makes the list longer.
 var tailStates = []string{"rest", "backup", "import"}
 
 var tailPercentiles = []float64{50, 99, 99.9}

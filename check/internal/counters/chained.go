@@ -32,13 +32,13 @@ func (t *chainedTable[Entry]) head(subject uint64) *uint32 {
 func (t *chainedTable[Entry]) isFull() bool  { return t.length == t.limit }
 func (t *chainedTable[Entry]) capacity() int { return len(t.chunks) * chunkEntries }
 
-// need is what a table lacks.
+// need is the memory that a table must get: a chunk, a larger array of heads, or both.
 type need struct {
 	chunk bool
 	heads int
 }
 
-// needFor returns what the table lacks to take more entries. It has all of its heads long before it is full.
+// needFor returns the memory needed for more entries. The heads reach their final size before the table is full.
 func (t *chainedTable[Entry]) needFor(more int) (n need) {
 	length := min(t.length+more, t.limit)
 	n.chunk = length > t.capacity()
@@ -48,7 +48,7 @@ func (t *chainedTable[Entry]) needFor(more int) (n need) {
 	return n
 }
 
-// nearNeed returns what the table will soon lack. A table that is not in use stays empty.
+// nearNeed returns the memory that the table will need soon. A table that is not in use stays empty.
 func (t *chainedTable[Entry]) nearNeed() need {
 	if t.length == 0 {
 		return need{}

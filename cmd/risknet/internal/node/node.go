@@ -203,7 +203,7 @@ func gcPercentFor(liveBytes uint64, gcPercent int) int {
 	return gcPercent
 }
 
-// changingBytes returns the live heap without the tables of counters, which need no room for garbage. Some of them
+// changingBytes returns the live heap without the tables of counters, which make no garbage. Some of them
 // may be newer than the last collection, so the result is at least what an idle node has.
 func changingBytes(live, tables uint64) uint64 {
 	const idleHeap = 128 << 20
