@@ -35,11 +35,12 @@ func (l *Log) SegmentFiles() (files []SegmentFile, err error) {
 }
 
 // Restore merges the segment files in the directory saved into the closed log in dir, and consumes them.
-// A record that both have is kept once. If Restore is interrupted, call it again.
+// The backup has all records until savedAt, in Unix milliseconds. A record that both have is kept once. If Restore is
+// interrupted, call it again.
 //
 // The saved segments become the log, and the log's other records are appended. So the usual restore, into a
 // log that is nearly empty, copies next to nothing.
-func Restore(saved, dir string, o Options) error {
+func Restore(saved, dir string, savedAt int64, o Options) error {
 	merged, old := dir+".restored", dir+".old"
 	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
 		return err
@@ -52,8 +53,9 @@ func Restore(saved, dir string, o Options) error {
 	if !isPresent(merged) {
 		return os.RemoveAll(old)
 	}
-	if isPresent(dir) {
-		if err := appendMissing(merged, dir, o); err != nil {
+	// Without dir, a crash came after the merge.
+	if isPresent(dir) || !isPresent(filepath.Join(merged, historyFile)) {
+		if err := mergeInto(merged, dir, savedAt, o); err != nil {
 			return err
 		}
 		// If we crash here, the next call finds that no record is missing.
@@ -97,33 +99,39 @@ func moveDir(from, to string) error {
 func syncFiles(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
-		file, openErr := os.OpenFile(filepath.Join(dir, entry.Name()), os.O_RDWR, 0)
-		if openErr != nil {
-			return openErr
-		}
-		err = errors.Join(err, file.Sync(), file.Close())
+		err = errors.Join(err, syncFile(filepath.Join(dir, entry.Name())))
 	}
 	return errors.Join(err, durable.SyncDir(dir))
 }
 
-// appendMissing appends to the log in one directory the records that only the log in another has.
-func appendMissing(toDir, fromDir string, o Options) (err error) {
+// mergeInto gives the saved log in one directory the history of the log in another, and the records that only that
+// log has.
+func mergeInto(toDir, fromDir string, savedAt int64, o Options) (err error) {
 	// Nothing may be dropped here. The limits apply again when the log is opened for use.
 	o.CheckDiskSpace, o.ExtraBytes = nil, func() int64 { return math.MaxInt64 / 2 }
 	o.FreeBytes = nil
-	from, err := Open(fromDir, o)
+	from, err := openFiles(fromDir, o)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, from.Close()) }()
-	if from.StatsSince(math.MinInt64).Records == 0 {
-		return nil
+	defer func() { err = errors.Join(err, from.closeFiles()) }()
+	from.maintain()
+	if from.StatsSince(math.MinInt64).Records > 0 {
+		if err := appendMissing(toDir, from); err != nil {
+			return err
+		}
 	}
-	to, err := Open(toDir, o)
+	return from.historyAfterRestore(toDir, savedAt).save(toDir)
+}
+
+// appendMissing appends to the log in a directory the records that only another log has.
+func appendMissing(toDir string, from *Log) (err error) {
+	to, err := openFiles(toDir, from.opts)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, to.Close(), syncFiles(toDir)) }()
+	defer func() { err = errors.Join(err, to.Flush(), to.closeFiles(), syncFiles(toDir)) }()
+	to.maintain()
 
 	oldest := int64(math.MaxInt64)
 	for _, s := range from.allSegments() {

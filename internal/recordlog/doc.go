@@ -3,9 +3,10 @@
 // oldest records when they are too old, need too much disk space, or make way for new ones on a full
 // disk. A record can contain arbitrary bytes.
 //
-// The log does not sync its files. If the process is killed, the last few milliseconds of records are
-// lost. If the machine crashes, the last few seconds are lost. Reads verify checksums and skip a
-// damaged record without losing the records around it.
+// The log syncs its records every two seconds. If the process is killed, the last few milliseconds of
+// records are lost. If the machine crashes, those since the last sync are lost. Reads verify checksums and
+// skip a damaged record without losing the records around it. [Log.Follow] gives all synced records in
+// order, and says which are missing.
 //
 // # Files
 //
@@ -28,6 +29,9 @@
 //
 // A record's checksum depends on its position. A reader can therefore search past damaged bytes for
 // the next intact record without mistaking a record's data for a header.
+//
+// history.json lists the times at which the log was opened and closed, for [Log.Follow]. Releases up to
+// v0.4.0 ignore it, and saved-history.json, which a restore leaves.
 //
 // NUMBER.index is the index of a sealed segment and can be rebuilt from the segment.
 //

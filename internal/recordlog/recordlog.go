@@ -90,7 +90,13 @@ type Log struct {
 	alarmInterval time.Duration // time until the same alarm is raised again
 	lastAlarm     string        // text of the last alarm, without digits
 	pendingError  error         // error for the next alarm
+	isDropping    bool          // the last write has failed
 	closed        bool
+
+	history history // does not change after Open
+	// syncMu is held during a sync, and is taken before writeMu. It guards the field below.
+	syncMu         sync.Mutex
+	isHistorySaved bool
 
 	reindexMu sync.Mutex // held while a read rebuilds an index
 
@@ -101,6 +107,7 @@ type Log struct {
 	size    int64
 	index   index
 	written int64 // see Stats.Written
+	synced  syncPoint
 	*segmentFlags
 }
 
@@ -119,6 +126,17 @@ type Stats struct {
 // Open opens or creates the log in a directory. It scans the newest segment file and any segment that
 // has no index. It also removes any record that a crash left incomplete.
 func Open(dir string, o Options) (*Log, error) {
+	l, err := openFiles(dir, o)
+	if err != nil {
+		return nil, err
+	}
+	l.beginRun()
+	l.maintain()
+	return l, nil
+}
+
+// openFiles opens a log without beginning a run in its history. Such a log is closed with closeFiles.
+func openFiles(dir string, o Options) (*Log, error) {
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	o.QueueBytes = cmp.Or(o.QueueBytes, defaultQueueBytes)
 	if o.Now == nil {
@@ -135,11 +153,13 @@ func Open(dir string, o Options) (*Log, error) {
 		return nil, err
 	}
 	l := &Log{dir: dir, opts: o, lock: lock, queue: newQueue(o.QueueBytes)}
+	if l.history, err = loadHistory(dir); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
 	if err := l.load(); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	l.debt = l.size
-	l.maintain()
 	return l, nil
 }
 
@@ -150,9 +170,12 @@ func (l *Log) Append(timeMillis int64, keys [2]uint64, data []byte) bool {
 	return l.queue.add(timeMillis, keys, data)
 }
 
-// Run writes queued records and removes old segments until ctx is done. It flushes before it
+// Run writes and syncs queued records, and removes old segments, until ctx is done. It flushes before it
 // returns.
 func (l *Log) Run(ctx context.Context) error {
+	var syncing sync.WaitGroup
+	syncing.Go(func() { l.syncRegularly(ctx) })
+	defer syncing.Wait()
 	tick := time.NewTicker(l.maintenanceInterval())
 	defer tick.Stop()
 	wait := time.NewTimer(0)
@@ -243,15 +266,24 @@ func (l *Log) StatsSince(cutoff int64) Stats {
 // UncountLost takes one record out of Stats.Lost, because the caller will append it again.
 func (l *Log) UncountLost() { l.uncounted.Add(1) }
 
-// Close flushes and closes the log. Records that are appended afterwards are lost.
+// Close syncs and closes the log. Records that are appended afterwards are lost.
 func (l *Log) Close() error {
 	l.queue.close()
+	l.syncMu.Lock()
+	defer l.syncMu.Unlock()
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	if l.closed {
 		return nil
 	}
-	err := l.flush()
+	flushErr := l.flush()
+	if err := l.endRun(); err != nil {
+		l.opts.Logger.Warn("the log is not closed cleanly, so its readers will be told of a gap", "dir", l.dir, "error", err)
+	}
+	return errors.Join(flushErr, l.closeFiles())
+}
+
+func (l *Log) closeFiles() (err error) {
 	l.closed = true
 	if l.file != nil {
 		err = errors.Join(err, l.file.Close())

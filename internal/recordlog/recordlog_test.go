@@ -167,7 +167,7 @@ func diskBytes(t testing.TB, dir string) (sum int64) {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		if info, err := file.Info(); err == nil {
+		if info, err := file.Info(); err == nil && file.Name() != historyFile {
 			sum += info.Size()
 		}
 	}

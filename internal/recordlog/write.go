@@ -41,6 +41,7 @@ func (l *Log) flush() error {
 		}
 		l.queue.returnChunk(chunk)
 	}
+	l.isDropping = firstErr != nil
 	l.raiseAlarmIfDue(firstErr)
 	return firstErr
 }

@@ -42,7 +42,7 @@ func (s *Service) registerLogs(kind string, logs ...string) {
 
 func (s *Service) path(name string) string { return filepath.Join(s.Config.Data, "decisions", name) }
 
-// snapshot has one stream for each segment file.
+// snapshot has one stream for each segment file, and one for the history of each log that has any.
 func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error) {
 	logs := map[string]*recordlog.Log{
 		"advised": s.logs.Advised, "allowed": s.logs.Allowed, "outcomes": s.logs.Outcomes, "questions": s.logs.Questions,
@@ -51,6 +51,9 @@ func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error
 		segments, err := logs[name].SegmentFiles()
 		if err != nil {
 			return snapshot, err
+		}
+		if len(segments) > 0 {
+			snapshot.Streams = append(snapshot.Streams, historyStream(name, logs[name]))
 		}
 		for _, segment := range segments {
 			open := func() (io.ReaderAt, func(), error) {
@@ -65,10 +68,21 @@ func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error
 	return snapshot, nil
 }
 
+func historyStream(name string, log *recordlog.Log) owndata.Stream {
+	write := func(w io.Writer, _ uint64) error {
+		history, err := log.SavedHistory()
+		if err == nil {
+			_, err = w.Write(history)
+		}
+		return err
+	}
+	return owndata.Stream{Name: path.Join(name, recordlog.SavedHistoryFile), Write: write}
+}
+
 func (s *Service) restore(from *owndata.Restored, names []string) error {
 	for _, name := range names {
 		options := s.options.LogOptions(name)
-		if err := recordlog.Restore(filepath.Join(from.Dir, name), s.path(name), options); err != nil {
+		if err := recordlog.Restore(filepath.Join(from.Dir, name), s.path(name), from.MadeAtMs, options); err != nil {
 			return err
 		}
 	}
