@@ -355,6 +355,54 @@ func (c *Client) ReadTokens(
 	return sortedTokens(tokens), err
 }
 
+// LineTokens has the tokens under which checks of the identifier in one line of a file are recorded.
+type LineTokens struct {
+	Line   int
+	Tokens []*apiv1.AskedToken
+}
+
+// ReadRecordedTokens is like [Client.ReadTokens], but for a search in recorded checks. So it also returns the tokens
+// of other spellings, and those of closed token keys as [Client.DecisionSubject] does. If checks record only the range
+// of an address, or the parent of a domain, it adds that token, with its scope.
+func (c *Client) ReadRecordedTokens(
+	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
+) (lines []LineTokens, err error) {
+	keys, err := c.Keyring(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var searched []searchedSubject
+	col := subjectColumn(rows, kind)
+	err = keys.newCustomerRun(kind, exact).eachCustomer(rows, reject, func(subject token.Subject, row Row) {
+		hashed := &apiv1.Subject{Kind: kind.String(), Tokens: keys.recordedTokens(subject)}
+		searched = append(searched, searchedSubject{strings.Clone(row.Cells[col]), hashed})
+		lines = append(lines, LineTokens{Line: row.Line})
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.addEarlierTokens(ctx, searched...)
+	for i := range lines {
+		lines[i].Tokens = searched[i].hashed.Tokens
+	}
+	return lines, nil
+}
+
+func (k *Keyring) recordedTokens(s token.Subject) (tokens []*apiv1.AskedToken) {
+	for _, lookup := range k.ring.ExactTokens(s) {
+		tokens = append(tokens, askedToken(lookup))
+	}
+	checked := k.tokensForCheck(s, nil)
+	for _, lookup := range checked {
+		if lookup.Kind == s.Kind && lookup.Scope == checked[0].Scope && lookup.Scope != s.Scope {
+			wider := askedToken(lookup)
+			wider.Scope = &apiv1.Scope{Family: uint32(lookup.Scope.Family), Length: uint32(lookup.Scope.Length)}
+			tokens = append(tokens, wider)
+		}
+	}
+	return tokens
+}
+
 // sortedTokens sorts tokens, and removes duplicates.
 func sortedTokens(tokens []risk.TokenLookup) []risk.TokenLookup {
 	slices.SortFunc(tokens, func(a, b risk.TokenLookup) int { return bytes.Compare(a.Token[:], b.Token[:]) })
@@ -387,7 +435,22 @@ func (k *Keyring) eachSubjectRow(
 	reject func(line int, err error),
 	visit func(lookup risk.TokenLookup, row Row),
 ) error {
-	run := &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
+	run := k.newCustomerRun(kind, exact)
+	return run.eachCustomer(rows, reject, func(subject token.Subject, row Row) {
+		visit(run.tokenOf(subject), row)
+		if plain := k.ring.PlainTokens(subject); plain != nil {
+			visit(plain[0], row)
+		}
+	})
+}
+
+func (k *Keyring) newCustomerRun(kind risk.Kind, exact bool) *importRun {
+	return &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
+}
+
+// eachCustomer calls visit with each readable identifier of a file.
+func (run *importRun) eachCustomer(rows *RowReader, reject func(line int, err error), visit func(token.Subject, Row)) error {
+	kind := run.Template.Kind
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err
 	}
@@ -415,10 +478,7 @@ func (k *Keyring) eachSubjectRow(
 		if count > maxSubjects {
 			return problem.Errorf("file: the file has more than %d subjects, the most that a node can watch; use a shorter list", maxSubjects)
 		}
-		visit(run.tokenOf(subject), row)
-		if plain := k.ring.PlainTokens(subject); plain != nil {
-			visit(plain[0], row)
-		}
+		visit(subject, row)
 	}
 	if count == 0 && rejectedCount == 0 {
 		return problem.Errorf("file: no %s identifiers were found; provide one identifier per line, or a table with a column of identifiers", kind)

@@ -27,3 +27,12 @@ func (a *access) requireEditor(caller Identity, door string) error {
 	return problem.Errorf("certificate: %q may not change exceptions or own rules at node %s; use a certificate that the node's setting editors names",
 		caller.Name, a.cfg.Name)
 }
+
+// requireFeedReader applies the setting "feed_readers" to a caller whom the table has let in.
+func (a *access) requireFeedReader(caller Identity, door string) error {
+	if door != apiv1.Feed_ReadFeed_FullMethodName || slices.Contains(a.cfg.FeedReaders, caller.Name) {
+		return nil
+	}
+	return problem.Errorf("certificate: %q may not read the feed of node %s; add this name to feed_readers in node.yaml, and restart the node",
+		caller.Name, a.cfg.Name)
+}

@@ -35,7 +35,7 @@ import (
 //   - noderecords.go compares the certificates of other nodes with the node records, which are the
 //     ledger's list of nodes.
 //   - guests.go follows the stage and purposes of the institutions in the setting "serves".
-//   - editors.go limits who changes exceptions and own rules.
+//   - editors.go limits changes to exceptions and own rules, and the feed, to named certificates.
 //   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
@@ -245,6 +245,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Decisions/FindEarlierTokens", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Decisions/ReportOutcomes", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Decisions/FindPayments", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	// The setting feed_readers must also name the certificate.
+	{"/risknet.v1.Feed/ReadFeed", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Counts/CountPayments", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 
 	{"/risknet.v1.Trials/TryRules", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
@@ -369,7 +371,7 @@ func (a *access) mayUse(caller Identity, door string) error {
 		allowed = true
 	}
 	if allowed {
-		return cmp.Or(a.requireEditor(caller, door), a.validateGuestStage(caller, door))
+		return cmp.Or(a.requireEditor(caller, door), a.requireFeedReader(caller, door), a.validateGuestStage(caller, door))
 	}
 	reason := problem.Errorf("allowed callers: %s", row.allowedCallers())
 	if scope == scopeOwn && a.isServed(caller) {

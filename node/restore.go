@@ -47,7 +47,14 @@ func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, erro
 type RestoreOptions struct {
 	// OwnOnly restores only the institution's own data. The node may already have a state.
 	OwnOnly bool
+	// WithoutAnswers leaves out the stored answers and their outcomes, which are most of a large backup.
+	WithoutAnswers bool
+	// AnswersOnly restores only what WithoutAnswers has left out. It implies OwnOnly, and raises no alarm.
+	AnswersOnly bool
 }
+
+// answerKinds are the kinds of own data that a restore can postpone.
+var answerKinds = []string{"answers", "outcomes"}
 
 // RestoreResult says what [RestoreFrom] has restored.
 type RestoreResult struct {
@@ -56,11 +63,20 @@ type RestoreResult struct {
 	// Kinds names the kinds of own data that the node merges when it starts. It lacks all kinds if the
 	// backup is of another institution. It lacks those that nodes do not copy if it is of another node.
 	Kinds []string
+	// LeftOutBytes is the size of the answers that WithoutAnswers has left out.
+	LeftOutBytes int64
 }
 
 // RestoreFrom is like [Restore], but path may also be a folder of backups. It then takes the newest backup
 // that the node made before it lost its data.
 func RestoreFrom(ctx context.Context, cfg Config, path string, o RestoreOptions) (RestoreResult, error) {
+	if o.AnswersOnly {
+		o.OwnOnly = true
+		var err error
+		if path, err = backup.ChooseBeforeGeneration(path, losses.Generation(cfg.Data)); err != nil {
+			return RestoreResult{}, err
+		}
+	}
 	file, err := backup.OpenChosen(path, losses.LostAt(cfg.Data))
 	if err != nil {
 		return RestoreResult{}, err
@@ -77,6 +93,10 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 	kinds, err := kindsToRestore(cfg, b, o)
 	if err != nil {
 		return result, err
+	}
+	kinds, result.LeftOutBytes = selectKinds(kinds, o)
+	if o.AnswersOnly && len(kinds) == 0 {
+		return result, problem.Errorf("BACKUP: %s has no stored answers of node %s; use a backup of this node", b.Path, cfg.Name)
 	}
 	result.Path = b.Path
 	for _, kind := range kinds {
@@ -100,7 +120,10 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 	if err == nil {
 		err = prepareOwnData(cfg, time.Now())
 	}
-	if err == nil && kinds != nil {
+	switch {
+	case err == nil && o.AnswersOnly:
+		err = losses.PublishAddition(cfg.Data, b.Manifest)
+	case err == nil && kinds != nil:
 		err = losses.Publish(cfg.Data, b.Manifest)
 	}
 	// If we crash here, the node has no state, and the restore can be repeated.
@@ -137,6 +160,19 @@ func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.K
 	// Two nodes with the same stored answers would count each payment twice.
 	isOfOtherNode := func(kind backup.Kind) bool { return !kind.IsCopied && m.Node != cfg.Name }
 	return slices.DeleteFunc(slices.Clone(m.Kinds), isOfOtherNode), nil
+}
+
+// selectKinds applies the options about stored answers.
+func selectKinds(kinds []backup.Kind, o RestoreOptions) (selected []backup.Kind, leftOutBytes int64) {
+	for _, kind := range kinds {
+		switch isAnswers := slices.Contains(answerKinds, kind.Name); {
+		case isAnswers && o.WithoutAnswers:
+			leftOutBytes += kind.Bytes()
+		case isAnswers || !o.AnswersOnly:
+			selected = append(selected, kind)
+		}
+	}
+	return selected, leftOutBytes
 }
 
 func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info BackupInfo, err error) {
@@ -187,15 +223,32 @@ func installState(cfg *Config) error {
 func unpackOwnData(ctx context.Context, cfg *Config, b *backup.Backup, kinds []backup.Kind) error {
 	var needed uint64
 	for _, kind := range kinds {
-		needed += uint64(kind.Bytes())
+		needed += uint64(kind.Bytes() + mergedBytes(cfg, &kind))
 	}
 	free, err := system.FreeBytes(cfg.Data)
 	if err != nil {
 		return fmt.Errorf("data: %w", err)
 	}
-	if needed *= 2; free < needed { // merging writes most kinds a second time
+	if free < needed {
 		return problem.Errorf("data: %s: %d bytes are free, but %d may be needed to restore the own data; "+
 			"free some space", cfg.Data, free, needed)
 	}
 	return losses.Unpack(ctx, cfg.Data, b, kinds)
+}
+
+// mergedBytes returns how much the node writes when it merges an unpacked kind. Most kinds are written a second
+// time. The files of answers are only moved, and the node's newer answers are appended to them.
+func mergedBytes(cfg *Config, kind *backup.Kind) (bytes int64) {
+	if kind.Name != "answers" {
+		return kind.Bytes()
+	}
+	for _, log := range []string{"advised", "allowed"} {
+		files, _ := os.ReadDir(filepath.Join(cfg.Data, "decisions", log)) // a missing log has no answers
+		for _, file := range files {
+			if info, err := file.Info(); err == nil {
+				bytes += info.Size()
+			}
+		}
+	}
+	return bytes
 }

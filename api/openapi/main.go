@@ -13,7 +13,7 @@ import (
 )
 
 // services lists the public services. The description covers only these.
-var services = []string{"Checks", "Subjects", "Alerts", "OwnLists", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "OwnRules", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster", "Desk"}
+var services = []string{"Checks", "Subjects", "Alerts", "OwnLists", "Attestations", "Decisions", "Feed", "Counts", "Trials", "Brakes", "OwnRules", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster", "Desk"}
 
 type object = map[string]any
 

@@ -1400,7 +1400,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"fraudCount\x12!\n" +
 	"\frefund_count\x18\x1d \x03(\x03R\vrefundCount\x12#\n" +
 	"\rrefund_amount\x18\x1e \x03(\x03R\frefundAmount\x12\x14\n" +
-	"\x05lists\x18\x1f \x03(\tR\x05lists\"\x8a\x02\n" +
+	"\x05lists\x18\x1f \x03(\tR\x05lists\"\x90\x02\n" +
 	"\x0ePaymentOutcome\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +
@@ -1412,7 +1412,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\fpaid_from_ms\x18\a \x01(\x03R\n" +
 	"paidFromMs\x12\x1c\n" +
 	"\n" +
-	"paid_to_ms\x18\b \x01(\x03R\bpaidToMs\"c\n" +
+	"paid_to_ms\x18\b \x01(\x03R\bpaidToMsJ\x04\bd\x10e\"c\n" +
 	"\x12GetDecisionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +

@@ -59,6 +59,24 @@ func choose(path string, lostAtMs int64) (string, error) {
 	return filepath.Join(path, names[len(names)-1]), nil
 }
 
+// ChooseBeforeGeneration returns the path of a folder's newest backup from before the loss that began a generation
+// of own data. It returns the path of a file as it is.
+func ChooseBeforeGeneration(path, generation string) (string, error) {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return path, nil //nolint:nilerr // OpenChosen reports it
+	}
+	names, err := listManifests(path)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range slices.Backward(names) {
+		if m, err := readManifest(filepath.Join(path, name)); err != nil || m.Generation != generation {
+			return filepath.Join(path, name), nil // Open reports a damaged manifest
+		}
+	}
+	return "", problem.Errorf("BACKUP: the folder %s has no backup from before the node lost its data; name one of its .json files", path)
+}
+
 // ListNewer returns the paths of a folder's backups that are newer than chosen. It returns nil for a file.
 func ListNewer(folder, chosen string) (paths []string) {
 	names, _ := listManifests(folder) // the error of a folder has been reported by OpenChosen

@@ -24,6 +24,7 @@ import (
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/feed"
 	"github.com/risknet/risknet/node/serving"
 )
 
@@ -40,6 +41,7 @@ type Service struct {
 	logs    *decisions.Logs // nil if both Archive and Checks are
 	options *decisions.Options
 	keys    *serving.Keys
+	feed    apiv1.FeedServer
 }
 
 // Open opens the logs in the node's data directory. checkWritable returns an error while the node must not
@@ -62,8 +64,10 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 			return nil, err
 		}
 	}
+	s.feed = feed.Off{Err: ErrDecisionsOff}
 	if keepsDecisions {
 		s.Archive = decisions.NewArchive(s.logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
+		s.feed = feed.New(e, s.logs, s.Archive)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.
 	s.Recorder = decisions.NewRecorder(decisions.NodeIDPrefixOf(e.ID), s.logs, c.Allowed)
@@ -80,6 +84,9 @@ func (s *Service) Run(ctx context.Context) error {
 	group.Go(func() error { return s.Recorder.RecordGaps(ctx, s.Now) })
 	return group.Wait()
 }
+
+// Feed returns the service that gives the stored decisions and outcomes oldest first.
+func (s *Service) Feed() apiv1.FeedServer { return s.feed }
 
 // Stats describes the stored decisions.
 func (s *Service) Stats() decisions.Stats { return s.Recorder.Stats(s.Now()) }

@@ -64,6 +64,10 @@ type Config struct {
 	// `risknet ca issue --name`. Set it on each of your nodes. Without it, every member, hub or
 	// operator certificate of your institution may change exceptions.
 	Editors []string `yaml:"editors,omitempty"`
+	// The names in the certificates of your institution that may read all its decisions and outcomes
+	// from this node, such as that of [risknet-export](../integrate/warehouse.md). Without it, the
+	// feed is off.
+	FeedReaders []string `yaml:"feed_readers,omitempty"`
 	// Turns gRPC reflection on. Leave it off in production.
 	Development bool `yaml:"development"`
 	// Unix socket through which a test network disconnects this node. Leave it empty in production.

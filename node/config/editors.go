@@ -17,3 +17,12 @@ func (c *Config) validateEditors() error {
 	}
 	return nil
 }
+
+func (c *Config) validateFeedReaders() error {
+	for _, name := range c.FeedReaders {
+		if !identity.IsName(name) {
+			return problem.Errorf("feed_readers: %q is not the name in a certificate; write a list such as [warehouse]", name)
+		}
+	}
+	return nil
+}

@@ -52,6 +52,11 @@ log_key: log.key
 # operator certificate of your institution may change exceptions.
 #editors: []
 
+# The names in the certificates of your institution that may read all its decisions and
+# outcomes from this node, such as that of [risknet-export](../integrate/warehouse.md).
+# Without it, the feed is off.
+#feed_readers: []
+
 # Turns gRPC reflection on. Leave it off in production.
 #development: false
 

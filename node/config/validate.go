@@ -65,6 +65,9 @@ func (c *Config) validateIdentity() error {
 	if err := c.validateEditors(); err != nil {
 		return err
 	}
+	if err := c.validateFeedReaders(); err != nil {
+		return err
+	}
 	if _, err := risk.ParseHash(c.Network); err != nil {
 		return problem.Errorf("network: %w; use the network's id, which is the hash of the command that created the network", err)
 	}

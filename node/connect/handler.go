@@ -234,9 +234,10 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 	return h.config.Codec.Marshal(message)
 }
 
-// responseMessage decodes a response that a method has returned in its binary form.
+// responseMessage decodes a response that a method has returned in its binary form. The feed returns
+// a part of its response so, as unknown fields.
 func (h *Handler) responseMessage(m *method, response any) (proto.Message, error) {
-	if message, isMessage := response.(proto.Message); isMessage {
+	if message, isMessage := response.(proto.Message); isMessage && len(message.ProtoReflect().GetUnknown()) == 0 {
 		return message, nil
 	}
 	data, err := h.config.Codec.Marshal(response)

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -50,13 +51,7 @@ const (
 func resultKey(result string) uint64 { return hashKey('r', result) }
 
 func readOutcome(record []byte) *apiv1.PaymentOutcome {
-	if len(record) == 0 || record[0] != kindOutcome {
-		return nil
-	}
-	o := &apiv1.PaymentOutcome{}
-	if o.UnmarshalVT(record[1:]) != nil {
-		return nil
-	}
+	o, _ := checklog.ReadOutcome(record)
 	return o
 }
 
@@ -310,6 +305,6 @@ func (a *Archive) recordOutcome(d *apiv1.Decision, reported *apiv1.PaymentOutcom
 	now := a.now()
 	o := &apiv1.PaymentOutcome{DecisionId: d.Id, TransactionId: d.Payment.GetTransactionId(), Result: reported.Result, AtMs: cmp.Or(reported.AtMs, now), Note: reported.Note,
 		PaidFromMs: cmp.Or(d.Payment.GetTimeMs(), d.AtMs)}
-	record, err := o.MarshalVT()
-	return err == nil && a.logs.Outcomes.Append(now, [2]uint64{id.Key(), resultKey(o.Result)}, append([]byte{kindOutcome}, record...))
+	record, err := checklog.EncodeOutcome(o, d.Institution)
+	return err == nil && a.logs.Outcomes.Append(now, [2]uint64{id.Key(), resultKey(o.Result)}, record)
 }

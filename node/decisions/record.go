@@ -12,11 +12,11 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// The first byte of a record is its kind. Unknown kinds come from newer releases and are ignored.
+// The first byte of a record is its kind. Package checklog has 'c' and 'o', for checks and outcomes.
+// Unknown kinds come from newer releases and are ignored.
 const (
-	kindDecision           = 'd' // a Decision of an earlier release; package checklog has today's kind
+	kindDecision           = 'd' // a Decision of an earlier release
 	kindGap                = 'g' // a RecordingGap: From, To and Count as varints
-	kindOutcome            = 'o' // a PaymentOutcome with its decision id and transaction id
 	kindQuestion           = 'q' // the hub's query about past payments, and the reply
 	kindCompressedQuestion = 'Q' // a long kindQuestion, compressed with DEFLATE
 )

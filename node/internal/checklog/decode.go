@@ -96,7 +96,6 @@ func decodeNote(note *store.PaymentNote, timeMillis int64, record []byte) bool {
 
 // withoutFacts cuts an encoded decision after its answer, because a full search decodes millions of them.
 func withoutFacts(message []byte) []byte {
-	const answerField = 8
 	for end := 0; ; {
 		number, _, size := protowire.ConsumeField(message[end:])
 		if size < 0 {

@@ -76,11 +76,24 @@ func unpackStream(ctx context.Context, path string, b *backup.Backup, stream *ba
 
 // Publish hands the unpacked backup to the node's next start.
 func Publish(dataDir string, manifest *backup.Manifest) error {
+	return publishAs(dataDir, fmt.Sprintf("%013d", manifest.MadeAtMs))
+}
+
+// PublishAddition is like [Publish], for kinds that an earlier restore has left out. It begins no incident, and
+// does not replace what that restore has unpacked.
+func PublishAddition(dataDir string, manifest *backup.Manifest) error {
+	if err := durable.ReplaceFile(filepath.Join(dataDir, UnpackingDir, startedMarker), nil); err != nil {
+		return err
+	}
+	return publishAs(dataDir, fmt.Sprintf("%013d-addition", manifest.MadeAtMs))
+}
+
+func publishAs(dataDir, name string) error {
 	staging := filepath.Join(dataDir, StagingDir)
 	if err := os.MkdirAll(staging, 0o700); err != nil {
 		return err
 	}
-	dir := filepath.Join(staging, fmt.Sprintf("%013d", manifest.MadeAtMs))
+	dir := filepath.Join(staging, name)
 	if err := removeStaged(dir); err != nil { // the same backup, restored before
 		return err
 	}

@@ -143,6 +143,14 @@ func LostAt(dataDir string) int64 {
 	return 0
 }
 
+// Generation returns the generation of a stopped node's own data, or "".
+func Generation(dataDir string) string {
+	if s, err := readState(dataDir); err == nil {
+		return s.Generation
+	}
+	return ""
+}
+
 // beginIncident replaces the open incident, if there is one.
 func (s *state) beginIncident(next *incident, node string) {
 	if old := s.Incident; old != nil {

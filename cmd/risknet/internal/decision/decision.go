@@ -27,6 +27,7 @@ func NewDecisionCommand() *cobra.Command {
 		newDecisionCountCommand(),
 		newDecisionCompareCommand(),
 		newDecisionOutcomeCommand(),
+		newDecisionTokensCommand(),
 		newDecisionReportCommand(),
 		newReportCleanPlacesCommand(),
 	)

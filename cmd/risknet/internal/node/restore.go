@@ -14,7 +14,8 @@ import (
 
 func newNodeRestoreCommand() *cobra.Command {
 	var configFile, scratchDir string
-	var verifyOnly, ownOnly bool
+	var verifyOnly bool
+	var options node.RestoreOptions
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE BACKUP",
 		Short: "Restore a backup into the data directory of a stopped node",
@@ -30,6 +31,9 @@ Without --own-only, the node must have no state. The backup may be out of date, 
 cannot vote at first. If the network is still running, start the node, and it catches up with the other
 nodes. If the majority of the voting nodes is lost for good, run "risknet cluster recover" next.
 
+Stored answers are most of a large backup. With --without-answers, the node can start without them.
+Add them at a later stop with --answers-only, before the backup is deleted.
+
 With --verify, the command verifies the backup and says what is in it, without restoring it. It unpacks
 the shared state in the --scratch directory, and removes the unpacked files afterwards. This needs about
 twice as much free disk space as the size of the state.`,
@@ -38,8 +42,12 @@ twice as much free disk space as the size of the state.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
-			case verifyOnly && ownOnly:
+			case verifyOnly && options.OwnOnly:
 				return cli.Usagef("own-only: --verify always verifies the whole backup; leave out one of the two flags")
+			case verifyOnly && options != node.RestoreOptions{}:
+				return cli.Usagef("verify: it always verifies the whole backup; leave out the flag about answers")
+			case options.WithoutAnswers && options.AnswersOnly:
+				return cli.Usagef("answers-only: it is the opposite of --without-answers; leave out one of the two flags")
 			case verifyOnly:
 				out, err := verifyBackup(cmd, args[0], scratchDir)
 				if err != nil {
@@ -50,12 +58,14 @@ twice as much free disk space as the size of the state.`,
 			case configFile == "":
 				return cli.Usagef("config: is missing; name the configuration file of the node to restore")
 			}
-			return restoreBackup(cmd, configFile, args[0], node.RestoreOptions{OwnOnly: ownOnly})
+			return restoreBackup(cmd, configFile, args[0], options)
 		},
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&configFile, "config", "", "the node's configuration file (required without --verify)")
-	flags.BoolVar(&ownOnly, "own-only", false, "restore only your own data, and leave the shared state as it is")
+	flags.BoolVar(&options.OwnOnly, "own-only", false, "restore only your own data, and leave the shared state as it is")
+	flags.BoolVar(&options.WithoutAnswers, "without-answers", false, "leave out the stored answers and their outcomes, so that the node can start sooner")
+	flags.BoolVar(&options.AnswersOnly, "answers-only", false, "restore only the stored answers and their outcomes")
 	flags.BoolVar(&verifyOnly, "verify", false, "verify the backup without restoring it")
 	flags.StringVar(&scratchDir, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
 	return cmd
@@ -111,9 +121,11 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 	if err != nil {
 		return err
 	}
-	noteNewerBackups(cmd, path, result.Path)
+	if !options.AnswersOnly {
+		noteNewerBackups(cmd, path, result.Path)
+	}
 	out := newBackupJSON(result.Path, &result.State)
-	if options.OwnOnly {
+	if options.OwnOnly || options.AnswersOnly {
 		out = backupJSON{File: result.Path, Network: manifest.Network}
 	}
 	switch {
@@ -133,7 +145,14 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 	if err := out.emit(cmd, "restored"); err != nil {
 		return err
 	}
-	if out.OwnData != nil {
+	if result.LeftOutBytes > 0 {
+		cli.Note(cmd, "left out %s bytes of stored answers and outcomes; to add them at a later stop, before this backup is deleted, run: risknet node restore --config %s --answers-only %s",
+			cli.FormatCount(result.LeftOutBytes), configFile, result.Path)
+	}
+	switch {
+	case options.AnswersOnly:
+		cli.Note(cmd, "start the node: it merges the stored answers")
+	case out.OwnData != nil:
 		cli.Note(cmd, "start the node: it merges the own data, and makes an inbox entry that you must close")
 	}
 	return nil

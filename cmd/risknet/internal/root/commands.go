@@ -76,7 +76,7 @@ func commandMap() []commandGroup {
 		{"Payments", []commandEntry{
 			{decision.NewCheckCommand, nil},
 			{status.NewStatusCommand, nil},
-			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count compare outcome report rest"}},
+			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count compare outcome tokens report rest"}},
 			{decision.NewInboxCommand, map[string]string{ownNodeRoles: "tail take done watch"}},
 			{console.NewConsoleCommand, nil},
 			{decision.NewAlertsCommand, map[string]string{member + " " + node.RoleOperator: "tail"}},

@@ -41,6 +41,7 @@ func (f *customerFileFlags) KindOrDefault() (risk.Kind, error) {
 type CustomerList struct {
 	Identifiers client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
 	Tokens      []risk.TokenLookup        // set only if keepIdentifiers is false
+	Lines       []client.LineTokens       // set only by ReadLines
 	lineErrors  []i18n.Text               // errors for the first few unreadable lines
 	ErrorCount  int                       // number of unreadable lines
 
@@ -50,38 +51,58 @@ type CustomerList struct {
 // Read reads the customers from a file. It skips unreadable lines, and fails if no line is
 // readable.
 func (f *customerFileFlags) Read(cmd *cobra.Command, c *client.Client, path string, keepIdentifiers bool) (*CustomerList, error) {
+	customers := &CustomerList{}
+	err := f.read(cmd, path, customers, func(kind risk.Kind, rows *client.RowReader) (err error) {
+		if keepIdentifiers {
+			customers.Identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, customers.reject)
+		} else {
+			customers.Tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, customers.reject)
+		}
+		return err
+	})
+	return customers, err
+}
+
+// ReadLines is like Read, but sets only Lines.
+func (f *customerFileFlags) ReadLines(cmd *cobra.Command, c *client.Client, path string) (*CustomerList, error) {
+	customers := &CustomerList{}
+	err := f.read(cmd, path, customers, func(kind risk.Kind, rows *client.RowReader) (err error) {
+		customers.Lines, err = c.ReadRecordedTokens(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, customers.reject)
+		return err
+	})
+	return customers, err
+}
+
+// read opens a file, and lets fill read its rows into customers.
+func (f *customerFileFlags) read(cmd *cobra.Command, path string, customers *CustomerList, fill func(risk.Kind, *client.RowReader) error) error {
 	kind, err := f.KindOrDefault()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	file, _, _, err := cli.OpenInputUpTo(cmd, path, cli.MaxIDFileBytes)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer file.Close()
 	rows, err := f.table.Open(cmd, file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		return client.SubjectRows(in, kind, options)
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	customers := &CustomerList{}
-	reject := func(line int, err error) {
-		customers.ErrorCount++
-		if customers.ErrorCount <= maxShownLines {
-			customers.lineErrors = append(customers.lineErrors, i18n.Textf("line %d: %v", line, err))
-		}
-	}
-	if keepIdentifiers {
-		customers.Identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, reject)
-	} else {
-		customers.Tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, reject)
-	}
+	err = fill(kind, rows)
 	cli.NoteSkippedRows(cmd, rows)
-	if err == nil && len(customers.Tokens)+len(customers.Identifiers) == 0 {
+	if err == nil && len(customers.Tokens)+len(customers.Identifiers)+len(customers.Lines) == 0 {
 		err = problem.Errorf("file: %s has no readable lines: %s", path, customers.ErrorSummary())
 	}
-	return customers, err
+	return err
+}
+
+func (customers *CustomerList) reject(line int, err error) {
+	customers.ErrorCount++
+	if customers.ErrorCount <= maxShownLines {
+		customers.lineErrors = append(customers.lineErrors, i18n.Textf("line %d: %v", line, err))
+	}
 }
 
 // maxShownLines limits how many unreadable lines a message shows.

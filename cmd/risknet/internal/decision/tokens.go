@@ -1,0 +1,92 @@
+package decision
+
+import (
+	"encoding/csv"
+	"encoding/hex"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/risk"
+)
+
+// tokenJSON has no identifier, because people load these rows into their warehouse.
+type tokenJSON struct {
+	Line  int    `json:"line"`
+	Kind  string `json:"kind"`
+	Epoch uint32 `json:"epoch"`
+	Token string `json:"token"`
+}
+
+func newDecisionTokensCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "tokens FILE --kind KIND",
+		Short: "Print the tokens of a file of identifiers, to search your warehouse",
+		Long: `Print the tokens under which checks of some identifiers are recorded, to find them in the tables of
+risknet-export. FILE has one identifier per line or is a table, as for "risknet list import".
+
+The output is CSV with the columns line, kind, epoch and token. It has the number of each identifier's
+line, and never the identifier. An identifier has a token for each token key (epoch), and some have one
+for each spelling. The tokens of a closed key are made by your node, as long as it keeps that key.
+
+JSON: [{"line","kind","epoch","token"}].`,
+		Example: "  risknet decision tokens merchants.txt --kind merchant > tokens.csv",
+		Args:    cobra.ExactArgs(1),
+	}
+	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		kind, err := fileFlags.KindOrDefault()
+		if err != nil {
+			return err
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			customers, err := fileFlags.ReadLines(cmd, c, args[0])
+			if err != nil {
+				return err
+			}
+			customers.NoteSkippedLines(cmd, args[0])
+			rows := tokenRows(cmd, kind, customers.Lines)
+			return cli.Emit(cmd, rows, func(w io.Writer) { printTokens(w, rows) })
+		})
+	}
+	return cmd
+}
+
+// tokenRows returns a row for each token, and says where a search with them falls short.
+func tokenRows(cmd *cobra.Command, kind risk.Kind, lines []client.LineTokens) (rows []tokenJSON) {
+	var epochs []uint32
+	hasWider := false
+	for _, line := range lines {
+		for _, t := range line.Tokens {
+			rows = append(rows, tokenJSON{line.Line, kind.String(), t.Epoch, hex.EncodeToString(t.Token)})
+			hasWider = hasWider || t.Scope != nil
+			if !slices.Contains(epochs, t.Epoch) {
+				epochs = append(epochs, t.Epoch)
+			}
+		}
+	}
+	for epoch := uint32(1); epoch < slices.Max(epochs); epoch++ {
+		if !slices.Contains(epochs, epoch) {
+			cli.Note(cmd, "warning: your node has not made the tokens of key %d, so a search does not find the rows of that epoch", epoch)
+		}
+	}
+	if hasWider {
+		cli.Note(cmd, "some tokens stand for an IP range or a parent domain, because checks record no more than that; they also find other identifiers in it")
+	}
+	return rows
+}
+
+func printTokens(w io.Writer, rows []tokenJSON) {
+	out := csv.NewWriter(w)
+	defer out.Flush()
+	// The writer of cli.Emit keeps the first error.
+	_ = out.Write([]string{"line", "kind", "epoch", "token"})
+	for _, r := range rows {
+		_ = out.Write([]string{strconv.Itoa(r.Line), r.Kind, strconv.Itoa(int(r.Epoch)), r.Token})
+	}
+}

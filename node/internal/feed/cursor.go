@@ -1,0 +1,38 @@
+package feed
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"hash/crc32"
+
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/recordlog"
+)
+
+// cursor is a reader's place in each log. Readers store its text, so the form must stay readable: base64url of
+// the four fields of each recordlog.Cursor in 8 bytes each, and a CRC-32 of the node's name and those bytes. All
+// numbers are big-endian.
+type cursor [len(logNames)]recordlog.Cursor
+
+func (c *cursor) encode(node string) string {
+	data, _ := binary.Append(nil, binary.BigEndian, c) // it fails only for types without a fixed size
+	data = binary.BigEndian.AppendUint32(data, checksum(node, data))
+	return base64.RawURLEncoding.EncodeToString(data)
+}
+
+func parseCursor(text, node string) (c cursor, err error) {
+	if text == "" {
+		return c, nil
+	}
+	data, _ := base64.RawURLEncoding.DecodeString(text) // a wrong text fails the comparison below
+	_, _ = binary.Decode(data, binary.BigEndian, &c)
+	if c.encode(node) != text {
+		return cursor{}, problem.Errorf("cursor: this is not a whole cursor of node %s; send the one from this node's "+
+			"last response, or none to read from the oldest record", node)
+	}
+	return c, nil
+}
+
+func checksum(node string, data []byte) uint32 {
+	return crc32.Update(crc32.ChecksumIEEE([]byte(node)), crc32.IEEETable, data)
+}
