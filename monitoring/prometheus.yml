@@ -8,6 +8,7 @@ global:
 
 rule_files:
   - alerts.yml
+  # - export.yml # for risknet-export
 
 scrape_configs:
   - job_name: risknet # alerts.yml and the dashboard go by this name
@@ -21,3 +22,6 @@ scrape_configs:
           - n1.example:7003 # listen.http of each node, at a host that its certificate names
         # For several networks, repeat the entry targets, and give each its own name:
         # labels: {network: production}
+  # - job_name: risknet-export # export.yml goes by this name
+  #   static_configs:
+  #     - targets: [127.0.0.1:7010] # its flag --metrics

@@ -30,10 +30,12 @@ func TestAlertingRules(t *testing.T) {
 	t.Parallel()
 	installed.Require(t, "promtool")
 	rules, err := os.ReadFile("../monitoring/alerts.yml")
-	if err != nil {
-		t.Fatal(err)
+	exportRules, exportErr := os.ReadFile("../monitoring/export.yml")
+	if err != nil || exportErr != nil {
+		t.Fatal(err, exportErr)
 	}
-	files, tests := []string{"../monitoring/alerts_test.yml", "../monitoring/alerts_days_test.yml"}, []byte{}
+	rules = append(rules, exportRules...)
+	files, tests := []string{"../monitoring/alerts_test.yml", "../monitoring/alerts_days_test.yml", "../monitoring/export_test.yml"}, []byte{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -18,6 +18,8 @@ var libraryOwners = map[string][]string{
 	"github.com/hashicorp/raft/...":     {"consensus/..."},
 	"github.com/hashicorp/raft-wal/...": {"consensus/..."},
 	"cel.dev/cel-go/...":                {"rules/...", "bench/peers"},
+	"github.com/parquet-go/...":         {"cmd/risknet-export/..."},
+	"github.com/twmb/franz-go/...":      {"cmd/risknet-export/..."},
 	"github.com/xuri/excelize/...":      {"figures/workbook", "internal/tables"},
 }
 
@@ -51,7 +53,7 @@ var borders = []border{
 	},
 	{
 		rule: "a program that uses a client links no node and no excelize",
-		from: []string{"client/...", "ask"},
+		from: []string{"client/...", "ask", "cmd/risknet-export/..."},
 		to:   []string{"node/...", "store/...", "consensus/...", "github.com/xuri/excelize/..."},
 	},
 	{

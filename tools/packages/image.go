@@ -22,7 +22,7 @@ const imageUser = 65532
 
 // writeImage writes a container image as a tar file in OCI layout.
 func (r *release) writeImage(arch, outDir string) error {
-	layer, err := r.layer(r.programPath("linux/" + arch))
+	layer, err := r.layer(arch)
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (r *release) writeImage(arch, outDir string) error {
 		&v1.ConfigFile{OS: "linux", Architecture: arch, Created: v1.Time{Time: buildTime()}, RootFS: v1.RootFS{Type: "layers"},
 			Config: v1.Config{
 				User: strconv.Itoa(imageUser), WorkingDir: "/var/lib/risknet", Volumes: map[string]struct{}{"/var/lib/risknet": {}},
-				Entrypoint: []string{installedProgramPath}, Cmd: []string{"--help"},
+				Entrypoint: []string{installedProgramDir + "risknet"}, Cmd: []string{"--help"},
 				Labels: map[string]string{"org.opencontainers.image.title": "risknet", "org.opencontainers.image.version": r.version,
 					"org.opencontainers.image.licenses": "Apache-2.0"},
 			}})
@@ -61,10 +61,10 @@ func (r *release) writeImage(arch, outDir string) error {
 	return writeFile(filepath.Join(outDir, "risknet-"+tag+"-"+arch+".oci.tar"), func(file *os.File) error { return writeTar(file, entries) })
 }
 
-// layer returns the image's only layer, with the program, its licences, its user and a data
+// layer returns the image's only layer, with the programs, their licences, their user and a data
 // directory.
-func (r *release) layer(programPath string) (v1.Layer, error) {
-	binary, err := os.ReadFile(programPath)
+func (r *release) layer(arch string) (v1.Layer, error) {
+	binaries, err := r.programEntries(arch, installedProgramDir[1:])
 	if err != nil {
 		return nil, err
 	}
@@ -73,9 +73,9 @@ func (r *release) layer(programPath string) (v1.Layer, error) {
 		{"etc/passwd", 0o644, 0, []byte("root:x:0:0:root:/:/sbin/nologin\nrisknet:x:65532:65532:risknet:/var/lib/risknet:/sbin/nologin\n")},
 		{"etc/group", 0o644, 0, []byte("root:x:0:\nrisknet:x:65532:\n")},
 		{"tmp/", 0o1777, 0, nil},
-		{"usr/bin/risknet", 0o755, 0, binary},
 		{"var/lib/risknet/", 0o750, imageUser, nil},
 	}
+	entries = append(entries, binaries...)
 	for _, f := range r.files {
 		if strings.HasPrefix(f.path, "/usr/share/doc/") {
 			entries = append(entries, entry{f.path[1:], 0o644, 0, f.content})

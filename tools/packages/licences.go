@@ -13,10 +13,10 @@ import (
 // licenceFile matches the names of files that have to be distributed with the code of a module.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice)([.-].*)?$`)
 
-// licences returns the licences of the project and of all modules linked into the program. Most
+// licences returns the licences of the project and of all modules linked into the programs. Most
 // licences require their text in every copy of the program.
 func (r *release) licences() ([]byte, error) {
-	listCmd := r.command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", "./cmd/risknet")
+	listCmd := r.command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", "./cmd/...")
 	listCmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
 	modulesText, err := listCmd.Output()
 	if err != nil {

@@ -115,9 +115,9 @@ func (r *release) tasks(archs []string, outDir string) (stages [][]task) {
 			platforms = append(platforms, platform)
 		}
 	}
-	var programs, packages []task
+	var builds, packages []task
 	for _, platform := range platforms {
-		programs = append(programs, task{"program for " + platform, func() error { return r.build(platform) }})
+		builds = append(builds, task{"programs for " + platform, func() error { return r.build(platform) }})
 	}
 	for _, arch := range archs {
 		for _, format := range []string{"deb", "rpm"} {
@@ -132,7 +132,7 @@ func (r *release) tasks(archs []string, outDir string) (stages [][]task) {
 			task{"jars", func() error { return r.writeJars(outDir) }},
 			task{"wheel", func() error { return r.writeWheel(outDir) }})
 	}
-	stages = [][]task{programs, {{"manual, completion and licences", r.collectSupportFiles}}, packages}
+	stages = [][]task{builds, {{"manual, completion and licences", r.collectSupportFiles}}, packages}
 	if r.tag != "" {
 		stages = append(stages, []task{{"checksums", func() error { return writeSums(outDir) }}}, []task{{"release notes", func() error { return r.writeNotes(outDir) }}})
 	}

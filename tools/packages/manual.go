@@ -14,7 +14,7 @@ import (
 // links to. The files keep their repository paths, so that the links between them keep working.
 var usrSharePatterns = []string{
 	"*.md", "docs/*.md", "docs/*/*.md",
-	"monitoring/alerts.yml", "monitoring/dashboard.json", "monitoring/prometheus.yml",
+	"monitoring/alerts.yml", "monitoring/export.yml", "monitoring/dashboard.json", "monitoring/prometheus.yml",
 	"chart/*.yaml", "chart/*.json", "chart/templates/*",
 	"api/risknet/v1/*.proto", "api/v1/openapi.json",
 	"examples/curl/check.sh", "examples/go/main.go", "examples/java/Check.java", "examples/node/*.mjs", "examples/python/*.py",

@@ -14,7 +14,7 @@ import (
 
 // writePackage writes a deb or rpm package.
 func (r *release) writePackage(format, arch, outDir string) error {
-	contents, err := r.packageContents(format, r.programPath("linux/"+arch))
+	contents, err := r.packageContents(format, arch)
 	if err != nil {
 		return err
 	}
@@ -45,10 +45,13 @@ func (r *release) writePackage(format, arch, outDir string) error {
 
 // packageContents writes the package's files to the working directory, so that the packager can
 // read them.
-func (r *release) packageContents(format, programPath string) (files.Contents, error) {
-	contents := files.Contents{{Source: programPath, Destination: installedProgramPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}}}
+func (r *release) packageContents(format, arch string) (contents files.Contents, err error) {
+	for _, program := range programs {
+		source := r.programPath("linux/"+arch, program)
+		contents = append(contents, &files.Content{Source: source, Destination: installedProgramDir + program, FileInfo: &files.ContentFileInfo{Mode: 0o755}})
+	}
 	for _, f := range r.files {
-		path := filepath.Join(r.workDir, format+"-"+filepath.Base(programPath), f.path)
+		path := filepath.Join(r.workDir, format+"-"+arch, f.path)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return nil, err
 		}

@@ -23,7 +23,7 @@ type release struct {
 	workDir   string // temporary directory
 	version   string // v1.2.3, or a pseudo-version
 	goVersion string
-	files     []file // all installed files except the program
+	files     []file // all installed files except the programs
 }
 
 // file is one file of a package.
@@ -34,9 +34,12 @@ type file struct {
 }
 
 const (
-	installedProgramPath = "/usr/bin/risknet"
-	homepage             = "https://github.com/risknet/risknet"
+	installedProgramDir = "/usr/bin/"
+	homepage            = "https://github.com/risknet/risknet"
 )
+
+// programs has the names of the installed programs, which are also their folders in cmd.
+var programs = []string{"risknet", "risknet-export"}
 
 // versionHint is appended to errors about a missing version stamp.
 const versionHint = "build in a clone with git installed, or in the unpacked output of git archive"
@@ -49,10 +52,13 @@ var systemdUnit string
 //go:embed files/risknet-desk.service
 var deskUnit string
 
+//go:embed files/risknet-export.service
+var exportUnit string
+
 // collectSupportFiles runs the built program to obtain its version, example configuration, shell
 // completions and manual pages.
 func (r *release) collectSupportFiles() error {
-	programPath := r.programPath(runtime.GOOS + "/" + runtime.GOARCH)
+	programPath := r.programPath(runtime.GOOS+"/"+runtime.GOARCH, "risknet")
 	output, err := runProgram(programPath, "version", "-o", "json")
 	if err != nil {
 		return err
@@ -84,6 +90,7 @@ func (r *release) collectSupportFiles() error {
 		{path: "/usr/lib/systemd/system/risknet@.service", content: []byte(systemdUnit)},
 		{path: "/usr/lib/systemd/system/risknet.service", content: []byte(unitWithEtcConfig(systemdUnit))},
 		{path: "/usr/lib/systemd/system/risknet-desk.service", content: []byte(deskUnit)},
+		{path: "/usr/lib/systemd/system/risknet-export.service", content: []byte(exportUnit)},
 		{path: "/usr/share/doc/risknet/README", content: []byte(readmeText)},
 		{path: "/usr/share/doc/risknet/copyright", content: licences},
 	}
@@ -153,16 +160,28 @@ func (r *release) addManPages(programPath string) error {
 	return nil
 }
 
-// programPath returns the path of the program that was built for a platform, such as linux/arm64.
-func (r *release) programPath(platform string) string {
-	return filepath.Join(r.workDir, "risknet-"+strings.ReplaceAll(platform, "/", "-"))
+// programPath returns the path of a program that was built for a platform, such as linux/arm64.
+func (r *release) programPath(platform, program string) string {
+	return filepath.Join(r.workDir, platform, program)
 }
 
-// build compiles a static binary for a platform. It targets the baseline CPU of the architecture,
+// programEntries returns the programs for Linux as entries of an archive, with dir before their names.
+func (r *release) programEntries(arch, dir string) (entries []entry, err error) {
+	for _, program := range programs {
+		binary, err := os.ReadFile(r.programPath("linux/"+arch, program))
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, entry{dir + program, 0o755, 0, binary})
+	}
+	return entries, nil
+}
+
+// build compiles static binaries for a platform. It targets the baseline CPU of the architecture,
 // whatever the local Go settings are.
 func (r *release) build(platform string) error {
 	goos, arch, _ := strings.Cut(platform, "/")
-	cmd := r.command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", r.programPath(platform), "./cmd/risknet")
+	cmd := r.command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", r.programPath(platform, "")+"/", "./cmd/...")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0")
 	return cmd.Run()
 }

@@ -18,11 +18,10 @@ import (
 // mirrors /usr, and the program can run from there.
 func (r *release) writeTarball(arch, outDir string) error {
 	name := "risknet-" + r.version + "-linux-" + arch
-	binary, err := os.ReadFile(r.programPath("linux/" + arch))
+	entries, err := r.programEntries(arch, name+"/bin/")
 	if err != nil {
 		return err
 	}
-	entries := []entry{{name + strings.TrimPrefix(installedProgramPath, "/usr"), 0o755, 0, binary}}
 	for _, f := range r.files {
 		entries = append(entries, entry{name + strings.TrimPrefix(f.path, "/usr"), 0o644, 0, f.content})
 	}

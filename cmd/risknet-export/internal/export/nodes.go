@@ -1,0 +1,74 @@
+package export
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/identity"
+)
+
+// readTimeout is the limit for one page.
+const readTimeout = 20 * time.Second
+
+// OwnNodes is the [Source] of the institution in a client's certificate.
+type OwnNodes struct{ Client *client.Client }
+
+// Nodes returns the addresses that the network has recorded for the nodes.
+func (o OwnNodes) Nodes(ctx context.Context) (map[string]string, error) {
+	caller, err := identity.FromCertificate(o.Client.TLSConfig().Certificates[0].Leaf)
+	if err != nil {
+		return nil, fmt.Errorf("certificate: %w", err)
+	}
+	network, err := o.Client.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nodes := map[string]string{}
+	for _, n := range network.Nodes {
+		if n.Institution == caller.Institution {
+			nodes[n.Name] = n.Api
+		}
+	}
+	if len(nodes) == 0 {
+		return nil, fmt.Errorf("profile: the network has no node of %s; only an institution's own nodes have a feed for it", caller.Institution)
+	}
+	return nodes, nil
+}
+
+// Read returns the page after a cursor.
+func (o OwnNodes) Read(ctx context.Context, address, cursor string) (*apiv1.ReadFeedResponse, error) {
+	conn, err := o.Client.Conn(address)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	page, err := apiv1.NewFeedClient(conn).ReadFeed(ctx, &apiv1.ReadFeedRequest{Cursor: cursor})
+	switch s := status.Convert(err); s.Code() {
+	case codes.OK:
+		return page, nil
+	case codes.Unimplemented:
+		return nil, refusalError("it runs a release without a feed; upgrade it")
+	case codes.PermissionDenied, codes.FailedPrecondition, codes.InvalidArgument:
+		return nil, refusalError(s.Message())
+	default:
+		return nil, fmt.Errorf("no answer from %s: %s", address, s.Message())
+	}
+}
+
+// refusalError lasts until an operator acts.
+type refusalError string
+
+func (e refusalError) Error() string { return string(e) }
+
+func isRefusal(err error) bool {
+	_, ok := errors.AsType[refusalError](err)
+	return ok
+}

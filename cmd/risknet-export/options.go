@@ -1,0 +1,120 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet-export/internal/kafka"
+)
+
+const usage = `Copy your institution's decisions and outcomes from all its nodes to a folder of Parquet
+files, or to Kafka. It goes on where it has stopped. The setting feed_readers of each node
+must name the profile's certificate. See docs/integrate/warehouse.md.
+
+Usage:
+  risknet-export --profile FILE --dir FOLDER [--until-now]
+  risknet-export --profile FILE --dir FOLDER --kafka HOST:PORT,...
+
+Flags:
+%s
+The exit code is 0 if all went well, 1 after a failure, and 2 for wrong usage. With
+--until-now, it is 3 if the export is done, but a node has said that records are missing.
+`
+
+const (
+	folderInterval = 5 * time.Minute
+	kafkaInterval  = time.Second
+	// maxInterval keeps the lag below that of the alert.
+	maxInterval = 20 * time.Minute
+)
+
+type options struct {
+	profile, dir, metrics string
+	every                 time.Duration
+	untilNow              bool
+	wantsVersion          bool
+	kafka                 kafka.Config
+}
+
+func (o *options) usesKafka() bool { return len(o.kafka.Brokers) > 0 }
+
+func (o *options) flags() *pflag.FlagSet {
+	flags := pflag.NewFlagSet("risknet-export", pflag.ContinueOnError)
+	flags.SortFlags = false
+	flags.Usage = func() {}
+	flags.SetOutput(io.Discard)
+	flags.StringVar(&o.profile, "profile", "", "the `file` with your node's address and the certificate (default $"+client.ProfileEnv+")")
+	flags.StringVar(&o.dir, "dir", "", "the `folder` of the tables; with --kafka, it has only the position")
+	flags.BoolVar(&o.untilNow, "until-now", false, "end when all that was recorded before the start is exported")
+	flags.DurationVar(&o.every, "every", 0, "how often to complete the files and save the position (default 5m; with --kafka 1s)")
+	flags.StringVar(&o.metrics, "metrics", "", "serve /metrics for Prometheus at this `address`, such as 127.0.0.1:7010")
+	flags.StringSliceVar(&o.kafka.Brokers, "kafka", nil, "send JSON to these `brokers`, in place of files")
+	flags.StringVar(&o.kafka.Topics, "kafka-topics", "risknet", "write the topics `NAME`.decisions and NAME.outcomes")
+	flags.StringVar(&o.kafka.CA, "kafka-ca", "", "PEM `file` of the brokers' CA (default: the system's CAs)")
+	flags.BoolVar(&o.kafka.IsPlaintext, "kafka-plaintext", false, "connect without TLS")
+	flags.StringVar(&o.kafka.User, "kafka-user", "", "sign in with this `name`, by SASL")
+	flags.StringVar(&o.kafka.PasswordFile, "kafka-password-file", "", "the `file` with that user's password")
+	flags.StringVar(&o.kafka.Mechanism, "kafka-mechanism", kafka.ScramSHA512, "`name` of the SASL mechanism; or "+kafka.ScramSHA256)
+	flags.BoolVar(&o.wantsVersion, "version", false, "print the version")
+	return flags
+}
+
+func helpText() string { return fmt.Sprintf(usage, new(options).flags().FlagUsages()) }
+
+// parseOptions returns pflag.ErrHelp if the user has asked for help.
+func parseOptions(args []string) (*options, error) {
+	o := &options{}
+	flags := o.flags()
+	if err := flags.Parse(args); err != nil || o.wantsVersion {
+		return o, err
+	}
+	if !flags.Changed("profile") {
+		o.profile = os.Getenv(client.ProfileEnv)
+	}
+	if !flags.Changed("every") {
+		o.every = folderInterval
+		if o.usesKafka() {
+			o.every = kafkaInterval
+		}
+	}
+	switch {
+	case flags.NArg() > 0:
+		return nil, fmt.Errorf("%q is not a flag; name the folder with --dir", flags.Arg(0))
+	case o.profile == "":
+		return nil, errors.New("profile: is missing; use --profile, or set " + client.ProfileEnv)
+	case o.dir == "":
+		return nil, errors.New("dir: is missing; name the folder of the tables and the position")
+	case o.every < time.Second || o.every > maxInterval:
+		return nil, fmt.Errorf("every: %s is out of range; use 1s to 20m", o.every)
+	}
+	return o, o.validateKafka(flags)
+}
+
+func (o *options) validateKafka(flags *pflag.FlagSet) error {
+	var hasKafkaFlag bool
+	flags.Visit(func(f *pflag.Flag) { hasKafkaFlag = hasKafkaFlag || strings.HasPrefix(f.Name, "kafka") })
+	k := &o.kafka
+	k.Mechanism = strings.ToUpper(k.Mechanism)
+	switch {
+	case hasKafkaFlag && !o.usesKafka():
+		return errors.New("kafka: is missing; name the brokers as HOST:PORT,HOST:PORT")
+	case k.IsPlaintext && k.CA != "":
+		return errors.New("kafka-ca: it has no effect with --kafka-plaintext; leave out one of the two")
+	case (k.User == "") != (k.PasswordFile == ""):
+		return errors.New("kafka-user: it needs --kafka-password-file, and the reverse; give both or neither")
+	case k.Mechanism != kafka.ScramSHA256 && k.Mechanism != kafka.ScramSHA512:
+		return fmt.Errorf("kafka-mechanism: %q is not known; use %s or %s", k.Mechanism, kafka.ScramSHA512, kafka.ScramSHA256)
+	case strings.Trim(k.Topics, topicCharacters) != "" || k.Topics == "":
+		return fmt.Errorf("kafka-topics: %q cannot begin the name of a topic; use letters, digits, dots, hyphens and underscores", k.Topics)
+	}
+	return nil
+}
+
+const topicCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
