@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"net/netip"
 	"slices"
 	"strings"
 	"unicode"
@@ -359,11 +360,13 @@ func (c *Client) ReadTokens(
 type LineTokens struct {
 	Line   int
 	Tokens []*apiv1.AskedToken
+	// IsWider is true if they stand for the identifier's IP range or parent domain.
+	IsWider bool
 }
 
 // ReadRecordedTokens is like [Client.ReadTokens], but for a search in recorded checks. So it also returns the tokens
 // of other spellings, and those of closed token keys as [Client.DecisionSubject] does. If checks record only the range
-// of an address, or the parent of a domain, it adds that token, with its scope.
+// of an address, or the parent of a domain, the line has a second entry for that.
 func (c *Client) ReadRecordedTokens(
 	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
 ) (lines []LineTokens, err error) {
@@ -374,9 +377,14 @@ func (c *Client) ReadRecordedTokens(
 	var searched []searchedSubject
 	col := subjectColumn(rows, kind)
 	err = keys.newCustomerRun(kind, exact).eachCustomer(rows, reject, func(subject token.Subject, row Row) {
-		hashed := &apiv1.Subject{Kind: kind.String(), Tokens: keys.recordedTokens(subject)}
-		searched = append(searched, searchedSubject{strings.Clone(row.Cells[col]), hashed})
+		exact := &apiv1.Subject{Kind: kind.String(), Tokens: keys.spelledTokens(subject)}
+		searched = append(searched, searchedSubject{strings.Clone(row.Cells[col]), exact})
 		lines = append(lines, LineTokens{Line: row.Line})
+		if wider, isWider := keys.recordedRange(subject); isWider {
+			hashed := &apiv1.Subject{Kind: kind.String(), Tokens: keys.spelledTokens(wider)}
+			searched = append(searched, searchedSubject{wider.Value, hashed})
+			lines = append(lines, LineTokens{Line: row.Line, IsWider: true})
+		}
 	})
 	if err != nil {
 		return nil, err
@@ -388,19 +396,28 @@ func (c *Client) ReadRecordedTokens(
 	return lines, nil
 }
 
-func (k *Keyring) recordedTokens(s token.Subject) (tokens []*apiv1.AskedToken) {
+func (k *Keyring) spelledTokens(s token.Subject) (tokens []*apiv1.AskedToken) {
 	for _, lookup := range k.ring.ExactTokens(s) {
 		tokens = append(tokens, askedToken(lookup))
 	}
-	checked := k.tokensForCheck(s, nil)
-	for _, lookup := range checked {
-		if lookup.Kind == s.Kind && lookup.Scope == checked[0].Scope && lookup.Scope != s.Scope {
-			wider := askedToken(lookup)
-			wider.Scope = &apiv1.Scope{Family: uint32(lookup.Scope.Family), Length: uint32(lookup.Scope.Length)}
-			tokens = append(tokens, wider)
-		}
-	}
 	return tokens
+}
+
+// recordedRange returns the IP range or the parent domain that checks record in place of s, if there is one.
+func (k *Keyring) recordedRange(s token.Subject) (wider token.Subject, isWider bool) {
+	scope := k.tokensForCheck(s, nil)[0].Scope
+	if scope.Length == 0 || scope.Length >= s.Scope.Length {
+		return s, false
+	}
+	var value string
+	if prefix, err := netip.ParsePrefix(s.Value); err == nil {
+		value = netip.PrefixFrom(prefix.Addr(), int(scope.Length)).Masked().String()
+	} else {
+		labels := strings.Split(s.Value, ".")
+		value = strings.Join(labels[max(0, len(labels)-int(scope.Length)):], ".")
+	}
+	wider, err := token.Normalise(s.Kind, value)
+	return wider, err == nil
 }
 
 // sortedTokens sorts tokens, and removes duplicates.

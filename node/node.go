@@ -197,6 +197,7 @@ func (n *Node) openState() error {
 	if err := n.recovery.useState(n.store); err != nil {
 		return err
 	}
+	n.features.env.Life = n.recovery.self.Number
 	if err := n.openFeatures(); err != nil {
 		return err
 	}

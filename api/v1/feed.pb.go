@@ -249,7 +249,8 @@ type FeedGap struct {
 	ToMs   int64  `protobuf:"varint,3,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
 	// deleted: the records were too old, or had to make way, before they were read. dropped: the node could not
 	// record them. damaged: they cannot be read. set_back: the log was lost, or restored from a backup.
-	// unclean_stop: the node was killed, or lost power.
+	// unclean_stop: the node was killed, lost power, or has run an earlier release. rebuilt: the node has
+	// distrusted its disk, which may be an old copy.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// How many records are missing, if that is known.
 	Count uint64 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`

@@ -91,6 +91,8 @@ func parseOptions(args []string) (*options, error) {
 		return nil, errors.New("profile: is missing; use --profile, or set " + client.ProfileEnv)
 	case o.dir == "":
 		return nil, errors.New("dir: is missing; name the folder of the tables and the position")
+	case strings.Contains(o.dir, "://"):
+		return nil, fmt.Errorf("dir: %q is a URL; name a folder of this machine, and copy its files from there", o.dir)
 	case o.every < time.Second || o.every > maxInterval:
 		return nil, fmt.Errorf("every: %s is out of range; use 1s to 20m", o.every)
 	}

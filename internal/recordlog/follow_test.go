@@ -173,6 +173,35 @@ func TestFollowNamesAnUncleanStopOnce(t *testing.T) {
 	f.want(f.add(1))
 }
 
+func TestFollowNamesAllRunsThatAShortenedLogHasLost(t *testing.T) {
+	f := newFollowed(t, t.TempDir(), Options{})
+	kept := f.add(2)
+	end := f.end()
+	for range 2 {
+		f.add(2)
+		f.require(f.Close())
+		f.open(f.opts)
+	}
+	f.require(f.Close())
+	f.require(os.Truncate(f.path(f.number, recordsSuffix), end.offset()))
+	f.open(f.opts)
+	defer f.Close()
+	f.want(kept, Gap{kept[1] - marginMillis, f.now.UnixMilli(), Damaged})
+}
+
+func TestFollowNamesTheTimeThatAnOldCopyLacks(t *testing.T) {
+	f := newFollowed(t, t.TempDir(), Options{Life: 1})
+	kept := f.add(1)
+	f.require(f.Close())
+	f.now = f.now.Add(time.Hour) // the runs of this hour were on another disk
+	f.open(f.opts)
+	f.require(f.Close())
+	f.opts.Life++
+	f.open(f.opts)
+	defer f.Close()
+	f.want(kept, Gap{kept[0], f.now.UnixMilli(), Rebuilt})
+}
+
 func TestStopDuringDropsIsUnclean(t *testing.T) {
 	var diskErr error
 	f := newFollowed(t, t.TempDir(), Options{CheckDiskSpace: func() error { return diskErr }})

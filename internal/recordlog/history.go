@@ -31,8 +31,12 @@ const (
 	Deleted     Cause = "deleted"
 	Damaged     Cause = "damaged"
 	SetBack     Cause = "set_back"
-	UncleanStop Cause = "unclean_stop" // perhaps nothing is missing
+	UncleanStop Cause = "unclean_stop"
+	Rebuilt     Cause = "rebuilt" // see Options.Life
 )
+
+// IsCertain returns false if perhaps nothing is missing.
+func (c Cause) IsCertain() bool { return c != UncleanStop && c != Rebuilt }
 
 // Gap is a span in which records are missing, in Unix milliseconds. Both ends belong to it.
 type Gap struct {
@@ -67,6 +71,7 @@ type run struct {
 	BeganAt int64    `json:"began_at"`
 	End     Position `json:"end"` // End and EndedAt are zero until a clean Close
 	EndedAt int64    `json:"ended_at"`
+	Life    uint64   `json:"life,omitempty"`
 	Gaps    []Gap    `json:"gaps,omitempty"` // found at the start of the run
 }
 
@@ -94,18 +99,52 @@ func (h history) save(dir string) error {
 // beginRun adds this run to the history, with a gap unless the last run has closed the log as it is now.
 func (l *Log) beginRun() {
 	now := l.opts.Now().UnixMilli()
-	next := run{ID: max(1, rand.Uint64()), Begin: l.end(), BeganAt: now}
-	if runs := l.history.Runs; len(runs) > 0 && !runs[len(runs)-1].hasEndedAt(next.Begin) {
+	next := run{ID: max(1, rand.Uint64()), Begin: l.end(), BeganAt: now, Life: l.opts.Life}
+	if runs := l.history.Runs; len(runs) > 0 {
 		last := &runs[len(runs)-1]
-		last.EndedAt = now
-		from := max(last.BeganAt, l.newestTime()-marginMillis)
-		next.Gaps = []Gap{{min(from, now), now, UncleanStop}}
+		if !last.hasEndedAt(next.Begin) {
+			next.Gaps = []Gap{l.gapAtEnd(now)}
+			last.EndedAt = now
+		}
+		if last.Life != 0 && last.Life != next.Life {
+			next.Gaps = append(next.Gaps, l.history.lastPauses(now)...)
+		}
 	}
 	l.history.Runs = append(l.history.Runs, next)
 	for len(l.history.Runs) > maxRuns {
 		l.history.joinOldestRuns()
 	}
 	l.isHistorySaved = l.history.save(l.dir) == nil // perhaps a full disk; Sync tries again
+}
+
+// gapAtEnd returns the span that may be missing after the log's last record. If the log has become shorter, the
+// span reaches back to the run in which it now ends.
+func (l *Log) gapAtEnd(now int64) Gap {
+	runs, end := l.history.Runs, l.end()
+	last := len(runs) - 1
+	first := last
+	for first > 0 && runs[first].Begin > end {
+		first--
+	}
+	from := max(runs[first].BeganAt, l.newestTime()-marginMillis)
+	gap := Gap{min(from, now), now, UncleanStop}
+	if max(runs[last].Begin, runs[last].End) > end {
+		gap.Cause = Damaged
+	}
+	return gap
+}
+
+// lastPauses returns the times before and after the last run. If the files are an old copy, the runs that they lack
+// lie there. A node may need a short run to learn that.
+func (h history) lastPauses(now int64) (gaps []Gap) {
+	resumedAt := now
+	for _, r := range slices.Backward(h.Runs[max(0, len(h.Runs)-2):]) {
+		if r.EndedAt < resumedAt {
+			gaps = append(gaps, Gap{r.EndedAt, resumedAt, Rebuilt})
+		}
+		resumedAt = r.BeganAt
+	}
+	return gaps
 }
 
 func (r *run) hasEndedAt(end Position) bool {

@@ -48,6 +48,8 @@ type Options struct {
 	// TrustedTime, if not nil, delays the removal of expired records while Now may be ahead. Reads
 	// skip these records all the same.
 	TrustedTime *trustedtime.Clock
+	// Life changes when the log's owner has stopped trusting its disk, which may be an old copy.
+	Life uint64
 }
 
 const (

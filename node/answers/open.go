@@ -53,6 +53,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	}
 	s.options = &decisions.Options{Logger: e.Log, Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable, Journal: s.Checks}
 	s.options.FreeBytes, s.options.Reserve = e.FreeBytes, e.Config.Disk.Reserve
+	s.options.Life = e.Life
 	keepsDecisions := c.Keep != 0 && c.Bytes != 0
 	if keepsDecisions {
 		s.options.Keep, s.options.KeepAllowed, s.options.Bytes = c.Keep, c.KeepAllowed, c.Bytes

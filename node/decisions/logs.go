@@ -31,6 +31,8 @@ type Options struct {
 	Reserve   int64
 	// TrustedTime, if not nil, delays the removal of old records while Now may be ahead.
 	TrustedTime *trustedtime.Clock
+	// Life changes with each rebuild of the node.
+	Life uint64
 	// Journal, if not nil, wants the institution's checks too. If Keep is zero then, only the journal reads
 	// the logs, and Outcomes and Questions are not opened.
 	Journal *checklog.Log

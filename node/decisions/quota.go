@@ -21,7 +21,7 @@ const minQuestionsBytes = 32 << 20
 func (o *Options) LogOptions(name string) recordlog.Options {
 	options := recordlog.Options{
 		Logger: o.Logger, Retention: o.Keep, Now: o.Now, TrustedTime: o.TrustedTime, CheckDiskSpace: o.Hold,
-		FreeBytes: o.FreeBytes, Reserve: o.Reserve,
+		FreeBytes: o.FreeBytes, Reserve: o.Reserve, Life: o.Life,
 	}
 	journal := cmp.Or(o.Journal, &checklog.Log{})
 	var journalEighths int64

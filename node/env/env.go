@@ -32,6 +32,7 @@ type Env struct {
 	Config   *config.Config
 	ID       risk.ID           // of the node
 	Identity identity.Identity // from the node's certificate
+	Life     uint64            // changes with each rebuild of the node
 	Log      *slog.Logger
 	Now      func() time.Time
 	// TrustedTime tells whether Now can be relied on for deleting; see [Env.DeletionTime]. If it is

@@ -103,7 +103,7 @@ func (p *page) addGaps(gaps ...recordlog.Gap) {
 	for _, gap := range gaps {
 		p.response.Gaps = append(p.response.Gaps, &apiv1.FeedGap{
 			Log: p.logName, FromMs: gap.From, ToMs: gap.To,
-			Cause: string(gap.Cause), Perhaps: gap.Cause == recordlog.UncleanStop,
+			Cause: string(gap.Cause), Perhaps: !gap.Cause.IsCertain(),
 		})
 	}
 }

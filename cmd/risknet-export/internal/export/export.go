@@ -174,7 +174,7 @@ func (e *exporter) takePage(next event) error {
 	if page.CompleteUntilMs != 0 {
 		p.CompleteUntilMs = page.CompleteUntilMs
 	}
-	for _, gap := range page.Gaps {
+	for _, gap := range joinGaps(page.Gaps) {
 		e.noteGap(name, &p, gap)
 	}
 	e.positions[name], e.isChanged = p, true
@@ -191,8 +191,14 @@ func (e *exporter) takePage(next event) error {
 
 func (e *exporter) noteGap(node string, p *Position, fed *apiv1.FeedGap) {
 	gap := gapOf(fed, time.Now())
-	e.Log.Error("alarm: the export lacks records", "node", node, "log", gap.Log, "cause", gap.Cause,
-		"from", gap.From, "to", gap.To, "count", gap.Count, "perhaps", gap.Perhaps)
+	message, log := "alarm: the export lacks records", e.Log
+	if gap.Perhaps {
+		message = "alarm: the export may lack records"
+	}
+	if gap.Count > 0 {
+		log = log.With("count", gap.Count)
+	}
+	log.Error(message, "node", node, "cause", gap.Cause, "from", gap.From, "to", gap.To)
 	p.addGap(gap)
 	e.written.Gaps++
 	e.Metrics.noteGap(node, gap)

@@ -27,6 +27,9 @@ func (o OwnNodes) Nodes(ctx context.Context) (map[string]string, error) {
 		return nil, fmt.Errorf("certificate: %w", err)
 	}
 	network, err := o.Client.Network(ctx)
+	if call, ok := errors.AsType[*client.CallError](err); ok {
+		call.Alone = true // this program has no flag for another node
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,6 @@ type Position struct {
 // Gap is an apiv1.FeedGap, for people.
 type Gap struct {
 	NoticedAt time.Time `json:"noticed_at"`
-	Log       string    `json:"log,omitempty"`
 	From      time.Time `json:"from"`
 	To        time.Time `json:"to"`
 	Cause     string    `json:"cause"`
@@ -43,9 +42,26 @@ type Gap struct {
 
 func gapOf(fed *apiv1.FeedGap, now time.Time) Gap {
 	return Gap{
-		NoticedAt: now.UTC().Truncate(time.Millisecond), Log: fed.Log, Cause: fed.Cause, Count: fed.Count, Perhaps: fed.Perhaps,
+		NoticedAt: now.UTC().Truncate(time.Millisecond), Cause: fed.Cause, Count: fed.Count, Perhaps: fed.Perhaps,
 		From: time.UnixMilli(fed.FromMs).UTC(), To: time.UnixMilli(fed.ToMs).UTC(),
 	}
+}
+
+// joinGaps makes one gap of an event that has hit several of a node's logs.
+func joinGaps(gaps []*apiv1.FeedGap) (joined []*apiv1.FeedGap) {
+	for _, gap := range gaps {
+		i := slices.IndexFunc(joined, func(other *apiv1.FeedGap) bool {
+			return other.Cause == gap.Cause && other.FromMs <= gap.ToMs && gap.FromMs <= other.ToMs
+		})
+		if i < 0 {
+			joined = append(joined, gap)
+			continue
+		}
+		joined[i].FromMs = min(joined[i].FromMs, gap.FromMs)
+		joined[i].ToMs = max(joined[i].ToMs, gap.ToMs)
+		joined[i].Count += gap.Count
+	}
+	return joined
 }
 
 func (p *Position) addGap(gap Gap) {
@@ -71,7 +87,7 @@ func OpenPositions(path string) (*Positions, error) {
 		return &Positions{path: path, nodes: map[string]Position{}}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dir: %w", err)
+		return nil, fmt.Errorf("dir: %w; give the folder and its files to the user who runs the export", err)
 	}
 	var file positionsFile
 	if json.Unmarshal(text, &file) != nil || file.Nodes == nil {

@@ -26,7 +26,7 @@ type Decision struct {
 	TransactionID string `json:"transaction_id" parquet:"transaction_id"`
 	// When the payment was made. Null if that is not known.
 	PaymentTime *time.Time `json:"payment_time" parquet:"payment_time,optional,timestamp(millisecond)"`
-	// In minor units: 1 yuan is 100.
+	// In minor units: 1 yuan is 100. Zero if the check had none.
 	Amount int64 `json:"amount" parquet:"amount"`
 	// Such as `CNY`.
 	Currency string `json:"currency" parquet:"currency,dict"`
@@ -70,7 +70,7 @@ type Decision struct {
 	RiskCodes []int32 `json:"risk_codes" parquet:"risk_codes,list"`
 	// How many institutions had reported the subjects.
 	Reporters int32 `json:"reporters" parquet:"reporters"`
-	// Your [own facts](../integrate/facts.md) by name, as the rules read them. A missing fact is empty.
+	// Your [own facts](../integrate/facts.md) by name. A missing or unreadable one is empty.
 	Facts map[string]string `json:"facts" parquet:"facts"`
 	// One entry for each identifier and each token key that was in use.
 	Subjects []Subject `json:"subjects" parquet:"subjects,list"`

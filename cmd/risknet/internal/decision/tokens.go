@@ -12,6 +12,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -39,6 +41,7 @@ JSON: [{"line","kind","epoch","token"}].`,
 		Args:    cobra.ExactArgs(1),
 	}
 	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers")
+	cli.RequireFlags(cmd, "kind")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		kind, err := fileFlags.KindOrDefault()
 		if err != nil {
@@ -49,9 +52,12 @@ JSON: [{"line","kind","epoch","token"}].`,
 			if err != nil {
 				return err
 			}
-			customers.NoteSkippedLines(cmd, args[0])
 			rows := tokenRows(cmd, kind, customers.Lines)
-			return cli.Emit(cmd, rows, func(w io.Writer) { printTokens(w, rows) })
+			err = cli.Emit(cmd, rows, func(w io.Writer) { printTokens(w, rows) })
+			if err == nil && customers.ErrorCount > 0 {
+				return problem.Errorf("file: the output lacks %s: %s", i18n.Count(customers.ErrorCount, "line"), customers.ErrorSummary())
+			}
+			return err
 		})
 	}
 	return cmd
@@ -62,9 +68,9 @@ func tokenRows(cmd *cobra.Command, kind risk.Kind, lines []client.LineTokens) (r
 	var epochs []uint32
 	hasWider := false
 	for _, line := range lines {
+		hasWider = hasWider || line.IsWider
 		for _, t := range line.Tokens {
 			rows = append(rows, tokenJSON{line.Line, kind.String(), t.Epoch, hex.EncodeToString(t.Token)})
-			hasWider = hasWider || t.Scope != nil
 			if !slices.Contains(epochs, t.Epoch) {
 				epochs = append(epochs, t.Epoch)
 			}
