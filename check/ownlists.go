@@ -1,6 +1,9 @@
 package check
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
@@ -65,4 +68,21 @@ func (w *workspace) addOwnLists(q *Query, subject int) {
 // must not replace one that stops it.
 func isOwnHold(r *risk.Reason) bool {
 	return r.IsOwnList && r.Advice.IsAboutMoney()
+}
+
+// OwnImportsWith returns the ids of the imports, of own and named lists, whose entry for a token is in force.
+func (v *View) OwnImportsWith(k Key, now int64) (ids []string) {
+	var sets []*Exceptions
+	if v.ownLists != nil {
+		sets = slices.Clone(v.ownLists.byAdvice)
+	}
+	if v.namedLists != nil {
+		sets = slices.AppendSeq(sets, maps.Values(v.namedLists.byName))
+	}
+	for _, set := range sets {
+		if e := set.Lookup(k); e != nil && e.InForce(now) {
+			ids = append(ids, e.Comment)
+		}
+	}
+	return ids
 }

@@ -80,6 +80,18 @@ func listDecisions(ctx context.Context, node apiv1.DecisionsClient, request *api
 	return node.ListDecisions(ctx, request)
 }
 
+// Activity adds up the institution's newest payments of a subject. The error wraps [errors.ErrUnsupported] if its
+// nodes cannot do that. [Client.Decisions] then still finds the payments.
+func (c *Client) Activity(ctx context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
+	activity, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.SubjectActivity, error) {
+		return apiv1.NewActivityClient(conn).GetActivity(ctx, request)
+	})
+	if code := status.Code(err); code == codes.Unimplemented || code == codes.FailedPrecondition || code == codes.PermissionDenied {
+		return nil, errors.Join(err, errors.ErrUnsupported)
+	}
+	return activity, err
+}
+
 // DecisionSubject builds a subject for a decision filter. field is KIND or ROLE.KIND, such as
 // payee.account. The subject has only keyed hashes of value. If a token key has been closed, value is sent to
 // the node that supplies the keyring, which makes the hashes of that key.

@@ -30,6 +30,7 @@ import (
 	"github.com/risknet/risknet/console/internal/search"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/today"
+	"github.com/risknet/risknet/console/internal/trailpage"
 	"github.com/risknet/risknet/console/internal/web"
 )
 
@@ -67,7 +68,7 @@ func assemble(session *web.Session) *Console {
 	auditorPages := auditor.New(session, paymentsPages)
 	inboxPages := inbox.New(session, paymentsPages, signingPages, networkPages)
 	todayPages := today.New(session, networkPages, auditorPages, inboxPages)
-	searchPages := search.New(session, paymentsPages, listingsPages, complaintsPages, signingPages)
+	searchPages := search.New(session, paymentsPages, listingsPages, complaintsPages, signingPages, inboxPages)
 	areas := []web.Area{
 		paymentsPages.Area(),
 		listingsPages.Area(),
@@ -84,7 +85,7 @@ func assemble(session *web.Session) *Console {
 		searchPages.Area(),
 	}
 	if session.Desk != nil {
-		areas = append(areas, proposals.New(session, listingsPages).Area())
+		areas = append(areas, proposals.New(session, listingsPages).Area(), trailpage.Handlers{Session: session}.Area())
 	}
 	session.Mount(areas, inboxPages)
 	return &Console{session: session, areas: areas, inbox: inboxPages, listings: listingsPages, network: networkPages}

@@ -29,7 +29,7 @@ var deskAccess = func() map[string]web.Access {
 // deskPages has the routes that change nothing at a node.
 var deskPages = map[web.Access][]string{
 	{Role: team.Viewer, Act: web.ActRead}: {
-		"/", "GET /{$}", "GET /inbox", "GET /network", "GET /month", "GET /permits",
+		"/", "GET /{$}", "GET /inbox", "GET /inbox/{id}", "GET /network", "GET /month", "GET /permits",
 		"GET /search", "GET /search/{number}", "GET /about",
 		"GET /ask", "GET /ask/{number}", "GET /ask/{number}/appeal",
 		"GET /decisions/{id}", "GET /decisions/{id}/appeal", "GET /alerts", "GET /alerts/{listing}",
@@ -64,7 +64,7 @@ var deskPages = map[web.Access][]string{
 
 	{Role: team.Officer, Act: "decide"}:       {"POST /proposals/{id}/withdraw"},
 	{Role: team.Approver, Act: "decide"}:      {"POST /proposals/{id}/release", "POST /proposals/{id}/reject"},
-	{Role: team.Approver, Act: web.ActSearch}: {"POST /proposals/{id}/identifier"},
+	{Role: team.Approver, Act: web.ActSearch}: {"POST /proposals/{id}/identifier", "GET /trail", "POST /trail"},
 	{Role: team.Approver, Act: web.ActExport}: {"GET /proposals/{id}/file"},
 
 	// Closed: the pages of the hub and the auditor, a name that is typed, and what writes the profile.
@@ -89,7 +89,8 @@ var deskChanges = map[string]web.Access{
 	"POST /decisions/{id}":               alone("outcome", web.Phrase("Record an outcome"), "result"),
 	"POST /alerts/{listing}":             alone("outcome", web.Phrase("Record an outcome"), "result"),
 	"POST /decisions/{id}/identified":    alone("identity_check", web.Phrase("Record an identity check"), ""),
-	"POST /inbox/{id}":                   alone("task", web.Phrase("Work on a task"), "state"),
+	"POST /inbox/{id}":                   alone("task", web.Phrase("Work on a task"), ""),
+	"POST /inbox/{id}/note":              alone("task", web.Phrase("Work on a task"), ""),
 	"POST /inbox-many":                   alone("task", web.Phrase("Work on a task"), ""),
 	"POST /warnings/send":                alone("warning.send", web.Phrase("Send a warning"), ""),
 	"POST /warnings/{id}":                alone("warning.answer", web.Phrase("Answer a warning"), ""),

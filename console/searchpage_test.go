@@ -170,10 +170,10 @@ func TestSlowSearchesShowTheirProgress(t *testing.T) {
 	web := openConsole(t, slow, "")
 	wantTexts(t, web.post(200, "search", "q", "T-1"), "Searching.", `id="live"`)
 	subjectPage := "about?subject=merchant~3." + strings.Repeat("ab", 16)
-	wantTexts(t, web.get(200, subjectPage), "It is not listed.", "Stopped payments are being counted.", `id="live"`)
+	wantTexts(t, web.get(200, subjectPage), "It is not listed.", "Its payments are being counted.", `id="live"`)
 	close(slow.release)
 	wantTexts(t, web.waitForPage("search/0"), "T-1", "99.50")
-	wantTexts(t, web.waitForPage(subjectPage), "Stopped at your institution, last 30 days", "T-1")
+	wantTexts(t, web.waitForPage(subjectPage), "Payments at your institution", "T-1")
 }
 
 func TestListingIsFoundByItsID(t *testing.T) {

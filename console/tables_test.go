@@ -53,7 +53,7 @@ var tableInputs = func() map[string]*tableField {
 		"escrow.html file": {[]string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,other,500.00,CNY,王", "T-4200002,other,80.50,CNY,李"}, func(web *webClient, text string) string {
 			return textBetween(web.t, web.postFile(200, web.startEscrow()+"/orders", "o.csv", []byte(text)), "<dl", "</dl>")
 		}},
-		"parts.html note": nil, "parts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
+		"parts.html note": nil, "task.html note": nil, "parts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
 		"parts.html source": nil, "request.html file": nil, "own.html file": nil,
 		"edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
 	}

@@ -245,6 +245,9 @@ var permissions = []Permission{
 	{"/risknet.v1.Decisions/FindEarlierTokens", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Decisions/ReportOutcomes", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Decisions/FindPayments", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	// The index of tokens has no checks of guests.
+	{"/risknet.v1.Activity/GetActivity", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Activity/FindAnswers", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	// The setting feed_readers must also name the certificate.
 	{"/risknet.v1.Feed/ReadFeed", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	{"/risknet.v1.Counts/CountPayments", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},

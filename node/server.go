@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/siblings"
+	"github.com/risknet/risknet/node/internal/subjectindex"
 	"github.com/risknet/risknet/node/registry"
 	"github.com/risknet/risknet/node/serving"
 )
@@ -60,6 +61,9 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterSiblingsServer(server, siblingsServer{siblings.Service{Env: n.features.env}, n.features.counterSync})
 	apiv1.RegisterOwnDataServer(server, n.features.backups)
 	apiv1.RegisterOwnDataNodesServer(server, n.features.losses)
+	apiv1.RegisterActivityServer(server, &subjectindex.Service{
+		Env: n.features.env, Answers: n.features.answers, Lists: n.features.ownLists, State: n.store, Checker: n.checker,
+	})
 	apiv1.RegisterHintsServer(server, n.features.paymentCounts)
 	apiv1.RegisterPeersServer(server, &peerService{replication: n.replication, checkpoints: n.checkpoints, ledger: n.ledger,
 		exceptions: n.features.exceptions, identities: n.features.identityChecks, access: n.access, ready: n.ready})

@@ -33,7 +33,7 @@ var cellTypes = map[string]cellType{
 	"transaction_id": transactionIDCell, "decision_id": transactionIDCell, "order": transactionIDCell, "amount": amountCell, "amount_decimal": amountCell,
 	"country": countryCell, "payer_country": countryCell, "level": levelCell, "expires": expiryCell,
 	"note": textCell, "note_zh": textCell, "legal_basis": textCell, "exit_how": textCell, "exit_papers": textCell, "exit_whom": textCell,
-	"reference": textCell, "category": textCell, "partner": textCell,
+	"reference": textCell, "category": textCell, "partner": textCell, "merchant_name": textCell,
 }
 
 // cellReader holds the column types and the state needed to parse times.

@@ -16,7 +16,7 @@ import (
 
 // backupPatterns are in the opposite order of writing, so a backup of a running desk has the trail of
 // each report in it. Proposals are left out, because a restored one could be released a second time.
-var backupPatterns = []string{reportsFolder + "/*.json", outboxFile, trailFolder + "/*.jsonl"}
+var backupPatterns = []string{tasksFolder + "/*.json", reportsFolder + "/*.json", outboxFile, trailFolder + "/*.jsonl"}
 
 // Backup verifies the trail, and writes the desk's folder to a new .tar.gz file.
 func Backup(c Config, path string) (trail.Chain, error) {

@@ -10,8 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/desk/merchants"
 	"github.com/risknet/risknet/internal/desk/programs"
 	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/desk/webhook"
 	"github.com/risknet/risknet/internal/paths"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/settings"
@@ -25,6 +27,9 @@ type Config struct {
 	TLS      TLS      `yaml:"tls"`
 	People   People   `yaml:"people"`
 	Programs Programs `yaml:"programs"`
+
+	Merchants merchants.Config `yaml:"merchants"`
+	Webhook   webhook.Config   `yaml:"webhook"`
 }
 
 // TLS is the certificate that the desk shows to browsers and programs.
@@ -102,6 +107,7 @@ func LoadConfig(path string) (Config, error) {
 	err = paths.Resolve(filepath.Dir(path), map[string]*string{
 		"profile": &c.Profile, "data": &c.Data, "tls.certificate": &c.TLS.Certificate, "tls.key": &c.TLS.Key,
 		"people.oidc.client_secret_file": &oidc.ClientSecretFile, "people.oidc.ca": &oidc.CA, "programs.ca": &c.Programs.CA,
+		"merchants.file": &c.Merchants.File, "webhook.url_file": &c.Webhook.URLFile,
 	})
 	return c, err
 }
@@ -116,8 +122,8 @@ func required(key, value string) error {
 func (c *Config) validate() error {
 	hasPeople := c.People.Listen+c.People.URL+c.People.OIDC.Issuer != ""
 	hasPrograms := c.Programs.Listen != "" || len(c.Programs.Allow) > 0
-	errs := []error{required("profile", c.Profile), required("data", c.Data)}
-	if hasPeople || !hasPrograms {
+	errs := []error{required("profile", c.Profile), required("data", c.Data), c.Merchants.Validate(), c.Webhook.Validate()}
+	if hasPeople || !hasPrograms || c.Webhook.URLFile != "" {
 		errs = append(errs, c.People.validate())
 	}
 	if hasPrograms {

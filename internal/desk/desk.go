@@ -5,10 +5,13 @@
 //   - desk.go: opens the folder and the profile
 //   - serve.go: the ports
 //   - watch.go: readiness, and warnings about the nodes
+//   - merchants.go: keeps the table of merchants current
+//   - announce.go: tells the webhook what is urgent
 //   - probes.go: probes and metrics
 //   - backup.go: the folder as an archive
 //
-// Its parts are the packages signin, team, trail and programs. The pages are those of package console.
+// Its parts are the packages signin, team, trail, merchants, webhook and programs. The
+// pages are those of package console.
 package desk
 
 import (
@@ -21,10 +24,12 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/desk/merchants"
 	"github.com/risknet/risknet/internal/desk/programs"
 	"github.com/risknet/risknet/internal/desk/signin"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/internal/desk/webhook"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
@@ -34,6 +39,7 @@ import (
 const (
 	trailFolder     = "trail"
 	proposalsFolder = "proposals"
+	tasksFolder     = "tasks"
 	reportsFolder   = "reports"
 	outboxFile      = "outbox.ndjson"
 )
@@ -47,12 +53,14 @@ type Desk struct {
 	// IsDemo marks the pages as practice data.
 	IsDemo bool
 
-	own      identity.Identity
-	node     *client.Client
-	team     *team.Team
-	gate     *signin.Gate // nil without a port for people
-	programs *programs.Service
-	nodeErr  atomic.Pointer[error] // from the last look at the node
+	own       identity.Identity
+	node      *client.Client
+	team      *team.Team
+	gate      *signin.Gate // nil without a port for people
+	programs  *programs.Service
+	merchants *merchants.File       // nil without a table
+	webhook   *webhook.Poster       // nil without one
+	nodeErr   atomic.Pointer[error] // from the last look at the node
 }
 
 const lockTimeout = 2 * time.Second
@@ -60,6 +68,9 @@ const lockTimeout = 2 * time.Second
 // Run serves the listeners until ctx is done.
 func (d *Desk) Run(ctx context.Context, listeners Listeners) error {
 	defer listeners.close()
+	if err := d.openWebhook(); err != nil {
+		return err
+	}
 	if err := d.dial(); err != nil {
 		return err
 	}
@@ -73,6 +84,9 @@ func (d *Desk) Run(ctx context.Context, listeners Listeners) error {
 	}
 	defer lock.Close()
 	if err := d.openFolder(); err != nil {
+		return err
+	}
+	if err := d.openMerchants(ctx); err != nil {
 		return err
 	}
 	return d.serve(ctx, listeners)
@@ -121,6 +135,9 @@ func (d *Desk) openFolder() (err error) {
 	d.programs = &programs.Service{
 		Programs: d.Config.Programs.Allow, Own: d.own, HasOwnCA: d.Config.Programs.CA != "",
 		Dir: filepath.Join(d.Config.Data, reportsFolder), Node: d.node, Trail: d.team.Trail, Log: d.Log,
+	}
+	if d.team.Tasks, err = team.OpenTasks(filepath.Join(d.Config.Data, tasksFolder), d.Now); err != nil {
+		return err
 	}
 	d.team.Proposals, err = team.OpenProposals(filepath.Join(d.Config.Data, proposalsFolder), d.team.Trail, d.Now)
 	return err

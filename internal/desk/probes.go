@@ -52,6 +52,12 @@ func (d *Desk) newMetrics() *prometheus.Registry {
 		}
 		return 0
 	})
+	if table := d.team.Merchants; table != nil {
+		gauge("risknet_desk_merchants_current", "1 if the table of merchants was read as it is now.", oneIf(func() bool { return table.Err() == nil }))
+	}
+	if d.webhook != nil {
+		gauge("risknet_desk_webhook_up", "0 if the last message to the webhook has failed.", oneIf(func() bool { return d.webhook.Err() == nil }))
+	}
 	if d.gate != nil {
 		gauge("risknet_desk_sessions", "Sessions of people.", d.gate.Sessions)
 		gauge("risknet_desk_provider_up", "1 if the identity provider answers, also at its token endpoint.", oneIf(d.gate.Provider.IsUp))

@@ -154,7 +154,7 @@ func TestRestartKeepsOnlyTokens(t *testing.T) {
 	digest := approver.Get(exception.Path).Find(seen)
 	upload := report(officer, "file", "0102/A-1\n0102/A-2\n").Want(200, waiting)
 	rejected := proposeException(officer, "0102/OTHER", "deny")
-	approver.Post(rejected.Path+"/reject").Want(200, "Nothing was changed")
+	approver.Post(rejected.Path+"/reject", "reason", "no papers").Want(200, "Nothing was changed")
 
 	site.Restart()
 	approver = site.SignIn("arno", "approvers")

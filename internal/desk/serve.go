@@ -78,6 +78,8 @@ func (d *Desk) serve(ctx context.Context, listeners Listeners) error {
 	group.Go(func() error { return d.servePort(ctx, "programs", listeners.Programs, d.programs.Handler()) })
 	group.Go(func() error { return d.servePort(ctx, "probes", listeners.Probes, probes) })
 	group.Go(func() error { return d.watch(ctx) })
+	group.Go(func() error { return d.followMerchants(ctx) })
+	group.Go(func() error { return d.announce(ctx) })
 	group.Go(func() error { return d.prune(ctx) })
 	d.Log.Info("the desk is running", "institution", d.own.Institution, "url", d.Config.People.URL, "outbox", d.node.Profile().Outbox)
 	return group.Wait()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"slices"
 	"time"
 
@@ -134,10 +135,11 @@ func (d *Desk) prune(ctx context.Context) error {
 	for range (&loop.Schedule{Pause: 24 * time.Hour}).Rounds(ctx) {
 		network, err := d.node.Network(ctx) // one wrong clock must not delete anything
 		if err == nil {
-			err = d.programs.Prune(min(network.TimeMs, d.Now().UnixMilli()))
+			now := min(network.TimeMs, d.Now().UnixMilli())
+			err = errors.Join(d.programs.Prune(now), d.team.Tasks.Prune(time.UnixMilli(now)))
 		}
 		if err != nil && ctx.Err() == nil {
-			d.Log.Warn("cannot remove the old reports of programs", "error", err)
+			d.Log.Warn("cannot remove old notes of tasks or reports of programs", "error", err)
 		}
 	}
 	return nil

@@ -83,7 +83,7 @@ func (s *fixtureBuilder) makeProposals(address string, provider *mockoidc.MockOI
 	if err != nil {
 		return nil, err
 	}
-	if _, err := approver.post(paths[rejectedProposal]+"/reject", nil); err != nil {
+	if _, err := approver.post(paths[rejectedProposal]+"/reject", url.Values{"reason": {"no papers"}}); err != nil {
 		return nil, err
 	}
 	if err := approver.release(paths[releasedProposal]); err != nil {

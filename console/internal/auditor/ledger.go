@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
@@ -33,7 +34,7 @@ type ledgerView struct {
 	Error             *web.ErrorView
 	Size              uint64
 	UnverifiedCount   uint64
-	DailyChart        *web.Chart
+	DailyChart        *columnchart.Chart
 	IsChartComplete   bool
 	OldestSearched    uint64 // number of the oldest entry scanned, if older ones remain
 }
@@ -253,13 +254,13 @@ func (h *Handlers) startCountingDays() (since int64) {
 // entriesByDayChart returns a chart of ledger entries per day. since is the result of
 // startCountingDays. Counting a long ledger for the first time is slow, so the chart may be
 // partial, in which case isComplete is false.
-func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint64) (result *web.Chart, isComplete bool) {
+func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint64) (result *columnchart.Chart, isComplete bool) {
 	today := web.StartOfDay(wallclock.Now())
 	counts := h.dailyCounter.WaitForCounts(since, 0)
 	if counts.ReachedOldest || ledgerSize <= 2*ledgercount.LeavesPerBundle {
 		counts = h.dailyCounter.WaitForCounts(since, web.SlowDataTimeout)
 	}
-	result = &web.Chart{Label: pc.Translate("Entries of the last 30 days"), Height: 56, HasScale: true}
+	result = &columnchart.Chart{Label: pc.Translate("Entries of the last 30 days"), Height: 56, HasScale: true}
 	for i := range web.ActivityDays {
 		day := today.AddDate(0, 0, i-web.ActivityDays+1)
 		dayCount := counts.Days[day.UnixMilli()]
@@ -267,10 +268,10 @@ func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint6
 		if i%7 == 0 {
 			label = day.Format(pc.Translate("2 Jan"))
 		}
-		result.Columns = append(result.Columns, web.Column{
+		result.Columns = append(result.Columns, columnchart.Column{
 			AxisLabel: label,
 			Tooltip:   pc.Translate("%s: %d accepted, %d refused", pc.FormatDay(day, today), dayCount.Accepted, dayCount.Refused),
-			Parts:     []web.ColumnPart{{Class: "stop", Count: dayCount.Refused}, {Class: "all", Count: dayCount.Accepted}},
+			Parts:     []columnchart.ColumnPart{{Class: "stop", Count: dayCount.Refused}, {Class: "all", Count: dayCount.Accepted}},
 		})
 	}
 	return result, counts.ReachedOldest && counts.ReachedNewest || counts.Err != nil

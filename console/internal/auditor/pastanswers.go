@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
@@ -81,7 +82,7 @@ func (h *Handlers) savePastCheck(check pastCheck) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.pastChecks = append(h.pastChecks, check)
-	h.pastChecks = slices.Delete(h.pastChecks, 0, max(0, len(h.pastChecks)-web.MaxRecentValues))
+	h.pastChecks = slices.Delete(h.pastChecks, 0, max(0, len(h.pastChecks)-memo.MaxRecentValues))
 }
 
 // findPastCheck returns the check for a task number, or nil if it has been evicted.

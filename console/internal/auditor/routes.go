@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/risknet/risknet/console/internal/ledgercount"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 )
@@ -31,7 +32,7 @@ type Handlers struct {
 
 	pastState          pastState           // the most recently rebuilt state of the network
 	dailyCounter       ledgercount.Counter // counts the ledger entries of recent days
-	newestEntriesCache web.BackgroundValue[*NewestEntries]
+	newestEntriesCache memo.BackgroundValue[*NewestEntries]
 }
 
 // New returns the handlers of one session.

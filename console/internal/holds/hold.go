@@ -163,7 +163,7 @@ func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values
 	if len(hold.MerchantTokens) > 0 {
 		merchant := &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: hold.MerchantTokens}
 		page.MerchantURL = web.SubjectURL(merchant)
-		page.MerchantNumber = h.Identifiers.Lookup(merchant)
+		page.MerchantNumber = h.Identifiers.Label(merchant)
 	}
 	h.addPaymentLink(pc, page)
 	return page, nil
@@ -181,7 +181,7 @@ func (h *Handlers) addPaymentLink(pc *web.Page, page *holdView) {
 		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 &&
 			(len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
 			page.MerchantURL = web.SubjectURL(s)
-			page.MerchantNumber = h.Identifiers.Lookup(s)
+			page.MerchantNumber = h.Identifiers.Label(s)
 			page.WasListed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool {
 				return r.Listing != "" && int(r.Subject) == i
 			})

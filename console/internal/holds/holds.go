@@ -295,8 +295,9 @@ func (h *Handlers) holdsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return pc.SendSheet(web.CSVName("holds", isPartial),
-		fields.Hold.Sheet(holds, pc.Format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held",
-			"state", "reason", "next", "by_when", "code", "words",
-			"reference", "answer_words", "ended_at", "waits", "returned_at"))
+	sheet := fields.Hold.Sheet(holds, pc.Format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held",
+		"state", "reason", "next", "by_when", "code", "words",
+		"reference", "answer_words", "ended_at", "waits", "returned_at")
+	pc.AddMerchantCells(sheet, func(row int) *apiv1.Subject { return &apiv1.Subject{Tokens: holds[row].MerchantTokens} })
+	return pc.SendSheet(web.CSVName("holds", isPartial), sheet)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/tasks"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
 )
@@ -29,21 +30,6 @@ func (h *Handlers) resolveUserName(entered string) string {
 		return *name
 	}
 	return ""
-}
-
-// isTakenBy reports whether the entry is claimed by the named user.
-func isTakenBy(e *apiv1.InboxEntry, name string) bool {
-	return e.State == "taken" && name != "" && strings.EqualFold(e.By, name)
-}
-
-// isStillTakenBy reports whether an entry is still claimed by the given colleague. If the claim has
-// changed since the page was loaded, the user must confirm again before taking over the entry.
-func (h *Handlers) isStillTakenBy(ctx context.Context, id, colleague string) bool {
-	entries, err := h.InboxEntries(ctx, false)
-	return err == nil &&
-		slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool {
-			return e.Id == id && e.State == "taken" && e.By == colleague
-		})
 }
 
 // changeUserName handles the form that changes the user's name.
@@ -114,7 +100,10 @@ func (h *Handlers) FindRelatedEntry(pc *web.Page, page string) *web.RelatedEntry
 		Text:       describeEntry(pc.Locale, entries[0]),
 		UserName:   h.resolveUserName(""),
 	}
-	entry.IsClaimedByUser = isTakenBy(entry.InboxEntry, entry.UserName)
+	entry.IsClaimedByUser = tasks.IsMine(h.Session, entry.InboxEntry)
+	if entry.TaskURL = h.taskURL(entry.InboxEntry); entry.TaskURL != "" {
+		entry.TaskText = h.taskLinkText(pc, entry.InboxEntry)
+	}
 	return entry
 }
 

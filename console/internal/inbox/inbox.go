@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/tasks"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -55,17 +56,19 @@ type View struct {
 // inboxEntry is an entry with its display texts.
 type inboxEntry struct {
 	*apiv1.InboxEntry
-	Title, Identifier, RiskType, Link string
-	Summary                           string // the partner, the order and the amount
-	DueText                           string // when the hold must be answered, or when it ends
-	OutcomeText                       string // how the complaint, request, hold or warning ended
-	CanTakeOver                       bool   // a colleague has claimed the entry
-	Details                           []string
-	LinkChoices                       []web.Option // buttons for linking a merchant to a fraud case
-	UndoURL                           string       // of the upload that the entry is about
-	Subject                           web.SubjectLink
-	AmountText                        string
-	DeadlineMS                        int64
+	Title, RiskType, Link string
+	Summary               string // the partner, the order and the amount
+	DueText               string // when the hold must be answered, or when it ends
+	OutcomeText           string // how the complaint, request, hold or warning ended
+	CanTakeOver           bool   // a colleague has claimed the entry
+	Details               []string
+	LinkChoices           []web.Option // buttons for linking a merchant to a fraud case
+	UndoURL               string       // of the upload that the entry is about
+	Subject               web.SubjectLink
+	AmountText            string
+	DeadlineMS            int64
+	TaskURL, TaskText     string // of its own page, which only a desk has
+	IsOfSameSubject       bool   // as the row above
 }
 
 // resultOptions returns the results that the user can record when closing an entry.
@@ -107,8 +110,10 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	case h.Role != web.RoleHub && !page.ShowsClosed:
 		h.CountTasks(entries, 0) // refreshes the menu's cached counts
 	}
+	subjects := h.subjectsOf(pc, entries)
 	page.QuickFilters, entries = h.filterEntries(pc, page, entries, query)
 	sortByDeadline(entries, pc.Now())
+	subjects.putTogether(entries)
 	for _, e := range entries {
 		if e.State != "done" {
 			page.OpenCount++
@@ -128,19 +133,28 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	if len(query) > 0 {
 		page.Query = "?" + query.Encode()
 	}
-	page.Table = web.MapRows(table, func(e *apiv1.InboxEntry) inboxEntry { return h.newEntry(pc, e, page.UserName) })
+	page.Table = web.MapRows(table, func(e *apiv1.InboxEntry) inboxEntry { return h.newEntry(pc, e, subjects) })
+	for i := 1; i < len(page.Rows); i++ {
+		page.Rows[i].IsOfSameSubject = subjects.areSame(page.Rows[i-1].InboxEntry, page.Rows[i].InboxEntry)
+	}
 	h.addPassedMoney(pc, page.Rows)
 	return pc.Render(status, "inbox.html", "Inbox", web.URL("inbox", pc.URL.Query()), page)
 }
 
-func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) inboxEntry {
+func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, subjects subjectsByEntry) inboxEntry {
 	row := inboxEntry{
 		InboxEntry: e,
 		Title:      entryTitle(pc.Locale, e),
-		Identifier: h.Identifiers.LookupEntry(e),
 		RiskType:   pc.RiskTypeName(e.Code),
 		Link:       entryURL(e),
-		Subject:    pc.LinkSubject(e.Kind, e.Token),
+		Subject:    pc.LinkSubject(e.Kind),
+		TaskURL:    h.taskURL(e),
+	}
+	if subject := subjects[e.Id]; subject != nil {
+		row.Subject = pc.LinkSubject(subject.Kind, subject.Tokens...)
+	}
+	if row.TaskURL != "" {
+		row.TaskText = h.taskLinkText(pc, e)
 	}
 	switch {
 	case e.Partner != "":
@@ -152,7 +166,7 @@ func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) 
 		row.OutcomeText = pc.LookupLabel(complaints.StateLabels, e.Outcome)
 	}
 	row.LinkChoices = linkChoices(pc.Locale, e.MerchantLink)
-	row.CanTakeOver = e.State == "taken" && !isTakenBy(e, userName)
+	row.CanTakeOver = tasks.IsColleagues(h.Session, e)
 	row.Details = h.hintTexts(pc, e)
 	if explain.UndoCommandOf(e) != "" || isSuspendedImport(e) {
 		row.UndoURL = web.UndoURL(e.UndoFrom, e.UndoTo, e.Reporter)
@@ -198,7 +212,7 @@ func hasResult(e *apiv1.InboxEntry) bool { return e.Partner == "" && e.MerchantL
 
 func isChangedByColleague(err error) bool {
 	call, ok := errors.AsType[*client.CallError](err)
-	return ok && call.Status.Code().String() == "AlreadyExists"
+	return ok && call.Status.Code().String() == "AlreadyExists" || errors.Is(err, tasks.ErrNamesake)
 }
 
 // isInList reports whether the list with this value of the parameter "what" has the entry.
@@ -207,7 +221,7 @@ func (h *Handlers) isInList(e *apiv1.InboxEntry, filter string, showsClosed bool
 	case filter == e.What:
 		return true
 	case filter == mineFilter:
-		return isTakenBy(e, h.UserName())
+		return tasks.IsMine(h.Session, e)
 	case !showsClosed && h.isNotice(e):
 		return filter == noticeFilter
 	}
@@ -273,26 +287,30 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 		Result: pc.PostForm.Get("result"),
 		Anyway: pc.PostForm.Get("anyway") != "",
 	}
-	if h.Desk != nil {
-		request.By = h.Desk.Person().Name
+	open, err := h.InboxEntries(pc.Context(), false)
+	if err != nil {
+		return err
+	}
+	change := tasks.Change{Entry: findEntry(open, request.Id), Request: request}
+	if change.Entry != nil {
+		change.Page = entryURL(change.Entry)
 	}
 	if request.State == "taken" {
 		request.By = h.resolveUserName(request.By)
 		if request.By == "" {
 			return h.Show(pc, http.StatusOK, &View{EntryToClaim: request.Id, ClaimForm: pc.PostForm})
 		}
-		if pc.PostForm.Has("from") && h.isStillTakenBy(pc.Context(), request.Id, pc.PostForm.Get("from")) {
+		// If another colleague has taken it since the page was loaded, the user must confirm again.
+		if pc.PostForm.Has("from") && change.Entry.GetState() == "taken" && change.Entry.By == pc.PostForm.Get("from") {
 			request.Anyway = true
 		}
 	}
-	actionTaken := risk.Advice(0)
 	if action := pc.PostForm.Get("action"); action != "" && request.State == "done" {
-		var err error
-		if actionTaken, err = risk.ParseAdvice(action); err != nil {
+		if change.Measure, err = risk.ParseAdvice(action); err != nil {
 			return err
 		}
 	}
-	entry, err := client.CloseEntry(pc.Context(), h.Node, request, actionTaken)
+	entry, err := change.Apply(pc.Context(), h.Session)
 	if isChangedByColleague(err) {
 		resubmitForm := url.Values{
 			"id":     {request.Id},
@@ -306,6 +324,7 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
+	pc.MarkRecorded()
 	if pc.PostForm.Get("stay") != "" { // the form was on the entry's own page
 		return pc.Redirect(entryURL(entry))
 	}
@@ -327,7 +346,7 @@ func (h *Handlers) inboxCSV(pc *web.Page) error {
 	table.AddColumn("State", func(e *apiv1.InboxEntry) string { return e.State })
 	table.AddColumn("Taken by", func(e *apiv1.InboxEntry) string { return e.By })
 	table.AddColumn("About", func(e *apiv1.InboxEntry) string {
-		return strings.TrimSpace(e.Kind + " " + h.Identifiers.LookupEntry(e))
+		return strings.TrimSpace(e.Kind + " " + h.Identifiers.Lookup(web.SubjectOfEntry(e)))
 	})
 	table.AddColumn("Listing", func(e *apiv1.InboxEntry) string { return web.IDCell(e.Listing) })
 	table.AddColumn("Advice", func(e *apiv1.InboxEntry) string { return e.Advice })
@@ -346,6 +365,8 @@ func (h *Handlers) inboxCSV(pc *web.Page) error {
 	table.AddColumn("Currency", func(e *apiv1.InboxEntry) string { return e.Currency })
 	table.AddColumn("Hold request", func(e *apiv1.InboxEntry) string { return e.Hold })
 	table.AddColumn("Warning", func(e *apiv1.InboxEntry) string { return e.Warning })
+	subjects := h.subjectsOf(pc, entries)
+	table.AddMerchantColumns(func(e *apiv1.InboxEntry) *apiv1.Subject { return subjects[e.Id] })
 	return table.SendCSV("inbox")
 }
 

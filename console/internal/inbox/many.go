@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/tasks"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/risk"
@@ -78,7 +79,7 @@ func (h *Handlers) chosenEntries(pc *web.Page) ([]*apiv1.InboxEntry, error) {
 func (h *Handlers) handleOneOfMany(
 	ctx context.Context, e *apiv1.InboxEntry, request *apiv1.HandleEntryRequest, measure risk.Advice, result *manyResult,
 ) {
-	if e.State == "taken" && !isTakenBy(e, request.By) {
+	if tasks.IsColleagues(h.Session, e) {
 		result.takenByOthers++
 		return
 	}
@@ -93,7 +94,8 @@ func (h *Handlers) handleOneOfMany(
 	if !hasResult(e) {
 		request.Result = ""
 	}
-	switch _, err := client.CloseEntry(ctx, h.Node, request, measure); {
+	change := tasks.Change{Entry: e, Request: request, Measure: measure, Page: entryURL(e)}
+	switch _, err := change.Apply(ctx, h.Session); {
 	case err == nil:
 		result.changed++
 	case isChangedByColleague(err):

@@ -32,7 +32,7 @@ func New(session *web.Session, payments *payments.Handlers, signing *signing.Han
 
 // Area returns the routes, templates and labels of the pages.
 func (h *Handlers) Area() web.Area {
-	return web.Area{
+	area := web.Area{
 		Templates: templates,
 		Routes: web.Routes{
 			"GET /inbox.csv":           h.inboxCSV,
@@ -49,10 +49,15 @@ func (h *Handlers) Area() web.Area {
 		},
 		Labels: labels,
 	}
+	if h.Desk != nil {
+		area.Routes["GET /inbox/{id}"] = h.taskPage
+		area.Changes["POST /inbox/{id}/note"] = web.Change{Apply: h.noteAndGive, Show: h.showTask}
+	}
+	return area
 }
 
 var labels = web.Labels{
-	"inbox":       {"action": "What was done", "result": "{inbox}Result"},
+	"inbox":       {"to": "Give it to", "action": "What was done", "result": "{inbox}Result"},
 	"inbox-name":  {"name": "{inbox}Name"},
 	"inbox-many":  {"entry": "Choose", "action": "What was done", "result": "{inbox}Result"},
 	"names":       {"file": "{field}A file"},

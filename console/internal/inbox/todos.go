@@ -146,7 +146,7 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 		row.Assignee = cmp.Or(entry.By, l.Translate("A colleague"))
 		row.ButtonText = l.WithCount(openButton, 0)
 	}
-	if subject := l.JoinWords(h.Identifiers.LookupEntry(entry), l.RiskTypeName(entry.Code)); subject != "" {
+	if subject := l.JoinWords(h.Identifiers.Label(web.SubjectOfEntry(entry)), l.RiskTypeName(entry.Code)); subject != "" {
 		row.Text = l.Translate("%s: %s", row.Text, subject)
 	}
 	if sender := strings.Trim(entry.Partner+" · "+entry.Order, " ·"); sender != "" {
@@ -156,6 +156,9 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 		row.Details = append(row.Details, note)
 	}
 	row.Details = append(row.Details, h.hintTexts(pc, entry)...)
+	if page := h.taskURL(entry); page != "" && !h.isNotice(entry) {
+		row.TaskLink, row.TaskText = pc.AbsoluteURL(page), h.taskLinkText(pc, entry)
+	}
 	if entry.Amount != 0 {
 		row.Amount = l.FormatKnownMoney(entry.Amount, entry.Currency)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
@@ -31,7 +32,7 @@ type institutionView struct {
 	ReportProblem     string // why the conformance report is not sufficient
 	AllowedPurposes   string // permitted uses of the network's data
 	CanChangePurposes bool
-	WeeklyChart       *web.Chart // reports per week; nil if the ledger is unreadable
+	WeeklyChart       *columnchart.Chart // reports per week; nil if the ledger is unreadable
 	IsChartComplete   bool
 	Error             *web.ErrorView
 }
@@ -189,7 +190,7 @@ const displayedWeeks = 12
 
 // reportsByWeek returns a chart of an institution's reports, or nil if the ledger cannot be read.
 // isComplete is false while the ledger is still being read.
-func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *web.Chart, isComplete bool) {
+func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *columnchart.Chart, isComplete bool) {
 	thisWeek := ledgercount.StartOfWeek(pc.Now())
 	since := thisWeek.AddDate(0, 0, -7*(displayedWeeks-1)).UnixMilli()
 	h.weeklyCounter.StartReading(h.Tasks.Context, h.Tasks.Running.Go, since, h.OpenLedgerReader)
@@ -197,7 +198,7 @@ func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *web.Ch
 	if counts.Err != nil {
 		return nil, true
 	}
-	result = &web.Chart{Height: 84, HasScale: true}
+	result = &columnchart.Chart{Height: 84, HasScale: true}
 	var reported uint64
 	var falseReports uint64
 	for i := range displayedWeeks {
@@ -206,8 +207,8 @@ func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *web.Ch
 		reported += week.Reported
 		falseReports += week.Errors
 		// "stop" and "all" are CSS classes.
-		weekColumn := web.Column{
-			Parts: []web.ColumnPart{{Class: "stop", Count: week.Errors}, {Class: "all", Count: week.Reported}},
+		weekColumn := columnchart.Column{
+			Parts: []columnchart.ColumnPart{{Class: "stop", Count: week.Errors}, {Class: "all", Count: week.Reported}},
 			Tooltip: pc.Translate("week of %s: %d reported, %d withdrawn as false reports", pc.FormatDay(weekStart, thisWeek),
 				week.Reported, week.Errors),
 		}

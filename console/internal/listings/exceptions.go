@@ -364,6 +364,10 @@ func (h *Handlers) exceptionsCSV(pc *web.Page) error {
 	})
 	table.AddColumn("Changed by", func(r exceptionRow) string { return r.Origin.Author() })
 	table.AddColumn("Time", func(r exceptionRow) string { return web.FormatTime(r.Origin.GetAtMs()) })
+	table.AddMerchantColumns(func(r exceptionRow) *apiv1.Subject {
+		subject, _ := web.ParseSubject(exceptionSubject(r.override)) // nil if it has no tokens
+		return subject
+	})
 	name := "exceptions"
 	if hasMore {
 		name = "exceptions-of-the-first-10000"

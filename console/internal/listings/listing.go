@@ -78,6 +78,9 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 		SubjectURL:   web.URL("about", subjectQuery),
 		ObjectionURL: h.ObjectionLink([]*apiv1.Listing{listing}),
 	}
+	if id, err := risk.ParseItemID(listing.Id); err == nil && page.IsOwn {
+		pc.ShowReporterOf(id.Leaf, listingSubject(listing))
+	}
 	if _, tab := h.FindMenuEntry("ledger"); tab != "" {
 		page.LedgerEntry, _, _ = strings.Cut(listing.Id, ".")
 	}

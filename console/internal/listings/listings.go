@@ -58,7 +58,7 @@ type ListingRow struct {
 
 func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterNames web.NamesByReporter) ListingRow {
 	row := ListingRow{
-		Identifier: h.Identifiers.Lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}),
+		Identifier: h.Identifiers.Label(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}),
 		Root:       pc.Root(),
 		Subject:    pc.LinkSubject(listing.Kind, &apiv1.AskedToken{Epoch: listing.Epoch, Token: listing.Token}),
 		ID:         listing.Id,
@@ -395,6 +395,7 @@ func (h *Handlers) sendListingsCSV(pc *web.Page, name string, listings []*apiv1.
 	table.AddColumn("Reported by", func(r ListingRow) string { return r.Reporter })
 	table.AddColumn("Reported", func(r ListingRow) string { return web.FormatTime(r.ReportedMS) })
 	table.AddColumn("Ends", func(r ListingRow) string { return web.FormatTime(r.ExpiresMS) })
+	table.AddMerchantColumns(func(r ListingRow) *apiv1.Subject { return r.Subject.Tokens })
 	return table.SendCSV(name)
 }
 

@@ -29,6 +29,7 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 		if plan.Subject, err = pc.TypedSubject(r.values.Get("kind"), r.values.Get("value")); err != nil {
 			return nil, err
 		}
+		pc.NoteSubject(plan.Subject)
 		found, err := h.Node.ListingsOf(pc.Context(), plan.Subject.Kind, plan.Subject.Tokens)
 		isPlain := !tried.NeedsSecondPerson && !slices.ContainsFunc(found, h.isOursAndCurrent)
 		if err != nil || isPlain && pc.Proposal == nil {

@@ -105,13 +105,16 @@ func (h *Handlers) planClosing(pc *web.Page) (*web.Plan, error) {
 		return nil, err
 	}
 	plan := &web.Plan{Lines: append(notes, pc.WarningLines(closing.Warnings)...)}
+	var dates []string
 	for _, day := range closing.Days {
+		dates = append(dates, day.Date)
 		plan.Add(day.Date, describeDay(pc, day))
 		if day.State == "differs" || day.StoredWithoutWalletNames {
 			pc.PostForm.Set("correct", "yes")
 		}
 	}
-	plan.Upload = pc.WholeForm()
+	pc.PostForm.Set("days", strings.Join(dates, " ")) // for the trail
+	plan.Fields, plan.Upload = []string{"days"}, pc.WholeForm()
 	return plan, nil
 }
 

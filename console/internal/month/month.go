@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/figures/workbook"
@@ -109,8 +110,8 @@ func (h *Handlers) startCountingNetworkActivity(month string) func(time.Duration
 	if !ok {
 		return func(time.Duration) ([]figures.RiskStatistic, int64) { return nil, 1 }
 	}
-	cached, _ := h.monthCounts.LoadOrStore(month, &web.BackgroundValue[[]figures.RiskStatistic]{})
-	return cached.(*web.BackgroundValue[[]figures.RiskStatistic]).Refresh(networkCountsMaxAge, h.Tasks.Running.Go,
+	cached, _ := h.monthCounts.LoadOrStore(month, &memo.BackgroundValue[[]figures.RiskStatistic]{})
+	return cached.(*memo.BackgroundValue[[]figures.RiskStatistic]).Refresh(networkCountsMaxAge, h.Tasks.Running.Go,
 		func() ([]figures.RiskStatistic, error) {
 			ctx, cancel := context.WithTimeout(h.Tasks.Context, web.RequestTimeout)
 			defer cancel()

@@ -15,7 +15,7 @@ var templates embed.FS
 type Handlers struct {
 	*web.Session
 
-	monthCounts sync.Map // maps a month to its *web.BackgroundValue[[]figures.RiskStatistic]
+	monthCounts sync.Map // maps a month to its *memo.BackgroundValue[[]figures.RiskStatistic]
 }
 
 // New returns the handlers of one session.

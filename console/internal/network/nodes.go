@@ -10,6 +10,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/alarmtext"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -203,7 +204,7 @@ func (h *Handlers) StartReadingNodes(maxAge time.Duration) func(time.Duration) (
 }
 
 // nodeStatusCache caches the status of all nodes. Fetching it can be slow when a node is down.
-type nodeStatusCache = web.BackgroundValue[*apiv1.StatusResponse]
+type nodeStatusCache = memo.BackgroundValue[*apiv1.StatusResponse]
 
 // maxExpiries limits how many certificates and keys the network page lists.
 const maxExpiries = 8

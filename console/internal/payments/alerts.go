@@ -89,7 +89,7 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
 		query := url.Values{"subject": {web.EncodeSubject(subject)}}
 		view.ListingURL = web.URL("listings/"+newestAlert.Listing, query)
-		view.Identifier = pc.Session.Identifiers.Lookup(subject)
+		view.Identifier = pc.Session.Identifiers.Label(subject)
 	}
 	sums := map[string]int64{}
 	for _, p := range g.Payments {
@@ -354,6 +354,7 @@ func (h *Handlers) alertsCSV(pc *web.Page) error {
 	table.AddColumn("Advice then", func(a *apiv1.Alert) string { return a.AdviceThen })
 	table.AddColumn("Advice now", func(a *apiv1.Alert) string { return a.AdviceNow })
 	table.AddColumn("Rules that stopped the payment", func(a *apiv1.Alert) string { return strings.Join(a.Rules, " ") })
+	table.AddMerchantColumns(func(a *apiv1.Alert) *apiv1.Subject { return &apiv1.Subject{Tokens: []*apiv1.AskedToken{a.Token}} })
 	return table.SendCSV("alerts")
 }
 

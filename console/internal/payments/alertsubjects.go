@@ -3,11 +3,11 @@ package payments
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/tasks"
 	"github.com/risknet/risknet/console/internal/web"
 )
 
@@ -86,14 +86,13 @@ func (h *Handlers) subjectAlertRows(pc *web.Page, subjects web.Table[[]*AlertGro
 // An entry stays open if it is about other subjects too, or if a colleague has it.
 func (h *Handlers) closeLookBackTasks(pc *web.Page, alert *apiv1.Alert) (closed int, err error) {
 	entries, err := h.InboxEntries(pc.Context(), false)
-	name := h.UserName()
 	for _, e := range entries {
 		isSame := e.Listing == alert.Listing || alert.Token != nil && proto.Equal(e.Token, alert.Token)
-		isColleagues := e.State == "taken" && !strings.EqualFold(e.By, name)
-		if e.What != "payments_passed" || e.UndoTo > 0 || !isSame || isColleagues {
+		if e.What != "payments_passed" || e.UndoTo > 0 || !isSame || tasks.IsColleagues(h.Session, e) {
 			continue
 		}
-		if _, err := h.Node.HandleEntry(pc.Context(), &apiv1.HandleEntryRequest{Id: e.Id, State: "done", By: name}); err != nil {
+		change := tasks.Change{Entry: e, Request: &apiv1.HandleEntryRequest{Id: e.Id, State: "done", By: h.UserName()}, Page: "alerts/" + e.Listing}
+		if _, err := change.Apply(pc.Context(), h.Session); err != nil {
 			return closed, err
 		}
 		closed++

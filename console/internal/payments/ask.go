@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/risk"
 )
@@ -218,4 +219,4 @@ type recentCheck struct {
 
 // RecentChecks holds the most recent checks. It lets the user reload an answer or switch its
 // language without checking the payment again.
-type recentChecks = web.RecentValues[recentCheck]
+type recentChecks = memo.RecentValues[recentCheck]

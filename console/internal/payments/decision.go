@@ -45,14 +45,16 @@ type paymentView struct {
 	Results          []string // the outcomes that the user can record
 	Note             string
 	Error            *web.ErrorView
-	IdentityRecorded bool   // an identity check was just recorded
-	SimilarRefusals  string // outcomes of other payments refused for the same reason
+	IdentityRecorded bool           // an identity check was just recorded
+	SimilarRefusals  string         // outcomes of other payments refused for the same reason
+	Related          []*PaymentList // of its payer and its device
+	RelatedError     *web.ErrorView
 }
 
 // paymentParty is a subject of the payment, such as the payer's phone.
 type paymentParty struct {
 	Name, ListingsText string
-	Identifier         string // the raw identifier, if still in memory
+	Identifier         string // the raw identifier and a merchant's name, if they are known
 	PageURL, ReportURL string
 }
 
@@ -155,6 +157,8 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	}
 	page.Events = paymentTimeline(pc.Locale, decision, sameOrderDecisions)
 	page.SimilarRefusals = similarRefusals(pc, decision.Id)
+	page.Related, err = relatedPayments(pc, decision)
+	page.RelatedError = pc.ExplainError(err)
 	return pc.Render(web.StatusOf(formErr), "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
 }
 
@@ -167,7 +171,7 @@ func (h *Handlers) paymentParties(pc *web.Page, decision *apiv1.Decision, names 
 				listings++
 			}
 		}
-		row := paymentParty{Name: names[i], Identifier: h.Identifiers.Lookup(s)}
+		row := paymentParty{Name: names[i], Identifier: h.Identifiers.Label(s)}
 		if len(s.Tokens) > 0 {
 			row.PageURL = web.SubjectURL(s)
 			if s.Role == risk.RolePayee.String() && h.CanWrite() {

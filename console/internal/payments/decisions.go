@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/activity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -80,10 +81,12 @@ func NewDecisionRow(d *apiv1.Decision) DecisionRow {
 type listedDecision struct {
 	DecisionRow
 	AmountText, Why string
+	Merchant        string // its number and name, if they are known
 }
 
 func listDecision(pc *web.Page, row DecisionRow) listedDecision {
 	listed := listedDecision{DecisionRow: row, AmountText: PaymentAmount(pc.Locale, row.decision)}
+	listed.Merchant = pc.Session.Identifiers.Label(activity.PayeeOf(row.decision))
 	if answer := row.decision.Answer; len(answer.GetReasons()) > 0 {
 		view := &AnswerView{Answer: apiv1.AnswerOf(answer)}
 		for _, r := range view.Answer.Reasons {
@@ -255,6 +258,7 @@ func (h *Handlers) decisionsCSV(pc *web.Page) error {
 	table.AddColumn("Outcome", func(r DecisionRow) string { return cmp.Or(r.LatestOutcome, r.Authorization) })
 	table.AddColumn("Decision", func(r DecisionRow) string { return r.ID })
 	table.AddColumn("Authorization", func(r DecisionRow) string { return r.Authorization })
+	table.AddMerchantColumns(func(r DecisionRow) *apiv1.Subject { return activity.PayeeOf(r.decision) })
 	name := "decisions"
 	if results.next != "" {
 		name = "decisions-newest-10000"

@@ -28,7 +28,7 @@ func (h *Handlers) release(pc *web.Page) error {
 			return err
 		}
 	}
-	if err := h.Desk.Proposals.Decide(p.ID, person, trail.Released, plan.IfInterrupted); err != nil {
+	if err := h.Desk.Proposals.Decide(p.ID, person, team.Decision{Step: trail.Released, Provisional: plan.IfInterrupted}); err != nil {
 		return err
 	}
 	return pc.CarryOut(p)
@@ -49,13 +49,27 @@ func (h *Handlers) verifySeen(pc *web.Page, p *team.Proposal) (*web.Plan, error)
 	return now.Plan, nil
 }
 
-func (h *Handlers) endAs(decision trail.Step) web.Handler {
-	return func(pc *web.Page) error {
-		if err := h.Desk.Proposals.Decide(pc.PathValue("id"), h.Desk.Person(), decision, nil); err != nil {
-			return err
-		}
-		return pc.Redirect(web.ProposalsPath + "/" + pc.PathValue("id"))
+func (h *Handlers) withdraw(pc *web.Page) error {
+	return h.end(pc, team.Decision{Step: trail.Withdrawn})
+}
+
+func (h *Handlers) reject(pc *web.Page) error {
+	p, err := h.proposalFromURL(pc)
+	if err != nil {
+		return err
 	}
+	reason := pc.PostForm.Get("reason")
+	if len(reason) > web.MaxNoteBytes {
+		return web.Errorf("%s: is longer than %d bytes; shorten it", "reason", web.MaxNoteBytes)
+	}
+	return h.end(pc, team.Decision{Step: trail.Rejected, Reason: h.Desk.MaskNote(reason, p.Identifier)})
+}
+
+func (h *Handlers) end(pc *web.Page, decision team.Decision) error {
+	if err := h.Desk.Proposals.Decide(pc.PathValue("id"), h.Desk.Person(), decision); err != nil {
+		return err
+	}
+	return pc.Redirect(web.ProposalsPath + "/" + pc.PathValue("id"))
 }
 
 // identify takes the identifier that an approver has typed, if it has the proposal's tokens.

@@ -102,24 +102,21 @@ type proposalView struct {
 	proposalRow
 	Review                                  *review // nil if it no longer waits, or cannot be made
 	CanDecide, CanWithdraw, LacksIdentifier bool
-	Results                                 []web.Option
+	Who                                     web.SubjectLink
+	Proposed, Results                       []web.Option // of one that has ended
+	Trial                                   *web.Trial
+	TrialError                              *web.ErrorView
+	TypedReason                             string
 	Error                                   *web.ErrorView
-}
-
-var resultLabels = []web.Field{
-	{Name: "listed", Label: "Newly listed"},
-	{Name: "unchanged", Label: "Listed already"},
-	{Name: "changed", Label: "Changed or extended"},
-	{Name: "rejected", Label: "Left out because of errors"},
-	{Name: "undone", Label: "Listings that were undone"},
-	{Name: "not_undone", Label: "Listings that cannot be undone"},
-	{Name: "range", Label: "Entries of the ledger"},
 }
 
 func (h *Handlers) proposalFromURL(pc *web.Page) (*team.Proposal, error) {
 	p, exists := h.Desk.Proposals.Get(pc.PathValue("id"))
 	if !exists {
 		return nil, web.ErrPageNotFound
+	}
+	if subject, _ := web.ParseSubject(p.Subject); p.Identifier == "" { // after a restart, only the table knows it
+		p.Identifier = h.Identifiers.Merchant(subject).Number
 	}
 	return &p, nil
 }
@@ -144,11 +141,19 @@ func (h *Handlers) showProposal(pc *web.Page, formErr error) error {
 	if p.Failure != nil && page.IsInvolved {
 		err = p.Failure
 	}
-	for _, field := range resultLabels {
-		if value := p.Result[field.Name]; value != "" {
-			page.Results = append(page.Results, web.Option{Text: pc.Translate(field.Label), Value: value})
-		}
+	if !p.IsWaiting() && page.IsInvolved {
+		page.Proposed = slices.Concat(pc.DescribeDetails(p.Fields), pc.DescribeDetails(p.Notes))
+		h.Desk.Proposals.MarkSeen(p.ID, person)
 	}
+	if page.CanDecide && page.Review != nil && page.Review.Try != nil {
+		var trialErr error
+		page.Trial, trialErr = page.Review.Try()
+		page.TrialError = pc.ExplainError(trialErr)
+	}
+	if subject, _ := web.ParseSubject(p.Subject); subject != nil && page.IsInvolved {
+		page.Who = pc.LinkSubject(subject.Kind, subject.Tokens...)
+	}
+	page.Results, page.TypedReason = pc.DescribeDetails(p.Result), pc.PostForm.Get("reason")
 	page.Error = pc.ExplainError(cmp.Or(formErr, err))
 	return pc.Render(web.StatusOf(formErr), "proposal.html", page.Title, "", page)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/risknet/risknet/console/internal/listings"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/desk/trail"
 )
 
 //go:embed templates
@@ -35,9 +34,9 @@ func (h *Handlers) Area() web.Area {
 		Changes: web.Changes{
 			"POST /proposals/{id}/identifier": {Apply: h.identify, Show: h.showProposal},
 			"POST /proposals/{id}/release":    {Apply: h.release, Show: h.showProposal},
-			"POST /proposals/{id}/reject":     {Apply: h.endAs(trail.Rejected), Show: h.showProposal},
-			"POST /proposals/{id}/withdraw":   {Apply: h.endAs(trail.Withdrawn), Show: h.showProposal},
+			"POST /proposals/{id}/reject":     {Apply: h.reject, Show: h.showProposal},
+			"POST /proposals/{id}/withdraw":   {Apply: h.withdraw, Show: h.showProposal},
 		},
-		Labels: web.Labels{"proposals": {"value": "Identifier"}},
+		Labels: web.Labels{"proposals": {"value": "Identifier", "reason": "Why you reject it"}},
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/risk"
@@ -60,8 +61,8 @@ func (h *Handlers) addOwnHits(pc *web.Page, list *ruleList, set string, isOwn bo
 		list.Periods = append(list.Periods, web.ViewLink{Title: choice.Text, URL: linkWith(pc, "hits", choice.Value), IsSelected: choice.Value == period})
 	}
 	request := &apiv1.CountHitsRequest{FromMs: pc.Now().Add(-hitPeriods[period]).UnixMilli(), Seconds: hitsTimeoutSeconds, Own: isOwn}
-	stored, _ := h.hits.LoadOrStore(set+" "+period, &web.BackgroundValue[countedHits]{})
-	cached, maxAge := stored.(*web.BackgroundValue[countedHits]), hitsMaxAge
+	stored, _ := h.hits.LoadOrStore(set+" "+period, &memo.BackgroundValue[countedHits]{})
+	cached, maxAge := stored.(*memo.BackgroundValue[countedHits]), hitsMaxAge
 	if cached.Value().err != nil {
 		maxAge = 0
 	}

@@ -136,6 +136,9 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 	for _, warning := range change.RuleWarnings() {
 		plan.Lines = append(plan.Lines, pc.Translate("Warning about line %d: %s", warning.Line, warning))
 	}
+	if pc.Proposal != nil && len(change.Source) > 0 {
+		plan.Try = func() (*web.Trial, error) { return h.tryProposed(pc, change) }
+	}
 	change.AddTrial(h.signing.LastTrial(change.Source))
 	plan.Lines = slices.Concat(plan.Lines, pc.WarningLines(change.Warnings), describeOwnModes(pc, change.Source))
 	return plan, nil

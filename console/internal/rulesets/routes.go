@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/usecase"
@@ -20,9 +21,10 @@ type Handlers struct {
 	*web.Session
 	signing *signing.Handlers
 
-	hits        sync.Map // maps a set and a period to its *web.BackgroundValue[countedHits]
-	memberHits  atomic.Pointer[memberHits]
-	ownWarnings atomic.Pointer[usecase.Warnings] // of the last change of the own rules, until a page shows them
+	hits           sync.Map // maps a set and a period to its *memo.BackgroundValue[countedHits]
+	memberHits     atomic.Pointer[memberHits]
+	proposedTrials memo.RecentValues[proposedTrial]
+	ownWarnings    atomic.Pointer[usecase.Warnings] // of the last change of the own rules, until a page shows them
 }
 
 // New returns the handlers of one session.

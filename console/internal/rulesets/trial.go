@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
@@ -322,7 +323,7 @@ func newTrialCharts(l web.Locale, stopped *apiv1.Change) *trialCharts {
 			{"main", l.Translate("good customers: %s", l.Format(explain.Payments(good)))},
 		},
 	}
-	charts.OutcomeBar = sharesSVG([]web.ColumnPart{
+	charts.OutcomeBar = sharesSVG([]columnchart.ColumnPart{
 		{Class: "stop", Count: fraud.Payments},
 		{Class: "all", Count: unknown},
 		{Class: "main", Count: good.GetPayments()},
@@ -348,7 +349,7 @@ func tallyBars(l web.Locale, tallies []*apiv1.Tally) (bars []web.Bar) {
 				Text:   l.TermLabel(t.Name),
 				Number: l.Format(explain.Payments(t.All)),
 				Class:  "main",
-				Width:  web.FormatPercent(100 * float64(n) / float64(maxPayments)),
+				Width:  columnchart.FormatPercent(100 * float64(n) / float64(maxPayments)),
 			})
 		}
 	}
@@ -356,7 +357,7 @@ func tallyBars(l web.Locale, tallies []*apiv1.Tally) (bars []web.Bar) {
 }
 
 // sharesSVG draws parts as proportional segments of one bar.
-func sharesSVG(parts []web.ColumnPart, legend []legendRow) template.HTML {
+func sharesSVG(parts []columnchart.ColumnPart, legend []legendRow) template.HTML {
 	var label []string
 	for _, row := range legend {
 		label = append(label, row.Text)
@@ -373,7 +374,7 @@ func sharesSVG(parts []web.ColumnPart, legend []legendRow) template.HTML {
 		width := 100 * float64(p.Count) / float64(max(1, total))
 		if p.Count > 0 {
 			fmt.Fprintf(&out, `<rect class="%s" x="%s%%" width="%s%%" height="16"/>`, template.HTMLEscapeString(p.Class),
-				web.FormatPercent(x), web.FormatPercent(width))
+				columnchart.FormatPercent(x), columnchart.FormatPercent(width))
 		}
 		x += width
 	}

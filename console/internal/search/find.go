@@ -145,6 +145,9 @@ func (h *Handlers) searchSources(pc *web.Page, s *client.SearchText, isConfirmed
 			return h.findSubject(pc, s.Text, kind, isLikely)
 		})
 	}
+	if h.Desk != nil && h.Desk.Merchants != nil && !s.IsIdentifier {
+		addSource("{searchfind}merchants", h.findMerchants)
+	}
 	if s.ID != "" || strings.ContainsFunc(s.Text, unicode.IsLetter) {
 		addSource("institutions", h.findInstitutions)
 		addSource("{searchfind}rules", h.findRules)
@@ -352,7 +355,7 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 	result := searchHit{
 		Badge:      pc.Translate("{searchfind}not listed"),
 		BadgeClass: "badge",
-		Text:       pc.KindTitle(s.Kind),
+		Text:       pc.JoinWords(pc.KindTitle(s.Kind), h.Identifiers.Merchant(s).Name),
 		URL:        web.SubjectURL(s),
 	}
 	if current := slices.DeleteFunc(slices.Clone(found), listings.ListingHasEnded); len(current) > 0 {

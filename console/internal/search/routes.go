@@ -5,7 +5,9 @@ import (
 	"embed"
 
 	"github.com/risknet/risknet/console/internal/complaints"
+	"github.com/risknet/risknet/console/internal/inbox"
 	"github.com/risknet/risknet/console/internal/listings"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
@@ -21,9 +23,10 @@ type Handlers struct {
 	listings   *listings.Handlers
 	complaints *complaints.Handlers
 	signing    *signing.Handlers
+	inbox      *inbox.Handlers
 
-	queries    web.RecentValues[searchQuery]
-	activities web.RecentValues[activityCache]
+	queries memo.RecentValues[searchQuery]
+	records memo.RecentValues[recordsCache]
 }
 
 // New returns the handlers of one session.
@@ -33,8 +36,9 @@ func New(
 	listings *listings.Handlers,
 	complaints *complaints.Handlers,
 	signing *signing.Handlers,
+	inbox *inbox.Handlers,
 ) *Handlers {
-	return &Handlers{Session: session, payments: payments, listings: listings, complaints: complaints, signing: signing}
+	return &Handlers{Session: session, payments: payments, listings: listings, complaints: complaints, signing: signing, inbox: inbox}
 }
 
 // Area returns the routes, templates and labels of the pages.

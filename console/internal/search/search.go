@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -15,8 +16,8 @@ import (
 // in memory only.
 type searchQuery struct {
 	text          string
-	isOrderNumber bool                                  // the user confirmed that the query is an order number
-	results       [2]web.BackgroundValue[[]resultGroup] // results in English and in Chinese
+	isOrderNumber bool                                   // the user confirmed that the query is an order number
+	results       [2]memo.BackgroundValue[[]resultGroup] // results in English and in Chinese
 }
 
 // resultsView is the search page, including any results.
@@ -46,6 +47,7 @@ type searchHit struct {
 	Text, Details     string
 	AtMS              int64 // 0 if the hit has no time
 	URL               string
+	Caveat            string // stands below the hits
 }
 
 func (h *Handlers) canSeePayments() bool { return h.Node.Profile().Role() != web.RoleAuditor }

@@ -9,11 +9,10 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/inbox"
 	"github.com/risknet/risknet/console/internal/listings"
-	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -24,7 +23,7 @@ const maxEvents = 12
 // subjectPageView is the page about one subject, such as a merchant or a phone number.
 type subjectPageView struct {
 	Kind       string
-	Identifier string // the raw identifier, if still in memory
+	Identifier string // the raw identifier and a merchant's name, if they are known
 	Now        listings.AdviceNow
 	Verdict    web.Verdict // sums up the listings
 	Rows       []subjectListing
@@ -32,13 +31,10 @@ type subjectPageView struct {
 	ShowsLetters   bool
 	CanQueryPast   bool // auditors can run checks against a past state
 	CanSeePayments bool // false for auditors
-	// IsLoading makes the page reload while the stopped payments are being read.
-	IsLoading      bool
-	Figures        []web.Stat
-	DailyChart     *web.Chart // stopped payments
-	Payments       []subjectPayment
-	AllPaymentsURL string
-	ExportURL      string
+	// IsLoading makes the page reload while the payments are being read.
+	IsLoading bool
+	activityView
+	Tasks          []web.Todo
 	Events         []subjectEvent
 	Related        []subjectNote // complaints, exceptions and related identifiers
 	Errors         []*web.ErrorView
@@ -50,11 +46,6 @@ type subjectListing struct {
 	listings.ListingRow
 	Tier     string
 	HasEnded bool
-}
-
-type subjectPayment struct {
-	payments.DecisionRow
-	AmountText string
 }
 
 // subjectEvent is one line of the history.
@@ -80,7 +71,7 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 	}
 	page := &subjectPageView{
 		Kind:           title,
-		Identifier:     h.Identifiers.Lookup(subject),
+		Identifier:     h.Identifiers.Label(subject),
 		CanSeePayments: h.canSeePayments(),
 		CanQueryPast:   h.Role == web.RoleAuditor,
 		EncodedSubject: web.EncodeSubject(subject),
@@ -88,9 +79,9 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 	if page.Identifier != "" {
 		page.Kind = pc.KindTitle(subject.Kind)
 	}
-	waitForActivity := func(time.Duration) (*activity, int64) { return nil, 0 }
+	waitForRecords := func(time.Duration) (*ownRecords, int64) { return nil, 0 }
 	if page.CanSeePayments {
-		waitForActivity = h.startReadingActivity(pc.SearchedSubject(subject)) // runs while the listings are fetched
+		waitForRecords = h.startReadingRecords(pc.SearchedSubject(subject)) // runs while the listings are fetched
 	}
 	found, err := h.Node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
 	if err != nil {
@@ -122,14 +113,20 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 	page.Events = listingHistoryEvents(pc.Locale, found, reporterNames)
 	page.Related = relatedNotes(pc.Locale, found)
 	if page.CanSeePayments {
-		subjectActivity, readAt := waitForActivity(web.SlowDataTimeout)
+		records, readAt := waitForRecords(web.SlowDataTimeout)
 		page.IsLoading = readAt == 0
 		if !page.IsLoading {
-			if err := h.addActivity(pc, page, subjectActivity, found); err != nil {
+			page.activityView = newActivityView(pc, subject, records.activity, found)
+			if err := h.addHistory(pc, page, records, found); err != nil {
 				return err
+			}
+			about := inbox.SubjectRecords{Subject: subject, Listings: found, Holds: records.holds, Orders: records.activity.GetTransactionIds()}
+			if page.Tasks, err = h.inbox.TasksAbout(pc, about); err != nil {
+				page.Errors = append(page.Errors, pc.ExplainError(err))
 			}
 		}
 	}
+	pc.ShowTrailOf(trail.SubjectKeys(page.EncodedSubject)...)
 	slices.SortStableFunc(page.Events, func(a, b subjectEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	page.Events = page.Events[:min(len(page.Events), maxEvents)]
 	return pc.Render(http.StatusOK, "about.html", title, web.URL("about",
@@ -206,167 +203,8 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 	return result
 }
 
-// listingHistoryEvents returns an event for the start and for the end of each listing.
-func listingHistoryEvents(l web.Locale, found []*apiv1.Listing, reporterNames web.NamesByReporter) (events []subjectEvent) {
-	secondReport := findSecondReporterListing(found)
-	for _, listing := range found {
-		event := subjectEvent{
-			AtMS:  listing.ReportedAtMs,
-			Text:  l.Translate("Reported by %s: %s", reporterNames.DisplayName(listing.Reporter), l.RiskTypeName(listing.Code)),
-			URL:   listings.ListingURL(listing),
-			Class: "t-warn",
-		}
-		if listing == secondReport {
-			event.Text = l.Translate("Second report. %s", event.Text)
-			event.Class = "t-bad"
-		}
-		events = append(events, event)
-		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); listings.ListingHasEnded(listing) && endedMs != 0 {
-			events = append(events, subjectEvent{
-				AtMS: endedMs,
-				Text: l.Translate("The listing reported by %s has ended: %s", reporterNames.DisplayName(listing.Reporter),
-					l.TermLabel(listing.State)),
-				Class: "t-good",
-			})
-		}
-	}
-	return events
-}
-
-// relatedNotes returns a note for each listing's complaint, and another for any other identifiers
-// reported in the same case.
-func relatedNotes(l web.Locale, found []*apiv1.Listing) (notes []subjectNote) {
-	for _, listing := range found {
-		if listing.Complaint != "" {
-			notes = append(notes, subjectNote{
-				l.Translate("Complaint"),
-				l.Translate("listing %s", listing.Id),
-				"complaints/" + listing.Complaint,
-			})
-		}
-		if otherIdentifiers := listings.OtherIdentifiers(l, listing); otherIdentifiers != "" {
-			notes = append(notes, subjectNote{l.Translate("Same case"), otherIdentifiers, listings.ListingURL(listing)})
-		}
-	}
-	return notes
-}
-
-// addActivity adds the stopped payments, hold requests, exceptions and alerts recorded by the
-// institution's own nodes.
-func (h *Handlers) addActivity(pc *web.Page, page *subjectPageView, subjectActivity *activity, listings []*apiv1.Listing) error {
-	for _, err := range subjectActivity.errs {
-		if err != nil {
-			page.Errors = append(page.Errors, pc.ExplainError(err))
-		}
-	}
-	if from := subjectActivity.searchedFrom; from > 0 {
-		page.Errors = append(page.Errors, &web.ErrorView{Text: pc.OtherKeyCaveat(from)})
-	}
-	query := url.Values{"subject": {page.EncodedSubject}, "advice": {risk.StepUp.String()}}
-	for _, decision := range subjectActivity.newestDecisions {
-		page.Payments = append(page.Payments, subjectPayment{
-			payments.NewDecisionRow(decision),
-			payments.PaymentAmount(pc.Locale, decision),
-		})
-	}
-	page.AllPaymentsURL = web.URL("decisions", query)
-	page.ExportURL = web.URL("decisions.csv", query)
-	suffix := ""
-	if subjectActivity.hasMore {
-		suffix = "+"
-	}
-	page.Figures = []web.Stat{
-		{
-			Label:  pc.Translate("Stopped at your institution, last 30 days"),
-			Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix,
-		},
-		{Label: pc.Translate("Amount stopped"), Number: web.PlaceholderTotal(subjectActivity.stoppedCount)},
-		{Label: pc.Translate("Fraud or charged back"), Number: explain.FormatNumber(subjectActivity.fraudCount)},
-	}
-	if amounts := pc.FormatSums(subjectActivity.stoppedSums); len(amounts) > 0 {
-		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
-		page.Figures[1].Note = strings.Join(amounts[1:], pc.Translate(", "))
-	}
-	if subjectActivity.fraudCount > 0 {
-		page.Figures[2].Note = strings.Join(pc.FormatSums(subjectActivity.fraudSums), pc.Translate(", "))
-		page.Figures[2].IsProblem = true
-	}
-	page.DailyChart = stoppedDaysChart(pc.Locale, subjectActivity, findSecondReporterListing(listings))
-	for _, hold := range subjectActivity.holds {
-		page.Events = append(page.Events, subjectEvent{
-			AtMS: hold.AskedAtMs,
-			Text: pc.Translate("Hold request, %s, %s: %s", pc.FormatMoney(hold.Amount, hold.Currency), hold.Partner,
-				pc.Format(fields.HoldStates.Text(hold.State))),
-			URL: "holds/" + hold.Id,
-		})
-	}
-	for _, exception := range subjectActivity.exceptions {
-		page.Related = append(page.Related, subjectNote{
-			pc.Translate("Exception"),
-			pc.Translate("%s: %s", pc.TermLabel(exception.Advice), exception.Comment),
-			"exceptions",
-		})
-	}
-	return h.addAlerts(pc, page, listings)
-}
-
-// addAlerts adds the alerts about payments that were checked before the subject was listed. For the
-// newest group of alerts, it also shows how many of those payments were let through.
-func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*apiv1.Listing) error {
-	groups, err := h.alertGroupsForListings(pc, listings)
-	if err != nil {
-		return err
-	}
-	for _, group := range groups {
-		alert := payments.NewAlertView(pc, group, 0)
-		page.Events = append(page.Events, subjectEvent{
-			AtMS:  alert.AtMS,
-			Text:  pc.Translate("Earlier payments in a look-back alert: %d", alert.PaymentCount),
-			URL:   "alerts/" + alert.ID,
-			Class: "t-warn",
-		})
-	}
-	if len(groups) > 0 {
-		passedGroup := *groups[0] // a copy without the stopped payments, which are counted separately
-		passedGroup.Payments = slices.DeleteFunc(slices.Clone(passedGroup.Payments), func(alert *apiv1.Alert) bool {
-			adviceThen, err := risk.ParseAdvice(alert.AdviceThen)
-			return err == nil && adviceThen >= risk.StepUp
-		})
-		if len(passedGroup.Payments) == 0 {
-			return nil
-		}
-		alert := payments.NewAlertView(pc, &passedGroup, 0)
-		figure := web.Stat{
-			Label:  pc.Translate("Passed before it was listed"),
-			Number: explain.FormatNumber(alert.PaymentCount),
-			Link:   pc.AbsoluteURL("alerts/" + alert.ID),
-			Note:   pc.Translate("look-back alert"),
-		}
-		if len(alert.Amounts) > 0 {
-			figure.Note = pc.JoinWords(alert.Amounts[0], figure.Note)
-		}
-		page.Figures = append(page.Figures, figure)
-	}
-	return nil
-}
-
-// stoppedDaysChart charts the stopped payments per day. It marks the day on which a second
-// institution reported the subject.
-func stoppedDaysChart(l web.Locale, subjectActivity *activity, secondReport *apiv1.Listing) *web.Chart {
-	result := &web.Chart{Label: l.Translate("Payments stopped in the last 30 days"), Height: 84, HasScale: true}
-	today := web.StartOfDay(wallclock.Now())
-	for i, counts := range subjectActivity.days {
-		day := today.AddDate(0, 0, i-web.ActivityDays+1)
-		dayColumn := web.Column{Parts: web.StoppedColumnParts(counts.stepUp, counts.limited, counts.refused)}
-		dayColumn.Tooltip = l.Translate("%s: %d stopped", l.FormatDay(day, today), dayColumn.Sum())
-		if i%7 == 0 {
-			dayColumn.AxisLabel = day.Format(l.Translate("2 Jan"))
-		}
-		if secondReport != nil && web.StartOfDay(time.UnixMilli(secondReport.ReportedAtMs)).Equal(day) {
-			dayColumn.Annotation = l.Translate("second report")
-			result.Label = l.Translate("%s; the second report came on %s", result.Label, l.FormatDay(day, today))
-		}
-		result.Columns = append(result.Columns, dayColumn)
-	}
-	return result
+// isActiveAccusation reports whether a listing is in force and its subject is not marked as a
+// victim.
+func isActiveAccusation(l *apiv1.Listing) bool {
+	return !listings.ListingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.CaseRoleVictim.String()
 }

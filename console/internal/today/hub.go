@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/complaints"
 	"github.com/risknet/risknet/console/internal/inbox"
 	"github.com/risknet/risknet/console/internal/ledgercount"
@@ -501,7 +502,7 @@ func topBars(counts map[string]uint64, class string) (bars []web.Bar) {
 			bars = append(bars, web.Bar{
 				Text:   name,
 				Number: explain.FormatNumber(n),
-				Width:  web.FormatPercent(100 * float64(n) / float64(counts[names[0]])),
+				Width:  columnchart.FormatPercent(100 * float64(n) / float64(counts[names[0]])),
 				Class:  class,
 			})
 		}

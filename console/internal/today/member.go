@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/inbox"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
@@ -37,6 +38,8 @@ type startView struct {
 	Tasks         []web.Todo // items that need action
 	Notices       []web.Todo // items that need no action
 	InboxLinkText string
+	GivenCount    int // tasks that colleagues have given to the user
+	Benefit       *benefitView
 
 	DaySummary *daySummary // nil if the node does not count payments
 	Figures    []web.Stat
@@ -93,6 +96,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 		Tasks:         inbox.MostUrgentRows(h.inbox.TodoRows(pc, tasks, now)),
 		Notices:       inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now)),
 		InboxLinkText: inbox.AllEntriesText(pc.Locale, len(tasks)),
+		GivenCount:    h.inbox.CountGiven(entries),
 	}
 	if n := inbox.CountExpiringHoldRequests(entries, now); n > 0 {
 		page.TitleBadge = fmt.Sprintf("(%s) ", web.FormatBadgeCount(n))
@@ -134,6 +138,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 		}
 	}
 	addStoppedPayments(pc, page, summary, now)
+	page.Benefit = newBenefitView(pc, h.loadBenefit())
 	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
 }
 
@@ -191,7 +196,7 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 			Text:   reasonText(pc.Locale, r.Reason),
 			Number: explain.FormatNumber(r.count),
 			Class:  "main",
-			Width:  web.FormatPercent(100 * float64(r.count) / float64(summary.reasons[0].count)),
+			Width:  columnchart.FormatPercent(100 * float64(r.count) / float64(summary.reasons[0].count)),
 		}
 		if r.Rule != "" {
 			reasonBar.Link = pc.AbsoluteURL(web.URL("decisions",
@@ -219,7 +224,7 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 
 // ReloadSeconds returns the page's reload interval in seconds.
 func (p *startView) ReloadSeconds() string {
-	if p.IsLoading {
+	if p.IsLoading || p.Benefit.IsLoading {
 		return "1"
 	}
 	return strconv.Itoa(int(time.Minute / time.Second))

@@ -7,6 +7,7 @@ import (
 	"github.com/risknet/risknet/console/internal/auditor"
 	"github.com/risknet/risknet/console/internal/inbox"
 	"github.com/risknet/risknet/console/internal/ledgercount"
+	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/network"
 	"github.com/risknet/risknet/console/internal/web"
 )
@@ -22,9 +23,10 @@ type Handlers struct {
 	inbox   *inbox.Handlers
 
 	todayEventCounter    ledgercount.Counter // counts ledger events for the hub's start page
-	stoppedPaymentsCache web.BackgroundValue[*stoppedSummary]
-	yesterdayCache       web.BackgroundValue[*dayTotals]
-	lastDayCache         web.BackgroundValue[*auditor.NewestEntries] // entries of the last 24 hours
+	stoppedPaymentsCache memo.BackgroundValue[*stoppedSummary]
+	benefitCache         memo.BackgroundValue[*benefit]
+	yesterdayCache       memo.BackgroundValue[*dayTotals]
+	lastDayCache         memo.BackgroundValue[*auditor.NewestEntries] // entries of the last 24 hours
 }
 
 // New returns the handlers of one session.

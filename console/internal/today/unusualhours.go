@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/risk"
@@ -165,9 +166,9 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 }
 
 // charts returns two hourly charts: stopped payments broken down by advice, and all payments.
-func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopped, all *web.Chart) {
-	stopped = &web.Chart{Height: 106, HasScale: true}
-	all = &web.Chart{Height: 32, AlignsWithScale: true, Label: l.Translate("All payments by hour")}
+func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopped, all *columnchart.Chart) {
+	stopped = &columnchart.Chart{Height: 106, HasScale: true}
+	all = &columnchart.Chart{Height: 32, AlignsWithScale: true, Label: l.Translate("All payments by hour")}
 	busiestHour := p.startMs
 	var mostStopped uint64
 	for i := range int64(displayedHours) {
@@ -175,8 +176,8 @@ func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopp
 		h := p.hours[startMs]
 		hour := web.FormatTimeOfDay(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
-		hourColumn := web.Column{
-			Parts: web.StoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
+		hourColumn := columnchart.Column{
+			Parts: columnchart.StoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
 			Tooltip: l.Translate("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", hour,
 				explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny())),
 		}
@@ -187,9 +188,9 @@ func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopp
 			hourColumn.Annotation = l.WithCount(web.Phrase("%d stopped"), int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
-		all.Columns = append(all.Columns, web.Column{
+		all.Columns = append(all.Columns, columnchart.Column{
 			Tooltip: hour + " · " + explain.FormatNumber(h.Payments()),
-			Parts:   []web.ColumnPart{{Class: "all", Count: h.Payments()}},
+			Parts:   []columnchart.ColumnPart{{Class: "all", Count: h.Payments()}},
 		})
 		if n := h.Stopped(); n > mostStopped {
 			busiestHour, mostStopped = startMs, n

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"time"
 )
 
 // Change is a route that takes a form. All routes that change something are Changes, and so are
@@ -42,6 +43,7 @@ type File struct {
 }
 
 func (c Change) serve(pc *Page) error {
+	defer func() { pc.Session.postedAt.Store(time.Now().UnixNano()) }()
 	err := c.readForm(pc)
 	switch {
 	case err != nil:

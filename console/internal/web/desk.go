@@ -45,6 +45,7 @@ type deskRequest struct {
 	entry    trail.Entry
 	persons  string                     // who has proposed and who has released the change
 	finish   func(trail.Details, error) // tells the trail how a change has ended
+	done     []trail.Entry              // for the page's timeline, beside what was done to its record
 	status   int                        // of the page that was rendered
 	nextPage string                     // or the target of the redirect
 }
@@ -57,6 +58,7 @@ const ActRead, ActSearch, ActExport = "read", "search", "export"
 func NewDeskSession(ctx context.Context, desk *Desk) *Session {
 	s := &Session{Desk: desk, root: team.Root, Role: RoleMember, Menu: deskMenu(), Tasks: NewTaskSet()}
 	s.Node = countingNode{desk.Client, s}
+	s.Identifiers.desk = desk
 	s.Tasks.Context = s.writes.Track(ctx)
 	s.OpenLedgerReader = s.openLog
 	return s
@@ -67,10 +69,7 @@ func (d *Desk) admit(pattern string, next Handler) Handler {
 	access := d.Access[pattern]
 	return func(pc *Page) error {
 		entry := d.Person().Entry(cmp.Or(access.Act, ActRead), trail.Begun)
-		entry.Route = pattern
-		if access.Title != "" {
-			entry.About = recordOf(pc.URL)
-		}
+		entry.Route, entry.About = pattern, recordOf(pc.URL)
 		if err := d.authorize(pc, access); err != nil {
 			entry.Step = trail.Refused
 			_ = d.Trail.Write(entry) // the act is refused in any case
@@ -130,6 +129,33 @@ func recordOf(address *url.URL) string {
 		return match[1]
 	}
 	return ""
+}
+
+// RecordOfPage is like recordOf, for the relative URL of a page.
+func RecordOfPage(page string) string {
+	address, err := url.Parse(page)
+	if err != nil {
+		return ""
+	}
+	return recordOf(address)
+}
+
+// NoteSubject tells the trail which subject a change is about.
+func (pc *Page) NoteSubject(subject *apiv1.Subject) { pc.entry.Subject = EncodeSubject(subject) }
+
+// MarkRecorded says that a change has succeeded, and has written its own last lines of the trail.
+func (pc *Page) MarkRecorded() { pc.finish = nil }
+
+// mayRequest reports whether the person has the role for the address in a link or a form.
+func (s *Session) mayRequest(method, address string) bool {
+	page, isOwn := strings.CutPrefix(address, s.root+"/")
+	parsed, err := url.Parse("/" + page)
+	if !isOwn || err != nil {
+		return true
+	}
+	_, pattern := s.routes.Handler(&http.Request{Method: method, URL: parsed})
+	access, isPage := s.Desk.Access[pattern]
+	return !isPage || access.Role != "" && s.Desk.Person().Has(access.Role)
 }
 
 // countingNode takes each identifier that a page turns into tokens from the person's daily limit.

@@ -14,7 +14,8 @@ const ProposalsPath = "proposals"
 // deskMenu is a member's menu, with the pages that only a desk has.
 func deskMenu() []MenuEntry {
 	menu := slices.Clone(menus[RoleMember])
-	return slices.Insert(menu, 1, MenuEntry{Title: "Proposals", Icon: "scales", Tabs: []Section{{Path: ProposalsPath, Title: "Proposals"}}})
+	tabs := []Section{{Path: ProposalsPath, Title: "Proposals"}, {Path: TrailPath, Title: "The trail"}}
+	return slices.Insert(menu, 1, MenuEntry{Title: "Proposals", Icon: "scales", Tabs: tabs})
 }
 
 // deskFrame is what the layout shows at a desk.
@@ -23,6 +24,8 @@ type deskFrame struct {
 	Waiting     int // proposals that the person can release; only on the start page
 	Warnings    []string
 	Timeline    []TimelineEvent // what colleagues did to the page's record
+	TrailURL    string
+	BadNews     []Option // links to the person's proposals that have come to nothing; only on the start page
 }
 
 func (d *Desk) fillFrame(pc *Page, frame *layoutData) {
@@ -35,10 +38,14 @@ func (d *Desk) fillFrame(pc *Page, frame *layoutData) {
 		Name:     person.Name,
 		Roles:    strings.Join(roles, pc.Translate("{cases}, ")),
 		Timeline: d.timeline(pc),
+		TrailURL: d.trailURL(pc, frame.path),
 	}
 	isAboutEditors := slices.Contains([]string{ProposalsPath, "exceptions", "own-rules"}, frame.path)
 	if warnings := d.Warnings.Load(); warnings != nil && isAboutEditors && !frame.IsDemo {
 		frame.Desk.Warnings = pc.FormatAll(*warnings)
+	}
+	if err := d.Merchants.Err(); err != nil && frame.path == "inbox" {
+		frame.Desk.Warnings = append(frame.Desk.Warnings, pc.Translate("The table of merchants cannot be read, so names may be old or missing. Tell your technical staff."))
 	}
 	waiting := slices.DeleteFunc(d.Proposals.All(), func(p team.Proposal) bool { return !p.WaitsFor(person) })
 	if len(waiting) > 0 {
@@ -46,56 +53,32 @@ func (d *Desk) fillFrame(pc *Page, frame *layoutData) {
 	}
 	if frame.path == "inbox" {
 		frame.Desk.Waiting = len(waiting)
+		frame.Desk.BadNews = d.badNews(pc)
 	}
 	isClosed := func(tab Section) bool { return !person.Has(d.Access["GET /"+tab.Path].Role) }
 	frame.ActiveEntry.Tabs = slices.DeleteFunc(slices.Clone(frame.ActiveEntry.Tabs), isClosed)
 	frame.SharedURL = "" // the browser's address does that
 }
 
-func (d *Desk) timeline(pc *Page) (events []TimelineEvent) {
-	record := recordOf(pc.URL)
+// badNews lists each proposal until its proposer has opened it.
+func (d *Desk) badNews(pc *Page) (links []Option) {
 	for _, p := range d.Proposals.All() {
-		if p.IsWaiting() && record != "" && p.About == record {
-			text := pc.Translate("Waits for a second person: %s", pc.Translate(d.Access[p.Route].Title))
-			events = append(events, TimelineEvent{AtMS: p.At.UnixMilli(), Tone: "warn", Text: text, Actor: p.Proposer.Name})
+		if !p.IsBadNewsFor(d.Person()) {
+			continue
 		}
-	}
-	for _, entry := range slices.Backward(d.Trail.Timeline(record)) {
-		access := d.accessOf(entry)
-		event := TimelineEvent{AtMS: entry.At.UnixMilli(), Text: pc.Translate(access.Title), Actor: entry.Name}
-		if choice := entry.Details[access.Choice]; choice != "" {
-			event.Text += " · " + pc.choiceLabel(choice)
+		title := pc.Translate(d.Access[p.Route].Title)
+		text := pc.Translate("Your proposal “%s” has failed, or was interrupted.", title)
+		switch p.State {
+		case trail.Rejected:
+			text = pc.Translate("%s has rejected your proposal “%s”: %s", p.Decider.Name, title, p.Reason)
+		case team.Lost:
+			text = pc.Translate("Your proposal “%s” was lost in a restart of the desk. Propose it again.", title)
+		case team.Expired:
+			text = pc.Translate("Nobody has released your proposal “%s” in time.", title)
 		}
-		if entry.Proposer != "" {
-			event.Actor = pc.Translate("proposed by %s, released by %s", entry.Proposer, entry.Name)
-		}
-		events = append(events, event)
+		links = append(links, Option{Value: ProposalsPath + "/" + p.ID, Text: text})
 	}
-	return events
-}
-
-// accessOf also finds the title for the act of a program, which has no route.
-func (d *Desk) accessOf(entry trail.Entry) Access {
-	for _, access := range d.Access {
-		if access.Act == entry.Act {
-			return access
-		}
-	}
-	return Access{Title: entry.Act}
-}
-
-// choiceLabels are for the answers to holds, whose words have other meanings among the protocol's terms.
-var choiceLabels = map[string]Phrase{
-	"allow": Phrase("Allow"), "refused": Phrase("Refuse"), "held": Phrase("It is held"),
-	"released": Phrase("Release the money"), "returned": Phrase("Return the money to the payer"),
-	"extend": Phrase("Extend the hold"), "withdraw": Phrase("Take the request back"),
-}
-
-func (l Locale) choiceLabel(choice string) string {
-	if label := choiceLabels[choice]; label != "" {
-		return l.Translate(string(label))
-	}
-	return l.TermLabel(choice)
+	return links
 }
 
 // RoleLabel names a role of the desk.

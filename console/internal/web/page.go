@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/offers"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
@@ -64,6 +65,7 @@ type layoutData struct {
 	RelatedEntry *RelatedEntry     // the inbox entry about this page, or nil
 	CopyWarning  string            // set if no second node has confirmed the user's last write
 	CanWrite     bool
+	HasMerchants bool // the desk has a table of them
 	KeptFile     *Option
 	Desk         *deskFrame // nil in a console
 	Page         any
@@ -140,21 +142,22 @@ func (pc *Page) Redirect(page string) error {
 func (pc *Page) Render(status int, name, title, sharedURL string, page any) error {
 	c := pc.Session
 	pageFrame := layoutData{
-		Root:        c.root,
-		CanWrite:    c.CanWrite(),
-		Language:    pc.LanguageTag(),
-		Title:       pc.Translate(title),
-		SharedURL:   sharedURL,
-		Institution: cmp.Or(c.Node.Profile().Institution, c.Role),
-		IsDemo:      c.IsDemo,
-		Node:        nodeLabel(c.Node),
-		Menu:        c.Menu,
-		Counts:      c.inbox.MenuBadges(pc.Context()),
-		Headline:    pc.Headline,
-		KeptFile:    pc.keptFile,
-		Page:        page,
-		path:        strings.TrimPrefix(pc.URL.Path, "/"),
-		query:       pc.URL.Query(),
+		Root:         c.root,
+		CanWrite:     c.CanWrite(),
+		HasMerchants: c.Identifiers.table() != nil,
+		Language:     pc.LanguageTag(),
+		Title:        pc.Translate(title),
+		SharedURL:    sharedURL,
+		Institution:  cmp.Or(c.Node.Profile().Institution, c.Role),
+		IsDemo:       c.IsDemo,
+		Node:         nodeLabel(c.Node),
+		Menu:         c.Menu,
+		Counts:       c.inbox.MenuBadges(pc.Context()),
+		Headline:     pc.Headline,
+		KeptFile:     pc.keptFile,
+		Page:         page,
+		path:         strings.TrimPrefix(pc.URL.Path, "/"),
+		query:        pc.URL.Query(),
 	}
 	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.FindMenuEntry(pageFrame.path)
 	pageFrame.RelatedEntry = c.inbox.FindRelatedEntry(pc, pageFrame.path)
@@ -176,9 +179,18 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 	if err := pc.Session.template(pc.Locale, name).ExecuteTemplate(&out, layoutFile, pageFrame); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}
+	return pc.sendPage(status, escapeControls(out.Bytes()))
+}
+
+func (pc *Page) sendPage(status int, page []byte) (err error) {
+	if pc.Session.Desk != nil {
+		if page, err = offers.Limit(page, pc.Session.mayRequest); err != nil {
+			return err
+		}
+	}
 	pc.Out.Header().Set("Content-Type", "text/html; charset=utf-8")
 	pc.Out.WriteHeader(status)
-	_, _ = pc.Out.Write(escapeControls(out.Bytes())) // fails only if the browser disconnected
+	_, _ = pc.Out.Write(page) // fails only if the browser disconnected
 	return nil
 }
 
@@ -270,7 +282,8 @@ func isControl(r rune) bool {
 // can claim the entry there without going to the inbox.
 type RelatedEntry struct {
 	*apiv1.InboxEntry
-	Text            string // one-sentence description
-	IsClaimedByUser bool
-	UserName        string // empty if unknown
+	Text              string // one-sentence description
+	IsClaimedByUser   bool
+	UserName          string // empty if unknown
+	TaskURL, TaskText string // of its own page, which only a desk has
 }

@@ -20,6 +20,8 @@ type Todo struct {
 	Assignee   string // empty if nobody has claimed the task
 	Link       string // see [Page.AbsoluteURL]
 	ButtonText string
+	// TaskLink leads to the notes of a single task, at a desk.
+	TaskLink, TaskText string
 }
 
 // Stat is a key figure on a page. Note explains it, for example by giving the period covered.

@@ -35,6 +35,14 @@ type Plan struct {
 	Upload *team.Upload
 	// IfInterrupted is the result that stays if the desk stops during the change.
 	IfInterrupted trail.Details
+	// Try, if set, returns what the change would have done to past payments, or nil while that is not known yet.
+	Try func() (*Trial, error)
+}
+
+// Trial is the result of [Plan.Try].
+type Trial struct {
+	Period                   string
+	Lines, Outcomes, Caveats []string
 }
 
 // Add adds a fact, unless its value is empty.
@@ -97,13 +105,11 @@ var keyword = regexp.MustCompile(`^[a-z_ ]{1,40}$`)
 func (c Change) applyAndFinish(pc *Page) error {
 	err := c.Apply(pc)
 	switch {
-	case pc.finish == nil: // a task has taken it
+	case pc.finish == nil: // a task has taken it, or the handler has told the trail
 	case err != nil || pc.status >= http.StatusBadRequest:
 		pc.finish(nil, cmp.Or(err, errShown))
 	default:
-		if next, err := url.Parse(pc.nextPage); err == nil {
-			pc.entry.About = cmp.Or(pc.entry.About, recordOf(next)) // a new record
-		}
+		pc.entry.About = cmp.Or(pc.entry.About, RecordOfPage(pc.nextPage)) // a new record
 		var details trail.Details
 		if choice := pc.PostForm.Get(pc.access.Choice); pc.access.Choice != "" && keyword.MatchString(choice) {
 			details = trail.Details{pc.access.Choice: choice}
@@ -140,9 +146,9 @@ func (pc *Page) propose(plan *Plan) error {
 		p.Fields[name] = pc.PostForm.Get(name)
 	}
 	for _, name := range plan.Notes {
-		p.Notes[name] = team.MaskNote(pc.PostForm.Get(name), p.Identifier)
-		if len(p.Notes[name]) > maxNoteBytes {
-			return Errorf("%s: is longer than %d bytes; shorten it", name, maxNoteBytes)
+		p.Notes[name] = desk.MaskNote(pc.PostForm.Get(name), p.Identifier)
+		if len(p.Notes[name]) > MaxNoteBytes {
+			return Errorf("%s: is longer than %d bytes; shorten it", name, MaxNoteBytes)
 		}
 	}
 	if err := setDigest(p.Upload); err != nil {
@@ -155,8 +161,8 @@ func (pc *Page) propose(plan *Plan) error {
 	return pc.Redirect(ProposalsPath + "/" + id)
 }
 
-// maxNoteBytes is what nodes take in most notes. An approver should not find out that one is too long.
-const maxNoteBytes = 500
+// MaxNoteBytes is what nodes take in most notes. An approver should not find out that one is too long.
+const MaxNoteBytes = 500
 
 func setDigest(upload *team.Upload) (err error) {
 	if upload == nil {

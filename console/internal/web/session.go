@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/risknet/risknet/internal/ownwrites"
 )
@@ -41,11 +42,13 @@ type Session struct {
 	changes   Changes // of all areas
 	areas     []Area
 	inbox     Inbox
+	routes    *http.ServeMux
 	pages     http.Handler
 	hasSearch bool                   // whether this role has a search page
 	writes    ownwrites.Tracker      // of all requests and tasks; the next page waits for their copies
 	language  atomic.Pointer[Locale] // nil means the browser's preference
 	theme     atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
+	postedAt  atomic.Int64           // when the last form was served, in Unix nanoseconds
 	keptForms sync.Map               // maps a route to its *keptForm
 }
 
@@ -134,7 +137,7 @@ func (s *Session) Mount(areas []Area, inbox Inbox) {
 			http.ServeFileFS(w, r, staticFiles, "static/"+name)
 		})
 	}
-	s.pages = http.StripPrefix(s.root, mux)
+	s.routes, s.pages = mux, http.StripPrefix(s.root, mux)
 }
 
 // ServeHTTP serves the user's own browser and rejects all other clients.
@@ -148,6 +151,9 @@ func (s *Session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	s.pages.ServeHTTP(w, r)
 }
+
+// HasPostedSince reports whether the user has sent a form since a time, which may have changed something.
+func (s *Session) HasPostedSince(t time.Time) bool { return s.postedAt.Load() >= t.UnixNano() }
 
 // UserName returns the name that colleagues see, or "".
 func (s *Session) UserName() string { return s.inbox.UserName() }

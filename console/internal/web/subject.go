@@ -3,15 +3,12 @@ package web
 import (
 	"encoding/hex"
 	"fmt"
-	"maps"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -99,51 +96,6 @@ func (s *Session) SubjectFromURL(query url.Values) url.Values {
 	return url.Values{"kind": {subject.Kind}, "value": {s.Identifiers.Lookup(subject)}}
 }
 
-// KnownIdentifiers maps keyed hashes back to the raw identifiers that the user entered in this
-// session. It is held in memory only.
-type KnownIdentifiers struct {
-	mu      sync.Mutex
-	byToken client.IdentifiersByToken
-}
-
-func (k *KnownIdentifiers) LookupEntry(e *apiv1.InboxEntry) string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.byToken.Lookup(e)
-}
-
-func (k *KnownIdentifiers) Add(identifiers client.IdentifiersByToken) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.byToken == nil {
-		k.byToken = client.IdentifiersByToken{}
-	}
-	maps.Copy(k.byToken, identifiers)
-}
-
-// Lookup returns a subject's raw identifier if the user has entered it in this session, and ""
-// otherwise.
-func (k *KnownIdentifiers) Lookup(s *apiv1.Subject) string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, t := range s.Tokens {
-		if name := k.byToken[hex.EncodeToString(t.Token)]; name != "" {
-			return name
-		}
-	}
-	return ""
-}
-
-// RememberIdentifier caches a raw identifier in memory, indexed by its tokens (keyed hashes). Pages
-// can then show the identifier instead of a token.
-func (s *Session) RememberIdentifier(subject *apiv1.Subject, text string) {
-	byToken := client.IdentifiersByToken{}
-	for _, t := range subject.Tokens {
-		byToken[hex.EncodeToString(t.Token)] = text
-	}
-	s.Identifiers.Add(byToken)
-}
-
 // CurrentListingStates are the states of listings that have not expired or been lifted.
 var CurrentListingStates = []string{
 	"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended",
@@ -163,27 +115,6 @@ func (pc *Page) TypedSubject(kindName, value string) (*apiv1.Subject, error) {
 		pc.Session.RememberIdentifier(subject, value)
 	}
 	return subject, err
-}
-
-// SubjectLink is a subject in a row, for the template "who".
-type SubjectLink struct {
-	Kind, Link string
-	Identifier string // empty unless the session remembers it
-	Tag        string // the end of its token, which tells rows apart
-}
-
-// LinkSubject returns no link without a token.
-func (pc *Page) LinkSubject(kind string, tokens ...*apiv1.AskedToken) SubjectLink {
-	link := SubjectLink{Kind: pc.KindTitle(kind)}
-	if len(tokens) == 0 || len(tokens[0].GetToken()) == 0 {
-		return link
-	}
-	subject := &apiv1.Subject{Kind: kind, Tokens: tokens}
-	link.Link = pc.AbsoluteURL(SubjectURL(subject))
-	link.Identifier = pc.Session.Identifiers.Lookup(subject)
-	token := tokens[0].Token
-	link.Tag = hex.EncodeToString(token[max(0, len(token)-3):])
-	return link
 }
 
 // UndoURL returns the page that undoes a range of the ledger. reporter is empty for the user's own.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
+
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/figures"
 )
@@ -25,7 +27,8 @@ type Table[Row any] struct {
 	Rows []Row // all rows, until a page is selected
 	Paging
 
-	columns []csvColumn[Row]
+	columns    []csvColumn[Row]
+	merchantOf func(Row) *apiv1.Subject // may be nil
 }
 
 // Paging says where the rows of a [Table] lie in the whole list.
@@ -125,6 +128,11 @@ func (t *Table[Row]) AddColumn(title string, cell func(Row) string) {
 	t.columns = append(t.columns, csvColumn[Row]{t.pc.Translate(title), cell})
 }
 
+// AddMerchantColumns ends the CSV file's rows as [Page.AddMerchantCells] does.
+func (t *Table[Row]) AddMerchantColumns(merchantOf func(Row) *apiv1.Subject) {
+	t.merchantOf = merchantOf
+}
+
 // SendCSV serves the rows as a download. name is the file's name without ".csv".
 func (t *Table[Row]) SendCSV(name string) error {
 	sheet := make([][]string, 1+len(t.Rows))
@@ -133,6 +141,9 @@ func (t *Table[Row]) SendCSV(name string) error {
 		for i, row := range t.Rows {
 			sheet[1+i] = append(sheet[1+i], column.cell(row))
 		}
+	}
+	if t.merchantOf != nil {
+		t.pc.AddMerchantCells(sheet, func(row int) *apiv1.Subject { return t.merchantOf(t.Rows[row]) })
 	}
 	return t.pc.SendSheet(name, sheet)
 }

@@ -178,5 +178,5 @@ func DaysLate(timeLeft time.Duration) int {
 	return max(1, int(-timeLeft/day))
 }
 
-// ActivityDays is how many days of stopped payments a subject's page shows.
+// ActivityDays is how many days of payments a subject's page shows.
 const ActivityDays = 30

@@ -38,10 +38,16 @@ func (s *Site) Nobody() *Browser {
 // SignIn returns the browser of a person who has signed in.
 func (s *Site) SignIn(name string, groups ...string) *Browser {
 	s.T.Helper()
+	return s.SignInAs("id-of-"+name, name, groups...)
+}
+
+// SignInAs is like SignIn, for persons who share a name.
+func (s *Site) SignInAs(id, name string, groups ...string) *Browser {
+	s.T.Helper()
 	s.signingIn.Lock()
 	defer s.signingIn.Unlock()
 	b := s.Nobody()
-	b.User = &mockoidc.MockUser{Subject: "id-of-" + name, PreferredUsername: name, Groups: groups}
+	b.User = &mockoidc.MockUser{Subject: id, PreferredUsername: name, Groups: groups}
 	s.Provider.QueueUser(b.User)
 	b.Get("proposals").Want(http.StatusOK, name)
 	return b
@@ -92,6 +98,11 @@ func (b *Browser) Get(page string) Page {
 // Await reloads a page until it has a text.
 func (b *Browser) Await(page, text string) (last Page) {
 	b.site.T.Helper()
+	defer func() {
+		if !last.Has(text) {
+			b.site.T.Logf("%s: %s", last.Path, last.text())
+		}
+	}()
 	await.Condition(b.site.T, page+" has "+text, func() bool {
 		last = b.Get(page)
 		return last.Has(text)

@@ -40,6 +40,7 @@ type Site struct {
 
 	ports     [3]*net.TCPListener // for people, programs and probes
 	authority *identity.Authority
+	member    func() *client.Client // of member-1
 	ahead     atomic.Int64
 	signingIn sync.Mutex // the provider has one queue of users
 }
@@ -71,6 +72,7 @@ func New(t *testing.T, editors ...string) *Site {
 	t.Cleanup(func() { s.Must(s.Network.Stop()) })
 	s.authority, err = identity.LoadAuthority(s.Read(filepath.Join(options.Dir, "ca.pem")), s.Read(filepath.Join(options.Dir, "ca.key")))
 	s.Must(err)
+	s.member = sync.OnceValue(func() *client.Client { return s.Client("member-1") })
 	s.startProvider()
 	t.Cleanup(func() {
 		if log, err := os.ReadFile(filepath.Join(s.Dir, "desk.log")); err == nil && t.Failed() {

@@ -2,8 +2,10 @@ package team
 
 import (
 	"io"
+	"maps"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,7 +63,10 @@ type Proposal struct {
 	Decider   Person        `json:"decider,omitzero"`
 	DecidedAt time.Time     `json:"decided_at,omitzero"`
 	Result    trail.Details `json:"result,omitempty"`
-	Failure   error         `json:"-"` // its text may have identifiers
+	Reason    string        `json:"reason,omitempty"` // of a rejection; masked, and not in the trail
+	// IsSeen is set once the proposer has opened a proposal that has ended.
+	IsSeen  bool  `json:"seen,omitempty"`
+	Failure error `json:"-"` // its text may have identifiers
 
 	// These are only in memory, and only while the proposal waits.
 	Identifier string  `json:"-"`
@@ -76,19 +81,30 @@ func (p Proposal) WaitsFor(person Person) bool {
 	return p.IsWaiting() && person.Has(Approver) && person.ID != p.Proposer.ID
 }
 
+// IsBadNewsFor reports whether a person has yet to learn that his proposal has come to nothing.
+func (p Proposal) IsBadNewsFor(person Person) bool {
+	isUndone := slices.Contains([]trail.Step{trail.Rejected, trail.Failed, Expired, Lost, Interrupted}, p.State)
+	return isUndone && !p.IsSeen && person.ID == p.Proposer.ID
+}
+
 func (p Proposal) entry(person Person) trail.Entry {
 	e := person.Entry(p.Act, p.State)
-	e.Route, e.About, e.Subject, e.Details = p.Route, p.About, p.Subject, p.Fields
+	e.Route, e.About, e.Subject = p.Route, p.About, p.Subject
 	e.Proposal, e.Proposer = p.ID, p.Proposer.Name
-	if p.Result != nil {
-		e.Details = p.Result
-	}
+	e.Details = trail.Details{}
+	maps.Copy(e.Details, p.Fields)
+	maps.Copy(e.Details, p.Result)
 	return e
 }
 
 func (p Proposal) endedAs(state trail.Step) Proposal {
 	p.State, p.Identifier, p.Upload = state, "", nil
 	return p
+}
+
+// MaskNote is like the function, and also hides the merchants of the desk's table.
+func (t *Team) MaskNote(note, identifier string) string {
+	return MaskNote(t.Merchants.Mask(note), identifier)
 }
 
 // MaskNote hides personal numbers, merchants, and the subject itself. People write a merchant without its acquirer too.

@@ -146,12 +146,38 @@ func (s *Proposals) Identify(id, identifier string) {
 	}
 }
 
-// Decide ends the wait of a proposal with Released, Rejected or Withdrawn. It succeeds once. After a
-// release, the caller makes the change and calls Finish. Until then, the result is the provisional one.
-func (s *Proposals) Decide(id string, person Person, decision trail.Step, provisional trail.Details) error {
+// MarkSeen records that the proposer has seen how a proposal has ended.
+func (s *Proposals) MarkSeen(id string, person Person) {
 	s.lock()
 	defer s.mu.Unlock()
-	p := s.byID[id]
+	if p := s.byID[id]; p.IsBadNewsFor(person) {
+		p.IsSeen = true
+		s.keep(p)
+	}
+}
+
+// keep is for a change that no error can stop.
+func (s *Proposals) keep(p Proposal) {
+	s.byID[p.ID] = p
+	if text, err := json.Marshal(p); err == nil {
+		_ = durable.ReplaceFile(s.path(p.ID), text)
+	}
+}
+
+// Decision ends the wait of a proposal.
+type Decision struct {
+	Step trail.Step // Released, Rejected or Withdrawn
+	// Provisional is the result of a release until Finish is called.
+	Provisional trail.Details
+	// Reason is required for a rejection, and must be masked.
+	Reason string
+}
+
+// Decide succeeds once. After a release, the caller makes the change and calls Finish.
+func (s *Proposals) Decide(id string, person Person, d Decision) error {
+	s.lock()
+	defer s.mu.Unlock()
+	p, decision := s.byID[id], d.Step
 	var refusal error
 	switch {
 	case !p.IsWaiting():
@@ -165,7 +191,10 @@ func (s *Proposals) Decide(id string, person Person, decision trail.Step, provis
 		_ = s.trail.Write(p.endedAs(trail.Refused).entry(person)) // the trail reports its own errors
 		return problem.Forbidden.Wrap(refusal)
 	}
-	p.Decider, p.DecidedAt, p.Result = person, s.now(), provisional
+	if decision == trail.Rejected && d.Reason == "" {
+		return problem.Errorf("reason: is missing; tell the proposer why you reject it")
+	}
+	p.Decider, p.DecidedAt, p.Result, p.Reason = person, s.now(), d.Provisional, d.Reason
 	return s.save(p.endedAs(decision), person)
 }
 
@@ -175,10 +204,7 @@ func (s *Proposals) Finish(id string, result trail.Details, failure error) {
 	defer s.mu.Unlock()
 	p := s.byID[id]
 	p.State, p.Result, p.Failure = trail.StepAfter(failure), result, failure
-	s.byID[id] = p
 	// The change has happened, so errors cannot stop it. After a restart the proposal is then Interrupted.
 	_ = s.trail.Write(p.entry(p.Decider))
-	if text, err := json.Marshal(p); err == nil {
-		_ = durable.ReplaceFile(s.path(id), text)
-	}
+	s.keep(p)
 }

@@ -1,12 +1,14 @@
-// Package team has what the sessions of a desk share: persons and their roles, daily limits, and the
+// Package team has what the sessions of a desk share: persons and their roles, daily limits, tasks, and the
 // proposals that wait for a second person.
 package team
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/desk/merchants"
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/i18n"
 )
@@ -36,19 +38,25 @@ func (p Person) Has(role Role) bool {
 	return slices.Contains(p.Roles, role) || role == Viewer && len(p.Roles) > 0
 }
 
+const personPrefix = "person/"
+
 // Entry returns an entry of the trail in the person's name.
 func (p Person) Entry(act string, step trail.Step) trail.Entry {
-	return trail.Entry{Who: "person/" + p.ID, Name: p.Name, Act: act, Step: step}
+	return trail.Entry{Who: personPrefix + p.ID, Name: p.Name, Act: act, Step: step}
 }
 
 // Team is safe for concurrent use.
 type Team struct {
 	Trail     *trail.Trail
 	Proposals *Proposals
+	Tasks     *Tasks
+	Merchants *merchants.Table // nil if the desk has none
 	Limits    Limits
 	Now       func() time.Time
 	// Warnings are about the settings of the institution's nodes.
 	Warnings atomic.Pointer[[]i18n.Text]
+	// Shared has what the pages compute once for all sessions.
+	Shared sync.Map
 
 	lookups lookups
 }

@@ -94,7 +94,7 @@ func (t *Trail) load() error {
 }
 
 func (t *Trail) loadLine(line []byte) error {
-	if bytes.Contains(line, []byte(`"act":"read"`)) { // most lines, and nothing to remember
+	if bytes.Contains(line, []byte(`"act":"read","step"`)) { // most lines, and nothing to remember
 		return nil
 	}
 	var e Entry

@@ -81,6 +81,7 @@ type Trail struct {
 	day       string
 	spent     map[account]int // on that day
 	timelines map[string][]Entry
+	actors    map[string]Actor
 }
 
 // Open verifies the recent files in dir, and continues their chain.
@@ -88,7 +89,7 @@ func Open(dir string, now func() time.Time) (*Trail, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	t := &Trail{dir: dir, now: now, spent: map[account]int{}, timelines: map[string][]Entry{}}
+	t := &Trail{dir: dir, now: now, spent: map[account]int{}, timelines: map[string][]Entry{}, actors: map[string]Actor{}}
 	t.turnDay(now())
 	return t, t.load()
 }
@@ -102,19 +103,11 @@ func (t *Trail) turnDay(now time.Time) {
 	t.day = dayOf(now)
 	clear(t.spent)
 	oldest := now.AddDate(0, 0, -timelineDays)
-	for about, entries := range t.timelines {
-		if entries[len(entries)-1].At.Before(oldest) {
-			delete(t.timelines, about)
+	for key, entries := range t.timelines {
+		t.timelines[key] = slices.DeleteFunc(entries, func(e Entry) bool { return e.At.Before(oldest) })
+		if len(t.timelines[key]) == 0 {
+			delete(t.timelines, key)
 		}
-	}
-}
-
-func (t *Trail) remember(e Entry) {
-	if e.Step == Begun && e.Count > 0 && dayOf(e.At) == t.day {
-		t.spent[account{e.Who, e.Limit}] += e.Count
-	}
-	if e.Step == Done && e.About != "" {
-		t.timelines[e.About] = append(t.timelines[e.About], e)
 	}
 }
 
@@ -192,11 +185,4 @@ func (t *Trail) Probe() error {
 		return nil
 	}
 	return t.write(Entry{Who: "desk", Act: "resume", Step: Done})
-}
-
-// Timeline returns what was done to a record, oldest first.
-func (t *Trail) Timeline(about string) []Entry {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return slices.Clone(t.timelines[about])
 }

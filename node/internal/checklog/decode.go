@@ -94,6 +94,12 @@ func decodeNote(note *store.PaymentNote, timeMillis int64, record []byte) bool {
 	return true
 }
 
+// WithoutFacts returns the beginning of a record for which [IsFor] is true. [ReadDecision] reads it up to the answer.
+func WithoutFacts(record []byte) []byte {
+	message := readSubjects(record, func(store.NoteSubject) {}, func(risk.TokenLookup) {})
+	return record[:len(record)-len(message)+len(withoutFacts(message))]
+}
+
 // withoutFacts cuts an encoded decision after its answer, because a full search decodes millions of them.
 func withoutFacts(message []byte) []byte {
 	for end := 0; ; {

@@ -57,12 +57,24 @@ func AppendKeys(keys []uint64, record []byte) []uint64 {
 }
 
 // HasOnlyOtherEpochs reports whether the check of a record has tokens of a kind, but none of one of the epochs.
-// The record must be one for which [IsFor] is true.
+// The kind zero stands for any. The record must be one for which [IsFor] is true.
 func HasOnlyOtherEpochs(record []byte, kind risk.Kind, epochs []risk.Epoch) bool {
 	var hasKind, hasEpoch bool
 	readSubjects(record, func(store.NoteSubject) {}, func(lookup risk.TokenLookup) {
-		hasKind = hasKind || lookup.Kind == kind
+		hasKind = hasKind || lookup.Kind == kind || kind == 0
 		hasEpoch = hasEpoch || slices.Contains(epochs, lookup.Epoch)
 	})
 	return hasKind && !hasEpoch
 }
+
+// HasToken reports whether the check of a record has looked up a token of a kind. The record must be one for which
+// [IsFor] is true.
+func HasToken(record []byte, kind risk.Kind, token risk.Token) (has bool) {
+	readSubjects(record, func(store.NoteSubject) {}, func(lookup risk.TokenLookup) {
+		has = has || lookup.Kind == kind && lookup.Token == token
+	})
+	return has
+}
+
+// IDOf returns the id of the answer in a record for which [IsFor] is true.
+func IDOf(record []byte) [16]byte { return [16]byte(record[idOffset:]) }

@@ -159,6 +159,15 @@ func (k *Keeper) inForce() []*apiv1.OwnList {
 	return slices.DeleteFunc(slices.Clone(*k.applied.Load()), func(l *apiv1.OwnList) bool { return l.ExpiresAtMs <= now })
 }
 
+// ImportsWith returns the imports in force that have one of some tokens.
+func (k *Keeper) ImportsWith(kind risk.Kind, tokens []risk.Token) []*apiv1.OwnList {
+	var ids []string
+	for _, token := range tokens {
+		ids = append(ids, k.checker.Load().OwnImportsWith(check.Key{Kind: kind, Token: token}, k.Now().UnixMilli())...)
+	}
+	return slices.DeleteFunc(k.inForce(), func(l *apiv1.OwnList) bool { return !slices.Contains(ids, l.Id) })
+}
+
 // CountBefore returns the number of entries whose tokens are from an earlier key.
 func (k *Keeper) CountBefore(epoch risk.Epoch) (count uint64) {
 	for _, list := range k.inForce() {

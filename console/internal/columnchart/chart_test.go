@@ -1,4 +1,4 @@
-package web
+package columnchart
 
 import (
 	"encoding/xml"

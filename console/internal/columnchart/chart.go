@@ -1,4 +1,5 @@
-package web
+// Package columnchart draws stacked columns as SVG.
+package columnchart
 
 import (
 	"fmt"

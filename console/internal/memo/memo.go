@@ -1,4 +1,5 @@
-package web
+// Package memo keeps results in memory for the pages of a session.
+package memo
 
 import (
 	"sync"
@@ -19,6 +20,13 @@ func (b *BackgroundValue[T]) Value() T {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.cached
+}
+
+// IsOlderThan reports whether there is a result, and it is older than age.
+func (b *BackgroundValue[T]) IsOlderThan(age time.Duration) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.readAtMs != 0 && time.Since(time.UnixMilli(b.readAtMs)) > age
 }
 
 func (b *BackgroundValue[T]) IsRefreshing() bool {

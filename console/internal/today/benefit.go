@@ -1,0 +1,236 @@
+package today
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/memo"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/activity"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+const (
+	benefitDays = 30
+	// maxBenefitAnswers bounds the work of a node, which reads them in about ten seconds.
+	maxBenefitAnswers = 100_000
+	benefitMaxAge     = time.Hour
+	// benefitRetry applies after an error, and while a node is missing.
+	benefitRetry   = time.Minute
+	benefitTimeout = 5 * time.Minute
+)
+
+// benefit counts the payments that were stopped only because of other institutions' reports.
+type benefit struct {
+	stopped, frauds, good paymentSum
+	from, to              time.Time
+	unreachable           []string
+	err                   error
+}
+
+type paymentSum struct {
+	count   int
+	amounts map[string]int64
+}
+
+func (s *paymentSum) add(p *apiv1.Payment) {
+	if s.amounts == nil {
+		s.amounts = map[string]int64{}
+	}
+	s.count++
+	if p.GetAmount() != 0 {
+		s.amounts[p.Currency] += p.Amount
+	}
+}
+
+// benefitKey is that of the value which the sessions of a desk share.
+type benefitKey struct{}
+
+// loadBenefit returns the last result, or nil before the first.
+func (h *Handlers) loadBenefit() *benefit {
+	cache := &h.benefitCache
+	if h.Desk != nil {
+		shared, _ := h.Desk.Shared.LoadOrStore(benefitKey{}, cache)
+		cache = shared.(*memo.BackgroundValue[*benefit])
+	}
+	maxAge := benefitMaxAge
+	if last := cache.Value(); last != nil && (last.err != nil || len(last.unreachable) > 0) {
+		maxAge = benefitRetry
+	}
+	result, _ := cache.Refresh(maxAge, h.Tasks.Running.Go, func() (*benefit, error) {
+		ctx, cancel := context.WithTimeout(h.Tasks.Context, benefitTimeout)
+		defer cancel()
+		return countBenefit(ctx, h.Node, wallclock.Now()), nil
+	})(web.BriefWait)
+	return result
+}
+
+func countBenefit(ctx context.Context, node web.Node, now time.Time) *benefit {
+	b := &benefit{from: web.StartOfDay(now).AddDate(0, 0, 1-benefitDays), to: now}
+	causes := &causes{node: node, sets: map[setID]map[string][]string{}}
+	var answers []*apiv1.Decision
+	var keptFrom, oldestRead int64
+	request := &apiv1.ListDecisionsRequest{FromMs: b.from.UnixMilli(), Advice: risk.StepUp.String(), Limit: maxBenefitAnswers}
+	next, err := node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
+		keptFrom = max(keptFrom, page.KeptFromMs)
+		b.unreachable = slices.Compact(append(b.unreachable, page.Unreachable...))
+		for _, d := range page.Decisions {
+			oldestRead = d.AtMs
+			isOwed, err := causes.areOnlyOthersReports(ctx, d.Answer)
+			if err != nil {
+				return err
+			}
+			if isOwed {
+				answers = append(answers, activity.Brief(d))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return &benefit{err: err}
+	}
+	if next != "" {
+		keptFrom = max(keptFrom, oldestRead)
+	}
+	b.from = time.UnixMilli(max(b.from.UnixMilli(), keptFrom))
+	for _, p := range activity.Payments(answers) {
+		b.stopped.add(p.Payment)
+		if outcome := activity.OutcomeOf(p); activity.IsFraud(outcome) {
+			b.frauds.add(p.Payment)
+		} else if outcome == "confirmed_good" {
+			b.good.add(p.Payment)
+		}
+	}
+	return b
+}
+
+// setID is a version of the network's rules, or the id of an own set.
+type setID struct {
+	version uint32
+	own     string
+}
+
+// causes knows, for each rule set, the rules that cannot match without a listing.
+type causes struct {
+	node web.Node
+	sets map[setID]map[string][]string
+}
+
+// areOnlyOthersReports errs on the low side. It returns false if the institution lists a subject itself, or if a
+// rule that has stopped the payment could have matched without any listing.
+func (c *causes) areOnlyOthersReports(ctx context.Context, answer *apiv1.CheckResponse) (hasListing bool, err error) {
+	for _, r := range answer.GetReasons() {
+		if r.Listing != "" && r.Reporter == c.node.Profile().Reporter {
+			return false, nil
+		}
+		hasListing = hasListing || r.Listing != ""
+	}
+	if !hasListing || !stops(answer.Advice) {
+		return false, nil
+	}
+	for _, r := range answer.Reasons {
+		if r.Listing != "" || !stops(r.Advice) {
+			continue
+		}
+		id := setID{version: answer.RulesVersion}
+		if r.Own {
+			id = setID{own: answer.OwnRules}
+		}
+		needListings, err := c.rulesThatNeedListings(ctx, id)
+		if err != nil || needListings[r.Rule] == nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+func stops(name string) bool {
+	advice, _ := risk.ParseAdvice(name)
+	return advice >= risk.StepUp
+}
+
+func (c *causes) rulesThatNeedListings(ctx context.Context, id setID) (map[string][]string, error) {
+	if known, isKnown := c.sets[id]; isKnown {
+		return known, nil
+	}
+	program, err := c.compile(ctx, id)
+	if err != nil && !errors.Is(err, errNoProgram) && !web.IsNotFound(err) {
+		return nil, err
+	}
+	c.sets[id] = nil
+	if program != nil {
+		c.sets[id] = program.RulesThatNeed(isAboutListings, risk.Payment{})
+	}
+	return c.sets[id], nil
+}
+
+var errNoProgram = errors.New("the rule set is gone, or is for a newer program")
+
+func (c *causes) compile(ctx context.Context, id setID) (program *rules.Program, err error) {
+	reader, hasOwnRules := c.node.(explain.OwnRulesReader)
+	switch {
+	case id.version != 0:
+		source, err := c.node.RuleSource(ctx, id.version)
+		if err != nil {
+			return nil, err
+		}
+		program, _ = rules.Compile(source) // nil is reported below
+	case id.own != "" && hasOwnRules:
+		status, err := reader.OwnRules(ctx, id.own)
+		if err != nil {
+			return nil, err
+		}
+		program, _ = rules.CompileOwn(status.Source)
+	}
+	if program == nil {
+		return nil, errNoProgram
+	}
+	return program, nil
+}
+
+var listingFacts = strings.Fields("listed level codes reporters origins confidence authority own black hint watch victim advice")
+
+func isAboutListings(fact string) bool {
+	_, name, _ := strings.Cut(fact, ".")
+	return !strings.HasPrefix(fact, risk.FactPrefix) && slices.Contains(listingFacts, name)
+}
+
+// benefitView is the card of the start page.
+type benefitView struct {
+	Figures   []web.Stat
+	Period    string
+	IsLoading bool
+	Error     *web.ErrorView
+}
+
+func newBenefitView(pc *web.Page, b *benefit) *benefitView {
+	if b == nil {
+		return &benefitView{IsLoading: true, Period: pc.Translate("The payments are being read.")}
+	}
+	if b.err != nil {
+		return &benefitView{Error: pc.ExplainError(b.err)}
+	}
+	stat := func(label string, sum paymentSum) web.Stat {
+		return web.Stat{Label: label, Number: explain.FormatNumber(sum.count), Note: strings.Join(pc.FormatTotals(sum.amounts), " · ")}
+	}
+	view := &benefitView{
+		Figures: []web.Stat{
+			stat(pc.Translate("Stopped only because others reported"), b.stopped),
+			stat(pc.Translate("Of these, proved fraud"), b.frauds),
+			stat(pc.Translate("Of these, proved good"), b.good),
+		},
+		Period: pc.Translate("From %s to %s; counted once an hour. The others have no finding yet.",
+			pc.FormatDayTime(b.from, pc.Now()), pc.FormatDayTime(b.to, pc.Now())),
+	}
+	if len(b.unreachable) > 0 {
+		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(b.unreachable, ", ")))
+	}
+	return view
+}

@@ -1,0 +1,173 @@
+// Package trailpage has the page of a desk on which approvers read who did what.
+package trailpage
+
+import (
+	"cmp"
+	"embed"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/desk/trail"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Handlers serves the pages of this package.
+type Handlers struct{ *web.Session }
+
+// Area returns the routes, templates and labels of the pages.
+func (h Handlers) Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes:    web.Routes{"GET /trail": func(pc *web.Page) error { return h.show(pc, nil) }},
+		Changes:   web.Changes{"POST /trail": {Apply: h.search, Show: h.show}},
+		Labels:    web.Labels{"trail": {"day": "{trail}Day"}},
+	}
+}
+
+// allChanges is the filter for all acts that change something.
+const allChanges = "changes"
+
+type trailView struct {
+	web.Table[row]
+	Fields  []web.Field
+	About   string
+	Subject web.SubjectLink
+	Encoded string // the subject, as in the address
+	Error   *web.ErrorView
+}
+
+type row struct {
+	AtMS                  int64
+	Actor, Title, Route   string
+	Step, StepTone        string // empty unless the step says more than the title
+	About, Proposal, Task string
+	Subject               web.SubjectLink
+	Details               []web.Option
+}
+
+// search turns a typed identifier into tokens, so that it stays out of the address.
+func (h Handlers) search(pc *web.Page) error {
+	query := url.Values{}
+	for _, name := range []string{"who", "day", "act", "about", "subject"} {
+		query.Set(name, pc.PostForm.Get(name))
+	}
+	if typed := pc.SubmittedSubject(); typed.Value != "" {
+		subject, err := pc.TypedSubject(typed.Kind, typed.Value)
+		if err != nil {
+			return err
+		}
+		query.Set("subject", web.EncodeSubject(pc.SearchedSubject(subject)))
+	}
+	return pc.Redirect(web.URL(web.TrailPath, web.NormalizeQuery(query)))
+}
+
+func (h Handlers) show(pc *web.Page, formErr error) error {
+	input := pc.Input()
+	page := &trailView{Table: web.NewTable[row](pc, web.TrailPath, nil), Fields: h.fields(pc), About: web.RecordOfPage(input.Get("about"))}
+	query, err := h.parseQuery(input)
+	if subject, _ := web.ParseSubject(input.Get("subject")); subject != nil {
+		page.Subject, page.Encoded = pc.LinkSubject(subject.Kind, subject.Tokens...), web.EncodeSubject(subject)
+	}
+	if err = cmp.Or(formErr, err); err == nil {
+		entries, next, err := h.Desk.Trail.Search(query, web.RowsPerPage)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			page.Rows = append(page.Rows, h.newRow(pc, e))
+		}
+		page.ContinueAt("before", next)
+	}
+	page.Error = pc.ExplainError(err)
+	return pc.Render(web.StatusOf(err), "trail.html", "The trail", "", page)
+}
+
+func (h Handlers) parseQuery(input url.Values) (q trail.Query, err error) {
+	q = trail.Query{Who: input.Get("who"), Day: input.Get("day"), About: input.Get("about"), Before: input.Get("before")}
+	if _, err := time.Parse(time.DateOnly, q.Day); err != nil && q.Day != "" {
+		return q, web.Errorf("day: is not a date; write it as 2026-12-31")
+	}
+	subject, err := web.ParseSubject(input.Get("subject"))
+	if subject != nil {
+		q.Tokens = trail.TokensOf(web.EncodeSubject(subject))
+	}
+	if q.Acts = []string{input.Get("act")}; input.Get("act") == allChanges {
+		q.Acts = h.changeActs()
+	}
+	return q, err
+}
+
+func (h Handlers) changeActs() []string {
+	acts := map[string]bool{"lift": true} // of a program
+	for _, access := range h.Desk.Access {
+		if access.Title != "" {
+			acts[access.Act] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(acts))
+}
+
+func (h Handlers) fields(pc *web.Page) []web.Field {
+	people := []web.Option{{Text: pc.Translate("everybody")}}
+	for _, actor := range h.Desk.Trail.Actors() {
+		option := web.Option{Value: actor.Who, Text: actor.Name}
+		if people[len(people)-1].Text == actor.Name {
+			option.Text += " · " + actor.Who
+		}
+		people = append(people, option)
+	}
+	acts := []web.Option{{Text: pc.Translate("everything")}, {Value: allChanges, Text: pc.Translate("all changes")}}
+	for _, act := range append([]string{web.ActRead, web.ActSearch, web.ActExport, trail.ActSignIn}, h.changeActs()...) {
+		acts = append(acts, web.Option{Value: act, Text: h.Desk.ActTitle(pc.Locale, act)})
+	}
+	var kinds []web.Option
+	for _, kind := range web.AllSubjectOptions.Kinds {
+		kinds = append(kinds, web.Option{Value: kind, Text: pc.KindTitle(kind)})
+	}
+	input := pc.Input()
+	return []web.Field{
+		{Name: "who", Label: "{trail}Person", Options: people, Value: input.Get("who")},
+		{Name: "day", Label: "{trail}Day", Type: "date", Value: input.Get("day")},
+		{Name: "act", Label: "{trail}Act", Options: acts, Value: input.Get("act")},
+		{Name: "kind", Label: "Kind", Options: kinds, Value: cmp.Or(input.Get("kind"), "merchant")},
+		{Name: "value", Label: "Identifier", Value: pc.PostForm.Get("value")},
+	}
+}
+
+var steps = map[trail.Step]struct {
+	tone  string
+	badge web.Phrase
+}{
+	trail.Begun:     {"", web.Phrase("{step}begun")},
+	trail.Refused:   {"bad", web.Phrase("{step}not permitted")},
+	trail.Proposed:  {"warn", web.Phrase("{step}proposed")},
+	trail.Released:  {"info", web.Phrase("{step}released")},
+	trail.Rejected:  {"", web.Phrase("{proposal}rejected")},
+	trail.Withdrawn: {"", web.Phrase("{proposal}withdrawn")},
+	trail.Done:      {"good", web.Phrase("{proposal}done")},
+	trail.Failed:    {"bad", web.Phrase("{proposal}failed")},
+}
+
+func (h Handlers) newRow(pc *web.Page, e trail.Entry) row {
+	r := row{AtMS: e.At.UnixMilli(), Actor: pc.ActorOf(e), Title: h.Desk.ActTitle(pc.Locale, e.Act), About: e.About, Proposal: e.Proposal}
+	isChange := slices.Contains(h.changeActs(), e.Act)
+	if isChange || e.Step != trail.Begun && e.Step != trail.Done {
+		r.Step, r.StepTone = pc.Translate(string(steps[e.Step].badge)), steps[e.Step].tone
+	}
+	if subject, _ := web.ParseSubject(e.Subject); subject != nil {
+		r.Subject = pc.LinkSubject(subject.Kind, subject.Tokens...)
+	}
+	if !isChange && e.About == "" {
+		r.Route = e.Route[strings.IndexByte(e.Route, ' ')+1:]
+	}
+	r.Task = url.PathEscape(e.Details[trail.DetailTask])
+	delete(e.Details, trail.DetailTask)
+	r.Details = pc.DescribeDetails(e.Details)
+	return r
+}

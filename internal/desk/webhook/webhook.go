@@ -1,0 +1,153 @@
+// Package webhook tells a team's chat that something urgent waits at the desk. The chat's operator is a third party,
+// so a message says only what kind of thing waits, and until when. The address has a secret, so no error quotes it.
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/settings"
+)
+
+const (
+	placeholder = "{{text}}"
+	// minPause is the least time between two messages.
+	minPause     = time.Minute
+	timeout      = 10 * time.Second
+	maxReplySize = 64 << 10
+)
+
+// Config is the key webhook of desk.yaml.
+type Config struct {
+	URLFile string `yaml:"url_file"`
+	// Body is JSON, with {{text}} inside a string.
+	Body     string `yaml:"body"`
+	Language string `yaml:"language"`
+}
+
+// Validate accepts the zero value, which means that there is no webhook.
+func (c Config) Validate() error {
+	switch {
+	case c == Config{}:
+		return nil
+	case c.URLFile == "":
+		return problem.Errorf("%s: is missing; set it as in docs/deploy/desk.md", "webhook.url_file")
+	case !strings.Contains(c.Body, placeholder) || !json.Valid(c.bodyWith("some text")):
+		return problem.Errorf("webhook.body: must be JSON with {{text}} inside a string; copy that of your chat from docs/deploy/desk.md")
+	case !slices.Contains([]string{"", "en", "zh-CN"}, c.Language):
+		return problem.Errorf("webhook.language: must be en or zh-CN; remove it to get English")
+	}
+	return nil
+}
+
+func (c Config) bodyWith(text string) []byte {
+	quoted, _ := json.Marshal(text) // a text cannot fail
+	return bytes.ReplaceAll([]byte(c.Body), []byte(placeholder), quoted[1:len(quoted)-1])
+}
+
+// Address reads the file, so that a new address needs no restart.
+func (c Config) Address() (string, error) {
+	text, err := settings.ReadFile(c.URLFile, settings.MaxBytes)
+	if err != nil {
+		return "", problem.Errorf("webhook.url_file: %w; name a file with the webhook's address", err)
+	}
+	address := strings.Trim(string(text), "\ufeff \t\r\n")
+	if parsed, err := url.Parse(address); err != nil || parsed.Host == "" || parsed.Scheme != "https" && parsed.Scheme != "http" {
+		return "", problem.Errorf("webhook.url_file: has no address; write one line that begins with https://")
+	}
+	return address, nil
+}
+
+// Poster remembers what it has announced. Only Err is safe for concurrent use.
+type Poster struct {
+	Config
+	// Origin is the desk's URL.
+	Origin string
+
+	announced map[string]bool
+	triedAt   time.Time
+	err       atomic.Pointer[error]
+}
+
+// Err returns the error of the last message.
+func (p *Poster) Err() error {
+	if err := p.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Announce posts those of the waiting items that are new, unless it has tried within the last minute. They stay new
+// until a message has arrived.
+func (p *Poster) Announce(ctx context.Context, waiting []Item, now time.Time) {
+	var news []Item
+	announced := map[string]bool{}
+	for _, item := range waiting {
+		if announced[item.key] = p.announced[item.key]; !announced[item.key] {
+			news = append(news, item)
+		}
+	}
+	p.announced = announced
+	if len(news) == 0 || now.Sub(p.triedAt).Abs() < minPause {
+		return
+	}
+	p.triedAt = now
+	err := p.post(ctx, message(news, p.Origin, p.Language == "zh-CN"))
+	p.err.Store(&err)
+	for _, item := range news {
+		announced[item.key] = err == nil
+	}
+}
+
+// client follows no redirect, which would turn the POST into a GET that seems to succeed.
+var client = &http.Client{Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+
+func (p *Poster) post(ctx context.Context, text string) error {
+	address, err := p.Address()
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(p.bodyWith(text)))
+	if err != nil {
+		return errNoAnswer
+	}
+	request.Header.Set("Content-Type", "application/json; charset=utf-8")
+	response, err := client.Do(request)
+	if _, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err); isUntrusted {
+		return problem.Errorf("webhook: its certificate is not trusted; add its CA to this machine's")
+	}
+	if err != nil {
+		return errNoAnswer
+	}
+	defer response.Body.Close()
+	return refusalOf(response)
+}
+
+var errNoAnswer = problem.Errorf("webhook: does not answer; check the address in webhook.url_file, and the firewall")
+
+// refusalOf also reads the body, because the usual chats refuse a message with the status 200 and a code.
+func refusalOf(response *http.Response) error {
+	var reply struct {
+		Errcode int64 `json:"errcode"`
+		Code    int64 `json:"code"`
+	}
+	_ = json.NewDecoder(io.LimitReader(response.Body, maxReplySize)).Decode(&reply) // any other body means nothing
+	if reply.Code == http.StatusOK {
+		reply.Code = 0 // a relay may repeat the status
+	}
+	if code := reply.Errcode + reply.Code; response.StatusCode/100 != 2 || code != 0 {
+		return problem.Errorf("webhook: has refused the message with the status %d and the code %d; check webhook.body, and the robot's settings", response.StatusCode, code)
+	}
+	return nil
+}
