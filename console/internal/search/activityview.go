@@ -117,16 +117,20 @@ func gapsOf(pc *web.Page, c *apiv1.Coverage) (gaps []string) {
 	return gaps
 }
 
+func dayAndTime(pc *web.Page, millis int64) string {
+	return pc.FormatDayAndTime(time.UnixMilli(millis))
+}
+
 func periodOf(pc *web.Page, a *apiv1.SubjectActivity) (text string) {
 	switch c := a.Coverage; {
 	case a.ReadFromMs > 0:
 		text = pc.Translate("It has more payments. Only its newest %s checks were read, since %s.",
-			i18n.Number(activity.MaxAnswers), pc.FormatDayTimeMillis(a.ReadFromMs))
+			i18n.Number(activity.MaxAnswers), dayAndTime(pc, a.ReadFromMs))
 	case c.GetOldestMs() > 0:
-		text = pc.Translate("Your nodes' records go back to %s.", pc.FormatDayTimeMillis(c.OldestMs))
+		text = pc.Translate("Your nodes' records go back to %s.", dayAndTime(pc, c.OldestMs))
 	}
 	if from := a.Coverage.GetKeptFromMs(); from > a.ReadFromMs {
-		text = pc.JoinSentences(text, pc.Translate("Of the answers before %s, some or all are deleted, and those that passed go first.", pc.FormatDayTimeMillis(from)))
+		text = pc.JoinSentences(text, pc.Translate("Of the answers before %s, some or all are deleted, and those that passed go first.", dayAndTime(pc, from)))
 	}
 	if count := a.Coverage.GetLeftOut(); count > 0 {
 		text = pc.JoinSentences(text, pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", count))

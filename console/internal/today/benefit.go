@@ -227,7 +227,7 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 			stat(pc.Translate("Of these, proved good"), b.good),
 		},
 		Period: pc.Translate("From %s to %s; counted once an hour. The others have no finding yet.",
-			pc.FormatDayTime(b.from, pc.Now()), pc.FormatDayTime(b.to, pc.Now())),
+			pc.FormatDayAndTime(b.from), pc.FormatDayAndTime(b.to)),
 	}
 	if len(b.unreachable) > 0 {
 		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(b.unreachable, ", ")))

@@ -163,11 +163,24 @@ func (h Handlers) newRow(pc *web.Page, e trail.Entry) row {
 	if subject, _ := web.ParseSubject(e.Subject); subject != nil {
 		r.Subject = pc.LinkSubject(subject.Kind, subject.Tokens...)
 	}
-	if !isChange && e.About == "" {
-		r.Route = e.Route[strings.IndexByte(e.Route, ' ')+1:]
+	if !isChange && e.About == "" && e.Subject == "" {
+		r.Route = h.pageTitle(pc, e.Route)
 	}
 	r.Task = url.PathEscape(e.Details[trail.DetailTask])
 	delete(e.Details, trail.DetailTask)
 	r.Details = pc.DescribeDetails(e.Details)
 	return r
+}
+
+// pageTitle returns the title of a route's section in the menu, or else its path.
+func (h Handlers) pageTitle(pc *web.Page, route string) string {
+	_, path, _ := strings.Cut(route, " /")
+	entry, tab := h.FindMenuEntry(strings.TrimSuffix(path, ".csv"))
+	if i := slices.IndexFunc(entry.Tabs, func(s web.Section) bool { return s.Path == tab }); i >= 0 {
+		return pc.Translate(entry.Tabs[i].Title)
+	}
+	if web.FirstSegment(path) == "search" {
+		return pc.Translate("Search")
+	}
+	return path
 }

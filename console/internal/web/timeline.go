@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
@@ -47,10 +48,13 @@ func (d *Desk) timeline(pc *Page) (events []TimelineEvent) {
 	slices.SortStableFunc(done, func(a, b trail.Entry) int { return a.At.Compare(b.At) })
 	for _, entry := range slices.Backward(done[max(0, len(done)-maxTimelineEvents):]) {
 		event := TimelineEvent{AtMS: entry.At.UnixMilli(), Text: d.ActTitle(pc.Locale, entry.Act), Actor: pc.ActorOf(entry)}
-		for _, name := range []string{"act", "state", "result", "action", "advice", "to"} {
+		for _, name := range []string{"act", "state", "result", "action", "advice"} {
 			if value := entry.Details[name]; value != "" {
 				event.Text += " · " + pc.detailText(name, value)
 			}
+		}
+		if to := entry.Details["to"]; to != "" {
+			event.Text = pc.Translate("Give the task to %s", to)
 		}
 		events = append(events, event)
 	}
@@ -137,6 +141,12 @@ var choiceLabels = map[string]Phrase{
 
 func (l Locale) detailText(name, value string) string {
 	switch isTerm := slices.Contains([]string{"kind", "advice", "act", "choice", "decision", "state", "result", "action", "reason"}, name); {
+	case name == trail.DetailRoles:
+		var roles []string
+		for role := range strings.FieldsSeq(value) {
+			roles = append(roles, l.RoleLabel(team.Role(role)))
+		}
+		return l.JoinWords(roles...)
 	case !isTerm:
 		return value
 	case choiceLabels[value] != "":
