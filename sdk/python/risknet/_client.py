@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import inspect
 import os
 import re
+import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Literal
@@ -42,6 +43,14 @@ def _validate(mode: Mode, nodes: Sequence[str], desk: str | None, deadline: floa
         raise ValueError('on_no_answer: choose "step_up" or "own_system_decides"')
 
 
+def _validate_callback(on_result: object) -> None:
+    if inspect.iscoroutinefunction(on_result) or inspect.iscoroutinefunction(type(on_result).__call__):
+        raise ValueError(
+            "on_result: an async def would never be awaited; "
+            "pass a plain function, which may call asyncio.run_coroutine_threadsafe"
+        )
+
+
 class _Running:
     """The threads and connections of a client in one process."""
 
@@ -49,9 +58,16 @@ class _Running:
         self.nodes = nodes
         self.desk = desk
         self.alerts = AlertReader(nodes, tls)
-        self.shadow = ShadowQueue(mode == "shadow")
+        self.shadow = ShadowQueue()
         self.warnings = Warnings()
         self.futures = ThreadPoolExecutor(64, "risknet-future")
+        try:
+            nodes.start()
+            if mode == "shadow":
+                self.shadow.start()
+        except RuntimeError as error:
+            self.close()
+            raise RisknetError(f"{error}; raise the process's limit of threads") from error
 
     def close(self) -> None:
         self.shadow.close()
@@ -88,6 +104,7 @@ class Client:
         desk_ca: str | Path | None = None,
     ) -> None:
         _validate(mode, nodes, desk, deadline, on_no_answer)
+        _validate_callback(on_result)
         folder = Path(tls).absolute()
         for_nodes = Tls(folder / ca, folder / certificate, folder / key, institution, host)
         for_desk = Tls(
@@ -122,26 +139,39 @@ class Client:
     def check_async(self, payment: Payment) -> Future[Result]:
         """Is like check. For asyncio, pass the future to asyncio.wrap_future."""
         finish = self._begin(payment)
-        with suppress(RuntimeError):  # the client is closed
-            return self._running.futures.submit(finish)
         future: Future[Result] = Future()
-        future.set_result(finish())
+        claim = threading.Lock()  # an executor without a thread raises an error, but keeps the task
+
+        def finish_once() -> None:
+            if claim.acquire(blocking=False) and future.set_running_or_notify_cancel():
+                future.set_result(finish())
+
+        try:
+            self._running.futures.submit(finish_once)
+        except (RuntimeError, RisknetError):  # the client is closed, or no thread can start
+            finish_once()
         return future
 
     def _begin(self, payment: Payment) -> Callable[[], Result]:
         try:
+            running = self._running
+        except RisknetError as error:
+            log.warning("a payment was not checked: %s", error)
+            unanswered = without_answer(self._mode, Status.NO_ANSWER, str(error))
+            return lambda: self._enforce(unanswered)
+        try:
             request = check_request(payment, self._is_guest)
-        except Exception as error:  # its text may have an identifier
-            problem = f"payment: a field has the wrong type ({type(error).__name__}); see the class Payment"
-            return lambda: self._tell(payment, without_answer(self._mode, Status.REFUSED, problem))
+        except RisknetError as error:
+            refused = without_answer(self._mode, Status.REFUSED, str(error))
+            return lambda: self._tell(payment, refused)
         if self._mode == "enforce":
-            race = Race(self._running.nodes, self._mode, request)
+            race = Race(running.nodes, self._mode, request)
             return lambda: self._tell(payment, self._enforce(race.run()))
-        is_queued = self._running.shadow.offer(payment, lambda: self._check_in_shadow(payment, request))
+        is_queued = running.shadow.offer(payment, lambda: self._check_in_shadow(payment, request))
         return lambda: without_answer(self._mode, Status.QUEUED if is_queued else Status.DROPPED)
 
     def _enforce(self, result: Result) -> Result:
-        if result.status == Status.NO_ANSWER:
+        if self._mode == "enforce" and result.status == Status.NO_ANSWER:
             return replace(result, action=self._on_no_answer)
         return result
 

@@ -52,6 +52,8 @@ class Nodes:
         self._budget = _MAX_BUDGET
         self._lock = threading.Lock()
         self._closed = threading.Event()
+
+    def start(self) -> None:
         for node in self.all:
             threading.Thread(target=self._watch, args=[node], name="risknet-probe", daemon=True).start()
 

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Literal
 
 from ._facts import encode_fact
-from ._request import Json, Request
+from ._request import Json, Request, RisknetError
 
 Outcome = Literal["approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"]
+
+# As at the node, 50.00 is refused: it probably means 50 yuan.
+_WHOLE_NUMBER = re.compile(r"-?\d+([eE]\+?\d+)?")
 
 
 @dataclass(frozen=True, repr=False)
@@ -68,6 +72,17 @@ def _essentials(payment: Payment) -> Json:
 
 
 def check_request(payment: Payment, is_guest: bool) -> Request:
+    """Raises only a RisknetError."""
+    try:
+        if payment.amount is None or _WHOLE_NUMBER.fullmatch(str(payment.amount)):
+            return _encode_check(payment, is_guest)
+        problem = "amount: must be an int in minor units, such as 4995 for 49.95 yuan"
+    except Exception as error:  # its text may have an identifier
+        problem = f"payment: a field has the wrong type ({type(error).__name__}); see the class Payment"
+    raise RisknetError(problem, "invalid_argument")
+
+
+def _encode_check(payment: Payment, is_guest: bool) -> Request:
     fields = _essentials(payment)
     for name in ("mcc", "channel", "scene", "country", "payer_country", "phase", "purpose"):
         fields[name] = getattr(payment, name)

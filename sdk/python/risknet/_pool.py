@@ -83,10 +83,16 @@ class Pool:
 
     def _grow(self) -> None:
         has_room = self._threads < _MAX_CONNECTIONS and self._connecting < _MAX_HANDSHAKES
-        if self._count_waiting() > self._idle + self._connecting and has_room:
+        if self._count_waiting() <= self._idle + self._connecting or not has_room:
+            return
+        try:
             threading.Thread(target=self._run, name=f"risknet-{self.address}", daemon=True).start()
-            self._threads += 1
-            self._connecting += 1
+        except RuntimeError as error:  # the process is at its limit of threads
+            while self._waiting and not self._threads:
+                self._waiting.popleft().end(self._explain(error))
+            return
+        self._threads += 1
+        self._connecting += 1
 
     def _run(self) -> None:
         with ExitStack() as cleanup:

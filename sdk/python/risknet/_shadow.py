@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
+from multiprocessing.util import Finalize
 from queue import SimpleQueue
 
 from ._payment import Payment
@@ -15,19 +16,24 @@ _CLOSE_SECONDS = 5
 
 
 class ShadowQueue:
-    def __init__(self, is_used: bool) -> None:
+    def __init__(self) -> None:
         self.lost = 0
         self._lanes: list[SimpleQueue[Callable[[], object] | None]] = [SimpleQueue() for _ in range(_LANES)]
         self._lock = threading.Condition()
         self._unfinished = 0
         self._is_closed = False
         self._is_abandoned = False
-        for lane in self._lanes if is_used else ():
+        self._at_exit: Finalize | None = None
+
+    def start(self) -> None:
+        for lane in self._lanes:
             threading.Thread(target=self._run, args=[lane], name="risknet-shadow", daemon=True).start()
 
     def offer(self, payment: Payment, call: Callable[[], object]) -> bool:
         with self._lock:
             if not self._is_closed and self._unfinished < _CAPACITY:
+                # Unlike atexit, it also runs in a child of multiprocessing, and only in its own process.
+                self._at_exit = self._at_exit or Finalize(None, self.close, exitpriority=0)
                 self._unfinished += 1
                 self._lanes[hash(str(payment.transaction_id or id(call))) % _LANES].put(call)
                 return True
@@ -44,11 +50,18 @@ class ShadowQueue:
 
     def close(self) -> None:
         with self._lock:
+            if self._is_closed:
+                return
             self._is_closed = True
             for lane in self._lanes:
                 lane.put(None)
             self._lock.wait_for(lambda: self._unfinished == 0, _CLOSE_SECONDS)
             self._is_abandoned = True
+            abandoned = self._unfinished
+        if self._at_exit:
+            self._at_exit.cancel()
+        if abandoned:
+            log.warning("calls lost in shadow because the program did not wait for them: %d", abandoned)
 
     def _run(self, lane: SimpleQueue[Callable[[], object] | None]) -> None:
         while call := lane.get():

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import base64
+import codecs
+import os
 import re
 import ssl
+import threading
 from dataclasses import dataclass
 from http.client import HTTPSConnection
 from pathlib import Path
@@ -15,6 +18,15 @@ from ._request import RisknetError
 
 _CONNECT_SECONDS = 3
 _SCHEME = "risknet://"
+
+# A child would wait for ever for a lock that a thread held at the fork: one of OpenSSL, which reads the
+# certificates, or that of the import which the first host name causes.
+codecs.lookup("idna")
+_loading = threading.Lock()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(
+        before=_loading.acquire, after_in_parent=_loading.release, after_in_child=_loading.release
+    )
 
 
 class _Identity(NamedTuple):
@@ -59,10 +71,11 @@ class Tls:
         return self._loaded[1:]
 
     def _new_context(self) -> ssl.SSLContext:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.minimum_version = ssl.TLSVersion.TLSv1_3
-        context.load_verify_locations(self.ca)
-        context.load_cert_chain(self.certificate, self.key, password="")  # or OpenSSL asks at the terminal
+        with _loading:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.minimum_version = ssl.TLSVersion.TLSv1_3
+            context.load_verify_locations(self.ca)
+            context.load_cert_chain(self.certificate, self.key, password="")  # or OpenSSL asks for one
         return context
 
     def _validated(self, own: _Identity | None) -> _Identity | None:

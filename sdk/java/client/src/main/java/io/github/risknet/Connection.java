@@ -1,13 +1,15 @@
 package io.github.risknet;
 
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
+import javax.net.ssl.SSLContext;
 import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.ContentType;
@@ -21,19 +23,39 @@ import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 /** One HTTP connection. It follows no redirect, and logs nothing. */
 final class Connection implements Closeable {
   private static final int MAX_ANSWER_BYTES = 16 << 20;
+  private static final int CONNECT_MILLIS = 3000;
   private static final int OK = 200;
 
   private final String address;
-  private final Socket plain = new Socket(Proxy.NO_PROXY);
   private final DefaultBHttpClientConnection http =
       new DefaultBHttpClientConnection(Http1Config.DEFAULT);
+  private Socket plain = new Socket(Proxy.NO_PROXY);
 
   Connection(String address) {
     this.address = address;
   }
 
   void open(Tls tls) throws IOException, CertificateException {
-    http.bind((Socket) tls.connect(plain, address));
+    final SSLContext context = tls.load();
+    String host = address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", "");
+    connectToAny(InetAddress.getAllByName(host), Tls.portOf(address));
+    plain.setTcpNoDelay(true);
+    plain.setSoTimeout(CONNECT_MILLIS);
+    http.bind((Socket) tls.shakeHands(context, plain, host));
+  }
+
+  private void connectToAny(InetAddress[] candidates, int port) throws IOException {
+    for (int i = 0; !plain.isConnected(); i++) {
+      try {
+        plain.connect(new InetSocketAddress(candidates[i], port), CONNECT_MILLIS);
+      } catch (IOException e) {
+        if (i == candidates.length - 1) {
+          throw e;
+        }
+        plain.close();
+        plain = new Socket(Proxy.NO_PROXY);
+      }
+    }
   }
 
   boolean hasReachedServer() {
@@ -80,7 +102,7 @@ final class Connection implements Closeable {
     }
     JsonObject json;
     try {
-      json = JsonParser.parseString(body).getAsJsonObject();
+      json = Json.parse(body);
     } catch (RuntimeException e) { // its text may quote the body
       throw RisknetException.unavailable(address + ": HTTP " + status + " without JSON");
     }

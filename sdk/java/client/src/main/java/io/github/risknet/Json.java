@@ -1,5 +1,6 @@
 package io.github.risknet;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -8,9 +9,34 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 
-/** Reads the API's JSON, which leaves out empty fields and has large numbers as texts. */
+/**
+ * Reads the API's JSON, which leaves out empty fields and has large numbers as texts. The library
+ * calls only methods of Gson 2.2.4, because a program's own version of Gson wins.
+ */
 final class Json {
+  private static final Gson GSON = new Gson();
+
   private Json() {}
+
+  /** Throws a RuntimeException for a text that is no object. */
+  static JsonObject parse(String text) {
+    return GSON.fromJson(text, JsonElement.class).getAsJsonObject();
+  }
+
+  static JsonObject copy(JsonObject object) {
+    JsonObject copy = new JsonObject();
+    object.entrySet().forEach(field -> copy.add(field.getKey(), copyValue(field.getValue())));
+    return copy;
+  }
+
+  private static JsonElement copyValue(JsonElement value) {
+    if (value.isJsonArray()) {
+      JsonArray copy = new JsonArray();
+      value.getAsJsonArray().forEach(element -> copy.add(copyValue(element)));
+      return copy;
+    }
+    return value.isJsonObject() ? copy(value.getAsJsonObject()) : value;
+  }
 
   static String text(JsonObject object, String field) {
     JsonElement value = object.get(field);

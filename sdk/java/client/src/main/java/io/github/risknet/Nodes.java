@@ -32,7 +32,7 @@ final class Nodes {
     slowNanos = deadlineNanos / 4;
     timer.setRemoveOnCancelPolicy(true);
     timer.setKeepAliveTime(5, TimeUnit.SECONDS);
-    timer.allowCoreThreadTimeOut(true); // it is never shut down, so each check gets its end
+    timer.prestartCoreThread(); // later, the process may be at its limit of threads
     for (String address : settings.nodes) {
       all.add(new Node(new Pool(address, tls), slowNanos));
     }
@@ -44,6 +44,11 @@ final class Nodes {
         }
       });
     }
+  }
+
+  void close() {
+    all.forEach(Node::close);
+    timer.allowCoreThreadTimeOut(true); // it is never shut down, so each check gets its end
   }
 
   /** Waits for the first probes, because a JVM's first handshake takes longer than a check may. */

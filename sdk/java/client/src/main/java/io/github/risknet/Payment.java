@@ -121,7 +121,7 @@ public final class Payment {
   }
 
   private Payment changed(Consumer<JsonObject> change) {
-    JsonObject copy = request.deepCopy();
+    JsonObject copy = Json.copy(request);
     change.accept(copy);
     return new Payment(copy, traceparent);
   }

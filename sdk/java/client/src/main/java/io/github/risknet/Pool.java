@@ -61,7 +61,10 @@ final class Pool {
     } else {
       waiting.add(call);
       notify();
-      grow();
+      RisknetException failure = grow();
+      if (failure != null) {
+        call.completeExceptionally(failure);
+      }
     }
     return call;
   }
@@ -94,14 +97,20 @@ final class Pool {
     }
   }
 
-  private void grow() {
+  /** Returns why no connection will take the waiting calls, or null. */
+  private RisknetException grow() {
     dropCancelled();
     boolean hasRoom = threads < MAX_CONNECTIONS && connecting < MAX_HANDSHAKES;
     if (hasRoom && waiting.size() > idle + connecting) {
-      Threads.named(address).newThread(this::run).start();
-      threads++;
-      connecting++;
+      try {
+        Threads.named(address).newThread(this::run).start();
+        threads++;
+        connecting++;
+      } catch (OutOfMemoryError e) { // the process is at its limit of threads
+        return threads > 0 ? null : RisknetException.unavailable(address + ": " + e.getMessage());
+      }
     }
+    return null;
   }
 
   private void run() {
@@ -126,7 +135,7 @@ final class Pool {
       // In TLS 1.3, only the first answer shows whether the server accepts the certificate.
       connection.exchange(Request.PROBE, (int) MIN_READ_MILLIS);
       return null;
-    } catch (IOException | CertificateException | RuntimeException e) {
+    } catch (IOException | CertificateException | RuntimeException | LinkageError e) {
       return explain(e, connection);
     }
   }
@@ -160,7 +169,7 @@ final class Pool {
         call.complete(connection.exchange(call.request, timeout));
       } catch (RisknetException e) {
         call.completeExceptionally(e);
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | LinkageError e) {
         if (!repeatAfterBreak(call, born)) {
           call.completeExceptionally(explain(e, connection));
         }
@@ -204,12 +213,14 @@ final class Pool {
     return true;
   }
 
-  private RisknetException explain(Exception e, Connection connection) {
+  private RisknetException explain(Throwable e, Connection connection) {
     String text = address + ": " + e.getMessage();
     // A server that refuses the certificate may hang up before its TLS alert is read.
     boolean hasHungUp = e instanceof SocketException && connection.hasReachedServer();
     if (e instanceof SSLException || hasHungUp) {
       text += "; check the CA, the address, and that " + tls.certificate + " is still valid";
+    } else if (e instanceof LinkageError) {
+      text += "; use the versions of Gson and HttpCore that risknet-client names";
     }
     return RisknetException.unavailable(text);
   }

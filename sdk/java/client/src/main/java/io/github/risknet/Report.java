@@ -17,7 +17,7 @@ public final class Report {
 
   /** Adds an identifier. Several of different kinds make one case. */
   public Report subject(String kind, String value) {
-    JsonObject copy = request.deepCopy();
+    JsonObject copy = Json.copy(request);
     Json.append(copy, "subjects", Json.of("kind", kind, "value", value));
     return new Report(copy);
   }
@@ -54,13 +54,13 @@ public final class Report {
 
   /** Accepts identifiers that look damaged, such as a UnionPay card without a Luhn digit. */
   public Report exact() {
-    JsonObject copy = request.deepCopy();
+    JsonObject copy = Json.copy(request);
     copy.addProperty("exact", true);
     return new Report(copy);
   }
 
   private Report field(String name, String value) {
-    JsonObject copy = request.deepCopy();
+    JsonObject copy = Json.copy(request);
     copy.addProperty(name, value);
     return new Report(copy);
   }

@@ -30,7 +30,7 @@ public final class Risknet implements AutoCloseable {
   private final Nodes nodes;
   private final AlertReader alerts;
   private final Pool desk;
-  private final ShadowQueue shadow = new ShadowQueue();
+  private final ShadowQueue shadow;
   private final Warnings warnings = new Warnings();
   private final List<CheckListener> listeners = new CopyOnWriteArrayList<>();
   /** The program's code must not run on the threads that keep deadlines. */
@@ -45,6 +45,7 @@ public final class Risknet implements AutoCloseable {
       tls.load();
     }
     nodes = new Nodes(settings, tls);
+    shadow = new ShadowQueue(mode == Mode.SHADOW);
     alerts = new AlertReader(nodes, tls);
     desk = settings.desk == null ? null : new Pool(settings.desk, new Tls(settings, true));
     if (mode == Mode.ENFORCE) {
@@ -72,11 +73,31 @@ public final class Risknet implements AutoCloseable {
     if (mode == Mode.SHADOW) {
       return CompletableFuture.completedFuture(check(payment));
     }
-    return race(payment).thenApplyAsync(result -> tellListeners(payment, result), futures);
+    return race(payment).thenApplyAsync(result -> tellListeners(payment, result), this::runLater);
+  }
+
+  private void runLater(Runnable task) {
+    try {
+      futures.execute(task);
+    } catch (OutOfMemoryError e) { // the process is at its limit of threads
+      task.run();
+    }
   }
 
   private CompletableFuture<Result> race(Payment payment) {
-    return new Race(nodes, mode, onNoAnswer, payment.toCheck(isGuest)).start();
+    if (payment == null) {
+      return unsent(Result.Status.REFUSED, "payment: is null; begin with Payment.of");
+    }
+    try {
+      return new Race(nodes, mode, onNoAnswer, payment.toCheck(isGuest)).start();
+    } catch (OutOfMemoryError e) {
+      return unsent(Result.Status.NO_ANSWER, e.toString());
+    }
+  }
+
+  private CompletableFuture<Result> unsent(Result.Status status, String problem) {
+    Result result = new Result(mode, onNoAnswer, status, null, problem, Duration.ZERO);
+    return CompletableFuture.completedFuture(result);
   }
 
   private void checkInShadow(Payment payment) {
@@ -217,7 +238,7 @@ public final class Risknet implements AutoCloseable {
   @Override
   public void close() {
     shadow.close();
-    nodes.all.forEach(Node::close);
+    nodes.close();
     alerts.close();
     if (desk != null) {
       desk.close();

@@ -1,7 +1,6 @@
 package io.github.risknet;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -22,7 +21,6 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** Opens connections, without a proxy, and only to servers that may read identifiers. */
 final class Tls {
-  private static final int CONNECT_MILLIS = 3000;
   private static final char[] NO_PASSWORD = {};
 
   final Path certificate;
@@ -109,14 +107,10 @@ final class Tls {
     return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
   }
 
-  SSLSocket connect(Socket plain, String address) throws IOException, CertificateException {
-    SSLContext current = load();
-    String host = address.substring(0, address.lastIndexOf(':')).replaceAll("[\\[\\]]", "");
-    plain.connect(new InetSocketAddress(host, portOf(address)), CONNECT_MILLIS);
-    plain.setTcpNoDelay(true);
-    plain.setSoTimeout(CONNECT_MILLIS);
+  SSLSocket shakeHands(SSLContext loaded, Socket plain, String host)
+      throws IOException, CertificateException {
     SSLSocket socket =
-        (SSLSocket) current.getSocketFactory().createSocket(plain, host, portOf(address), true);
+        (SSLSocket) loaded.getSocketFactory().createSocket(plain, host, plain.getPort(), true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
