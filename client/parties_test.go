@@ -102,7 +102,7 @@ func TestIdentifiersAreReadFromOFACList(t *testing.T) {
 		"3 wallet=XBT:1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN2 reference=3",
 		"3 wallet=XBT:1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN3 reference=3",
 		"5 person=name/Tale LONG reference=5",
-		"5 5: Passport TX9! this item is incomplete because the remarks are cut off after 1000 characters; report it manually",
+		"5 5: Passport TX9! this item is incomplete because the remarks are cut off after 1000 characters; import sdn_comments.csv too, which has the rest",
 		"5 email=long@example.com reference=5",
 		`6 6,"SHORT"! the record has 2 columns; expected 12 for sdn.csv or 5 for alt.csv`,
 	}

@@ -378,6 +378,6 @@ func (run *importRun) configureSanctionsSync(rows *RowReader) {
 		run.subjects.registerClaim(claimOf(kind, &watchListItem))
 	}
 	run.isInOtherFile = func(l *apiv1.Listing) bool {
-		return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference)
+		return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference) || rows.LacksRemarks(l.Reference)
 	}
 }

@@ -55,7 +55,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 			r.Columns = append(r.Columns, o.withRole(c, titles[col]))
 			r.columnIndexes = append(r.columnIndexes, col)
 		} else {
-			helperColumns = append(helperColumns, auxiliaryColumn{Column: c, index: col})
+			helperColumns = append(helperColumns, auxiliaryColumn{Column: c, index: col, isMapped: true})
 		}
 	}
 	r.mappedCount = len(r.Columns)
@@ -67,6 +67,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
 	}
 	r.findIdentityColumns()
+	r.unreviewedColumns = r.findUnreviewedColumns(titles)
 	if r.isUnmappedJSON {
 		return nil
 	}
@@ -125,6 +126,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 		return problem.Errorf("line %d: header: %q is not a field; %s", r.headerLine, titles[0], selectColumnsRemedy)
 	}
 	r.addHelpers(helperColumns)
+	r.findRangeColumns(titles)
 	r.joinTimeColumns(titles, o)
 	r.findYesNoColumns(o)
 	if err := r.refuseOverlookedColumn(); err != nil {

@@ -17,7 +17,8 @@ type auxiliaryColumn struct {
 	index  int // index in the record
 	// targets holds the indexes of the columns that this column completes. It is empty if the
 	// column applies to the whole row.
-	targets []int
+	targets  []int
+	isMapped bool // the user has named the column
 }
 
 // The fields of helper columns. A merchant number is unique only within its acquirer, and an
@@ -26,14 +27,16 @@ type auxiliaryColumn struct {
 const (
 	helperAcquirer   = "acquirer"
 	helperBank       = "bank"
-	helperOperator   = "operator" // the operator of a wallet
-	helperStatus     = "state"    // a status such as "lifted"; see isListedStatus
-	helperDelisted   = "ended"    // a yes-or-no column, where yes means not blacklisted
-	helperYesNo      = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
-	helperVictimRole = "victims"  // marks the identifiers as belonging to victims
-	helperName       = "names"    // marks the cells of a column as names
-	helperDay        = "day"      // the date for a column that has only the time of day
-	helperClock      = "clock"    // the time of day for a column that has only the date
+	helperOperator   = "operator"  // the operator of a wallet
+	helperStatus     = "state"     // a status such as "lifted"; see isListedStatus
+	helperDelisted   = "ended"     // a yes-or-no column, where yes means not blacklisted
+	helperYesNo      = "answer"    // a yes-or-no column such as is_fraud, which fills the "result" field
+	helperVictimRole = "victims"   // marks the identifiers as belonging to victims
+	helperName       = "names"     // marks the cells of a column as names
+	helperDay        = "day"       // the date for a column that has only the time of day
+	helperClock      = "clock"     // the time of day for a column that has only the date
+	helperRangeEnd   = "range end" // the last address of a range
+	helperMask       = "mask"      // the mask or the prefix length of a range
 )
 
 var helperTitles = indexFieldsByTitle(map[string]string{
@@ -130,23 +133,19 @@ func (r *RowReader) columnsNeedingCode(helper *auxiliaryColumn, helperColumns []
 	return indexes
 }
 
-// addInstitutionCode prepends code to each identifier in the helper's target columns, unless the
+// addInstitutionCode prepends code to each identifier in the target columns, unless the
 // identifier already includes an institution code.
-func (r *RowReader) addInstitutionCode(cells []string, helper *auxiliaryColumn, code string) {
+func (r *RowReader) addInstitutionCode(cells []string, targets []int, code string) {
 	code = normaliseCell(code)
 	if code == "" || token.IsMissing(code) {
 		return
 	}
-	for _, i := range helper.targets {
+	for _, i := range targets {
 		number := normaliseCell(cells[i])
 		if number == "" || strings.Contains(number, "/") || token.IsMissingNumber(number) {
 			continue
 		}
-		field := r.Columns[i].Field
-		kind, err := risk.ParseKind(field[strings.LastIndexByte(field, '.')+1:])
-		if err != nil {
-			kind = r.kind
-		}
+		kind := r.kindOfColumn(i)
 		if kind == risk.KindAccount || kind == risk.KindWallet {
 			if _, err := token.Normalise(kind, number); err == nil { // already complete, such as an IBAN
 				continue
@@ -158,6 +157,36 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *auxiliaryColumn, 
 			cells[i] = code + "/" + number
 		}
 	}
+}
+
+// kindOfColumn returns the kind of a column's identifiers, or zero.
+func (r *RowReader) kindOfColumn(i int) risk.Kind {
+	if r.Columns[i].Field == "value" {
+		return r.kind
+	}
+	if kind, isKind := fieldKind(r.Columns[i].Field); isKind && isSubject(r.Columns[i].Field) {
+		return kind
+	}
+	return 0
+}
+
+// addOwnCode gives RowOptions.InstitutionCode to one party of a row: its merchant, or else its only account.
+// Another party's account may be at any bank.
+func (r *RowReader) addOwnCode(cells []string) {
+	var merchants, accounts []int
+	for i, cell := range cells {
+		switch helper := helperFieldByKind[r.kindOfColumn(i)]; {
+		case cell == "":
+		case helper == helperAcquirer:
+			merchants = append(merchants, i)
+		case helper == helperBank && !strings.Contains(cell, "/"):
+			accounts = append(accounts, i)
+		}
+	}
+	if len(merchants) == 0 && len(accounts) == 1 {
+		r.addInstitutionCode(cells, accounts, r.ownCode)
+	}
+	r.addInstitutionCode(cells, merchants, r.ownCode)
 }
 
 // addHelpers appends the applicable helper columns to r.helperColumns and the rest to r.Unused.
@@ -192,22 +221,29 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		case helper.Field == helperYesNo:
 			row.Cells[helper.targets[0]] = yesNoToResult(helper.Name, row.Cells[helper.targets[0]])
 		case helper.Field == helperName:
-			row.Cells[helper.targets[0]] = addNamePrefix(row.Cells[helper.targets[0]])
+			row.Cells[helper.targets[0]] = addNamePrefix(row.Cells[helper.targets[0]], r.kindOfColumn(helper.targets[0]))
 		case helper.Field == helperVictimRole:
 			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.CaseRoleVictim.String())
 		case helper.Field == helperDay || helper.Field == helperClock:
 			if !r.mergeTimeColumn(row, helper, cellAt(helper.index)) {
 				return true
 			}
+		case helper.Field == helperRangeEnd || helper.Field == helperMask:
+			prefix, err := joinRange(helper, row.Cells[helper.targets[0]], cellAt(helper.index))
+			if err != nil {
+				row.setError(err)
+				return true
+			}
+			row.Cells[helper.targets[0]] = prefix
 		case len(helper.targets) > 0:
-			r.addInstitutionCode(row.Cells, helper, cellAt(helper.index))
+			r.addInstitutionCode(row.Cells, helper.targets, cellAt(helper.index))
 		case r.hasEndDate(row.Cells): // an end date overrides the status column
 		case !r.isListedStatus(helper, cellAt(helper.index)):
 			return false
 		}
 	}
 	r.setRowCurrency(row)
-	return true
+	return !r.isOutcomes || !r.skipIfUndecidedDispute(row.Cells)
 }
 
 // hasEndDate reports whether a row has a delisting date.

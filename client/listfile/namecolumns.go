@@ -54,12 +54,16 @@ func (r *RowReader) findNameColumns(o *RowOptions) {
 	}
 }
 
-// maxNameDigits is the most digits that a name may have. The numbers of documents have more.
-const maxNameDigits = 4
+// The most digits that a name may have. The numbers of documents have more.
+const maxNameDigits, maxCompanyNameDigits = 4, 10
+
+// numberedCompany matches words beside a number, as in "4815162 Ontario Limited" or 第61398厂. It does not
+// match a number after the short name of its register, as in "HRB 123456".
+var numberedCompany = regexp.MustCompile(`^[\d-]+[ ,]+\pL[\pL.]|\p{Han}.*\p{Han}|(?:^| )\pL{2,}\.?,? .*\pL{2,}\.?$|\pL{5}`)
 
 // addNamePrefix returns a cell as name/…. A cell that may be a number, even a mistyped or masked
 // one, is returned unchanged, so that it is verified as a number.
-func addNamePrefix(cell string) string {
+func addNamePrefix(cell string, kind risk.Kind) string {
 	name := normaliseCell(cell)
 	digits, letters := 0, 0
 	for _, c := range name {
@@ -69,9 +73,13 @@ func addNamePrefix(cell string) string {
 			letters++
 		}
 	}
-	mayBeNumber := digits > maxNameDigits || digits >= letters || strings.ContainsAny(name, "*#")
+	isNumberedCompany := kind != risk.KindPerson && digits <= maxCompanyNameDigits &&
+		strings.ContainsFunc(name, isWordBreak) && numberedCompany.MatchString(name)
+	mayBeNumber := (digits > maxNameDigits || digits >= letters) && !isNumberedCompany || strings.ContainsAny(name, "*#")
 	if mayBeNumber || token.IsMissing(name) || prefixedValue.MatchString(name) {
 		return cell
 	}
 	return "name/" + name
 }
+
+func isWordBreak(c rune) bool { return c == ' ' || unicode.Is(unicode.Han, c) }

@@ -10,16 +10,19 @@ import (
 )
 
 // usTreasuryReader reads the US Treasury's list of specially designated nationals (SDN). The list
-// consists of sdn.csv, with the records, and alt.csv, with aliases. The two files may be
-// concatenated in either order. Neither has a header. An empty field is written as -0-.
+// consists of sdn.csv, with the records, alt.csv, with aliases, and sdn_comments.csv, with the rest of
+// long remarks. The files may be concatenated in any order. None has a header. An empty field is written as -0-.
 //
 // Names have dedicated fields. All other identifiers appear as free text in the remarks of sdn.csv.
 // See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
 type usTreasuryReader struct {
-	lines        *lineReader
-	kinds        map[string]risk.Kind // by record number; 0 for ships and aircraft, which have no Kind
-	earlyAliases []sdnAlias           // aliases that were read before their records
-	hasAliases   bool                 // a record of alt.csv was read
+	lines         *lineReader
+	kinds         map[string]risk.Kind // by record number; 0 for ships and aircraft, which have no Kind
+	earlyAliases  []sdnAlias           // aliases that were read before their records
+	hasAliases    bool                 // a record of alt.csv was read
+	longRecords   []record             // wait for the end, because their remarks may go on
+	restOfRemarks map[string]string    // by record number
+	lacksRest     map[string]bool      // the numbers of the records whose remarks stayed cut off
 }
 
 // sdnAlias is a record of alt.csv.
@@ -29,8 +32,10 @@ type sdnAlias struct {
 }
 
 const (
-	sdnColumns = 12
-	altColumns = 5
+	sdnColumns       = 12
+	altColumns       = 5
+	commentColumns   = 2
+	sdnRemarksColumn = 11
 	// sdnMaxRemarks is the length at which the Treasury truncates remarks.
 	sdnMaxRemarks = 1000
 	sdnEmptyField = "-0-"
@@ -44,13 +49,20 @@ const (
 
 func newUSTreasuryReader(in io.Reader) (*usTreasuryReader, error) {
 	lines, err := newLineReader(in, &RowOptions{}, nil)
-	return &usTreasuryReader{lines: lines, kinds: map[string]risk.Kind{}}, err
+	return &usTreasuryReader{lines: lines, kinds: map[string]risk.Kind{}, restOfRemarks: map[string]string{}, lacksRest: map[string]bool{}}, err
 }
 
 func (r *usTreasuryReader) next() (party, error) {
 	rec, err := r.record()
+	if isEOF(err) && len(r.longRecords) > 0 {
+		rec, r.longRecords = r.longRecords[0], r.longRecords[1:]
+		return r.recordParty(rec), nil
+	}
 	if isEOF(err) && len(r.earlyAliases) > 0 {
 		return r.nextEarlyAlias()
+	}
+	if isEOF(err) && len(r.kinds) == 0 && len(r.restOfRemarks) > 0 {
+		return party{}, problem.Errorf("file: the input has only remarks (sdn_comments.csv) and no main records (sdn.csv); import all files together")
 	}
 	p := party{line: rec.line}
 	switch {
@@ -66,39 +78,61 @@ func (r *usTreasuryReader) next() (party, error) {
 			return p, nil
 		}
 		return r.aliasParty(alias), nil
+	case len(rec.fields) == commentColumns:
+		r.restOfRemarks[rec.fields[0]] += rec.fields[1]
+	case len(rec.fields[sdnRemarksColumn]) >= sdnMaxRemarks:
+		r.longRecords = append(r.longRecords, rec)
 	default:
-		p.reference = rec.fields[0]
-		r.kinds[p.reference] = p.addIdentifiers(rec.fields[1], rec.fields[2], rec.fields[3], rec.fields[11])
+		return r.recordParty(rec), nil
 	}
 	return p, nil
 }
 
-// record returns the next record, with -0- replaced by "". Line numbers restart in the second file.
+func (r *usTreasuryReader) recordParty(rec record) party {
+	p := party{line: rec.line, reference: rec.fields[0]}
+	remarks := rec.fields[sdnRemarksColumn]
+	rest, hasRest := r.restOfRemarks[p.reference]
+	isCutOff := !hasRest && len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".")
+	if isCutOff {
+		r.lacksRest[p.reference] = true
+	}
+	r.kinds[p.reference] = p.addIdentifiers(rec.fields[1], rec.fields[2], rec.fields[3], strings.TrimSpace(remarks+rest), isCutOff)
+	return p
+}
+
+// record returns the next record, with -0- replaced by "". Line numbers restart in each file. Remarks keep
+// their spaces, at which they may have been cut.
 func (r *usTreasuryReader) record() (record, error) {
 	rec, err := nextRecord(r.lines)
 	for err == nil && rec.text == sdnEOF {
 		r.lines.number = 0
 		rec, err = nextRecord(r.lines)
 	}
-	if strings.HasPrefix(rec.text, sdnEOF) { // the second file begins here
+	if strings.HasPrefix(rec.text, sdnEOF) { // the next file begins here
 		r.lines.number, rec.line = 1, 1
 	}
 	if err != nil || rec.err != nil {
 		return rec, err
 	}
-	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns {
+	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns && !isRestOfRemarks(rec.fields) {
 		rec.err = problem.Errorf("the record has %d columns; expected %d for sdn.csv or %d for alt.csv",
 			len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
 	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
 	for i, field := range rec.fields {
-		rec.fields[i] = strings.TrimSpace(field)
-		if rec.fields[i] == sdnEmptyField {
+		isRemarks := i == len(rec.fields)-1
+		if trimmed := strings.TrimSpace(field); trimmed == sdnEmptyField {
 			rec.fields[i] = ""
+		} else if !isRemarks {
+			rec.fields[i] = trimmed
 		}
 	}
 	return rec, nil
+}
+
+func isRestOfRemarks(fields []string) bool {
+	return len(fields) == commentColumns && strings.Trim(fields[0], sdnEOF+" 0123456789") == ""
 }
 
 // nextEarlyAlias returns an alias that was read before its record. It is called after all records
@@ -138,7 +172,7 @@ func (r *usTreasuryReader) lacksAliases(number string) bool {
 
 // addIdentifiers adds the identifiers of a record. It returns KindPerson or KindCompany, or 0 for a
 // ship or aircraft.
-func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.Kind {
+func (p *party) addIdentifiers(name, partyType, programme, remarks string, isCutOff bool) risk.Kind {
 	kind := risk.KindCompany
 	items := strings.Split(remarks, "; ")
 	likelyIssuers := sdnRegistrationCountries(items)
@@ -153,10 +187,10 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 		p.ids = append(p.ids, identifier{text: name, skipReason: skipReasonShip})
 		return 0
 	}
-	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
+	if n := len(items) - 1; isCutOff {
 		p.ids = append(p.ids, identifier{
 			text: items[n],
-			err:  problem.Errorf("this item is incomplete because the remarks are cut off after %d characters; report it manually", sdnMaxRemarks),
+			err:  problem.Errorf("this item is incomplete because the remarks are cut off after %d characters; import sdn_comments.csv too, which has the rest", sdnMaxRemarks),
 		})
 		items = items[:n]
 	}

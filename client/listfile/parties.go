@@ -83,10 +83,8 @@ func (r *RowReader) nextSanctionsRow() (Row, error) {
 		for i := range p.ids {
 			if reason := p.ids[i].skipReason; reason == "" {
 				r.queuedRows = append(r.queuedRows, p.row(&p.ids[i]))
-			} else if r.skipCounts == nil {
-				r.skipCounts = map[string]int{reason: 1}
 			} else {
-				r.skipCounts[reason]++
+				r.countSkipped(reason)
 			}
 		}
 	}
@@ -99,13 +97,22 @@ func (r *RowReader) nextSanctionsRow() (Row, error) {
 // Rejected rows are not included.
 func (r *RowReader) SkippedByReason() map[string]int { return r.skipCounts }
 
-// MissingFile returns "alt.csv" if the US Treasury list was read without that file of aliases.
-// Otherwise it returns "".
+// MissingFile returns "alt.csv" if the US Treasury list was read without that file of aliases, and
+// else "sdn_comments.csv" if some remarks stayed cut off. Otherwise it returns "".
 func (r *RowReader) MissingFile() string {
-	if treasury, ok := r.sanctionsList.(*usTreasuryReader); ok && !treasury.hasAliases {
+	switch treasury, ok := r.sanctionsList.(*usTreasuryReader); {
+	case ok && !treasury.hasAliases:
 		return "alt.csv"
+	case ok && len(treasury.lacksRest) > 0:
+		return "sdn_comments.csv"
 	}
 	return ""
+}
+
+// LacksRemarks reports whether the remarks of the record with the given reference stayed cut off.
+func (r *RowReader) LacksRemarks(reference string) bool {
+	treasury, ok := r.sanctionsList.(*usTreasuryReader)
+	return ok && treasury.lacksRest[reference]
 }
 
 // IsPublishedList reports whether the file is a published sanctions list.

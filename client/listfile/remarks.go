@@ -113,7 +113,7 @@ func (r *RowReader) skipIfRemarkOrTotal(cells []string) bool {
 	if !isRemarkRow(filledCells, r.layout.isIdentifierTitle) && (len(filledCells) == 0 || !isSumRow(filledCells)) {
 		return false
 	}
-	r.countSkippedRemark()
+	r.countSkipped(skipReasonRemark)
 	return true
 }
 
@@ -188,6 +188,13 @@ const (
 func (r *RowReader) nextRow() (record, error) {
 	for {
 		rec, err := nextRecord(r.lines)
+		if err == nil && r.isCommentRow(&rec) {
+			if err := r.refuseCommentRow(&rec); err != nil {
+				return rec, err
+			}
+			r.countSkipped(skipReasonRemark)
+			continue
+		}
 		if err != nil || rec.err != nil {
 			return rec, err
 		}
@@ -212,21 +219,43 @@ func (r *RowReader) nextRow() (record, error) {
 		switch kind {
 		case titleRow:
 		case remarkRow:
-			r.countSkippedRemark()
+			r.countSkipped(skipReasonRemark)
 		case otherTableRow:
 			rec.err = problem.Errorf("a second table with different columns begins on line %d; save that table as a separate file", r.layout.otherTableLine)
 			return rec, nil
 		default:
-			return rec, nil
+			return rec, r.refuseAllowedRecord(&rec)
 		}
 	}
 }
 
-func (r *RowReader) countSkippedRemark() {
+// refuseCommentRow returns an error if a comment changes the meaning of the rows.
+func (r *RowReader) refuseCommentRow(rec *record) error {
+	if _, err := r.checkAmountUnitRemark(rec); err != nil {
+		return err
+	}
+	return r.refuseWhiteListLine(rec.line, rec.text)
+}
+
+// isCommentRow reports whether a record is a comment such as "# END". A row may begin with #1001, so in a
+// file of payments, a record with all its fields is never a comment.
+func (r *RowReader) isCommentRow(rec *record) bool {
+	rest, hasSign := strings.CutPrefix(rec.text, "#")
+	if !hasSign || r.lines.rows != nil {
+		return false
+	}
+	isSetApart := rest == "" || strings.ContainsAny(rest[:1], " #-=")
+	if r.isBlacklist {
+		return isSetApart || len(rec.fields) == 1 && r.width > 1
+	}
+	return isSetApart && len(rec.fields) != r.width
+}
+
+func (r *RowReader) countSkipped(reason string) {
 	if r.skipCounts == nil {
 		r.skipCounts = map[string]int{}
 	}
-	r.skipCounts[skipReasonRemark]++
+	r.skipCounts[reason]++
 }
 
 func (f *tableLayout) classify(rec *record) rowKind {

@@ -99,32 +99,35 @@ type RowReader struct {
 	// OtherSheets holds the names of non-empty sheets that are not read. See RowOptions.Sheet.
 	OtherSheets []string
 
-	format           Format
-	lines            *lineReader
-	columnIndexes    []int               // CSV: index of each column in a record
-	width            int                 // CSV: number of fields in the header
-	mappedCount      int                 // Columns[:mappedCount] were mapped by the user
-	identityColumns  []int               // indexes in Columns of those with Chinese identity numbers
-	helperColumns    []auxiliaryColumn   // read but not returned, e.g. bank code or row status
-	keyIndexes       map[string]int      // NDJSON: index of each key among the titles
-	options          *RowOptions         // NDJSON only
-	lateKeyFields    map[string]string   // NDJSON: cache for lateKeyField
-	extraKeys        map[string]extraKey // NDJSON: cache for classifyExtraKey
-	isBlacklist      bool                // the rows are being imported as a blacklist
-	headerLine       int                 // CSV: line of the header
-	isFormatDetected bool                // the format was detected, not specified
-	peekedRows       []rowOrError        // rows that Peek has read
-	dateOrder        string              // dayFirst or monthFirst; empty if not known
-	cells            cellReader
-	unit             amountUnit // see units.go
-	hasMajorUnits    bool       // amounts are in yuan, dollars etc., not in cents
-	isPayments       bool       // the rows are payments
-	currency         tableCurrency
-	tableZone        tableZone
-	unreadCurrencies []currencyColumn
-	unknownStatuses  *tally.Values // shared by all sheets
-	ignoredLateKeys  []string      // NDJSON: ignored keys that the first lines lack
-	amounts          struct {      // statistics for RowsWithoutAmount
+	format            Format
+	lines             *lineReader
+	columnIndexes     []int               // CSV: index of each column in a record
+	width             int                 // CSV: number of fields in the header
+	mappedCount       int                 // Columns[:mappedCount] were mapped by the user
+	identityColumns   []int               // indexes in Columns of those with Chinese identity numbers
+	helperColumns     []auxiliaryColumn   // read but not returned, e.g. bank code or row status
+	unreviewedColumns []int               // see findUnreviewedColumns
+	ownCode           string              // see RowOptions.InstitutionCode
+	keyIndexes        map[string]int      // NDJSON: index of each key among the titles
+	options           *RowOptions         // NDJSON only
+	lateKeyFields     map[string]string   // NDJSON: cache for lateKeyField
+	extraKeys         map[string]extraKey // NDJSON: cache for classifyExtraKey
+	isBlacklist       bool                // the rows are being imported as a blacklist
+	headerLine        int                 // CSV: line of the header
+	isFormatDetected  bool                // the format was detected, not specified
+	peekedRows        []rowOrError        // rows that Peek has read
+	dateOrder         string              // dayFirst or monthFirst; empty if not known
+	cells             cellReader
+	unit              amountUnit // see units.go
+	hasMajorUnits     bool       // amounts are in yuan, dollars etc., not in cents
+	isPayments        bool       // the rows are payments
+	isOutcomes        bool       // the rows are outcomes of payments
+	currency          tableCurrency
+	tableZone         tableZone
+	unreadCurrencies  []currencyColumn
+	unknownStatuses   *tally.Values // shared by all sheets
+	ignoredLateKeys   []string      // NDJSON: ignored keys that the first lines lack
+	amounts           struct {      // statistics for RowsWithoutAmount
 		hasAny  bool
 		missing int
 	}
@@ -180,6 +183,9 @@ type RowOptions struct {
 	// Sheet is the name of the sheet to read from a workbook, or [AllSheets]. If it is empty, the
 	// first sheet with a table is read.
 	Sheet string
+	// InstitutionCode completes the numbers that lack one: those of a row's merchant, terminal and store,
+	// or else that of its only account.
+	InstitutionCode string
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
 	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then
@@ -203,6 +209,8 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		kind:        o.Kind,
 		onlyKind:    o.Only,
 		isPayments:  isPayments,
+		isOutcomes:  slices.Contains(o.Fields, "decision_id"),
+		ownCode:     o.InstitutionCode,
 		isBlacklist: slices.Contains(o.Fields, "delisted"),
 	}
 	r.cells.zone = o.Zone
@@ -374,6 +382,14 @@ func (r *RowReader) Next() (Row, error) {
 }
 
 func (r *RowReader) next() (Row, error) {
+	row, err := r.nextOfFormat()
+	if r.ownCode != "" && r.sanctionsList == nil {
+		r.addOwnCode(row.Cells)
+	}
+	return row, err
+}
+
+func (r *RowReader) nextOfFormat() (Row, error) {
 	switch {
 	case r.sanctionsList != nil:
 		return r.nextSanctionsRow()

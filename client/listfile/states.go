@@ -44,7 +44,7 @@ func isStatusWord(text string) bool {
 // counts skipped rows and records unrecognised values.
 func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) bool {
 	word := NormaliseTitle(normaliseCell(cell))
-	isDelisted := unlistedStatuses[word]
+	isDelisted := unlistedStatuses[word] || allowingWords[word]
 	if statusColumn.Field == helperDelisted && (yesWords[word] || noWords[word]) {
 		isDelisted = yesWords[word]
 	} else if statusColumn.Field == helperDelisted && r.isPastDate(cell) {
@@ -52,12 +52,9 @@ func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) b
 	}
 	switch {
 	case isDelisted:
-		if r.skipCounts == nil {
-			r.skipCounts = map[string]int{}
-		}
-		r.skipCounts[fmt.Sprintf("%s: %s", statusColumn.Name, word)]++
+		r.countSkipped(fmt.Sprintf("%s: %s", statusColumn.Name, word))
 		return false
-	case word != "" && !listedStatuses[word] && !noWords[word]:
+	case word != "" && !listedStatuses[word] && !blockingWords[word] && !noWords[word]:
 		r.recordUnknownStatus(statusColumn.Name, strings.ToLower(normaliseCell(cell)))
 	}
 	return true

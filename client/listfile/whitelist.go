@@ -70,9 +70,12 @@ func mayBeWhiteList(line string) bool {
 	return slices.ContainsFunc(whiteListParts, isInText) || !isASCII && slices.ContainsFunc(chineseWhiteListParts, isInText)
 }
 
-// refuseWhiteListLine returns an error if a line of a plain list or JSON file marks the lines below
-// it as a white list.
+// refuseWhiteListLine returns an error if a line of a plain list or JSON file marks itself or the
+// lines below it as a white list.
 func (r *RowReader) refuseWhiteListLine(lineNumber int, text string) error {
+	if err := r.refuseAllowedObject(lineNumber, text); err != nil {
+		return err
+	}
 	if !r.isBlacklist || !mayBeWhiteList(text) {
 		return nil
 	}

@@ -88,8 +88,8 @@ func (w *Warnings) addRowsLeftOut(rows *client.RowReader) {
 	}
 	if name := rows.MissingFile(); name != "" {
 		w.addWithRemedy(WarnMissingFile, i18n.Textf("%s is missing", name), problem.Remedy(
-			"it contains most of the aliases, so pass it as the second file",
-			"it contains most of the aliases, so import both files with risknet list import"))
+			"it contains further identifiers, so pass sdn.csv, alt.csv and sdn_comments.csv together",
+			"it contains further identifiers, so import sdn.csv, alt.csv and sdn_comments.csv with risknet list import"))
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 type TableFlags struct {
 	Columns             []string
 	Format, sheet, zone string
+	institutionCode     string
 	// AcceptsLists is true if the command also accepts a plain list with one identifier per line.
 	AcceptsLists bool
 	// DefaultFormat applies if the format cannot be detected from the content. Empty means CSV.
@@ -45,6 +46,12 @@ func AddTableFlags(cmd *cobra.Command, formats string) *TableFlags {
 		"`name` of the spreadsheet's sheet to read, or \"all\" for every sheet (default: the first sheet with a table)")
 	cmd.Flags().StringVar(&f.zone, "zone", "", "time `zone` to assume if a time in the file has no zone, such as Asia/Shanghai or +08:00 (default: this machine's zone)")
 	return f
+}
+
+// AddCodeFlag adds --institution-code.
+func (f *TableFlags) AddCodeFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.institutionCode, "institution-code", "",
+		"`code` of the acquirer or bank, such as 0102, for the file's merchants or accounts whose number has none")
 }
 
 // RefuseUnusedZone rejects --zone if no file is given. The flag applies only to times in a file,
@@ -101,7 +108,7 @@ func (f *TableFlags) Options() (options client.RowOptions, err error) {
 	if !f.AcceptsLists && options.Format != client.FormatCSV && options.Format != client.FormatNDJSON {
 		return options, Usagef("format: %s has no columns, but this command needs several; use csv or ndjson", options.Format)
 	}
-	options.Sheet = f.sheet
+	options.Sheet, options.InstitutionCode = f.sheet, f.institutionCode
 	if f.zone != "" {
 		if options.Zone, err = client.ParseZone(f.zone); err != nil {
 			return options, Usagef("zone: %v", err)

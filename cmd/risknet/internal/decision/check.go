@@ -47,6 +47,7 @@ nothing, use "risknet replay FILE".`,
 	flags.StringArrayVar(&o.Facts, "fact", nil, "a fact for your own rules, as `name=value`, such as model_score=870; in a file, use the column facts.NAME; may be repeated")
 	flags.StringVar(&o.File, "file", "", "check every payment in this CSV or NDJSON `file`; use - for standard input")
 	o.Table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
+	o.Table.AddCodeFlag(cmd)
 	kind := cli.KindFlag(cmd, "read each line of the file as one identifier of this kind")
 	for _, f := range shared.CheckFlags {
 		flags.String(f.Name, "", f.Usage)

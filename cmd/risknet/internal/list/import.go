@@ -47,8 +47,8 @@ Dates without a time zone are read in this machine's zone. A listing that expire
 stays in force until the end of that day.
 
 The sanctions lists of the UN Security Council (--format un-xml) and of the US Treasury
-(--format ofac-sdn, with the files sdn.csv and alt.csv) contain several kinds of identifiers.
-Use --kind to import only one kind.
+(--format ofac-sdn, with the files sdn.csv, alt.csv and sdn_comments.csv) contain several kinds
+of identifiers. Use --kind to import only one kind.
 
 If the date in a line's "delisted" column has passed, the line is not reported. If you imported
 it earlier from the same source (see --source), its listing ends. With --sync, a listing also
@@ -65,13 +65,14 @@ Your nodes then deny them until the listing expires or is lifted.`,
 			"  risknet list import --kind phone --only-here deny --sync our-own-blacklist.txt\n" +
 			"  risknet list import --kind merchant --only-here list:vip --sync vip.txt\n" +
 			"  risknet list import --format un-xml --expires 90d --sync consolidated.xml\n" +
-			"  risknet list import --format ofac-sdn --expires 90d --sync sdn.csv alt.csv",
+			"  risknet list import --format ofac-sdn --expires 90d --sync sdn.csv alt.csv sdn_comments.csv",
 		Args: validateImportArgs,
 	}
 	kind := cli.KindFlag(cmd, "kind of the identifiers in the file")
 	flags := cmd.Flags()
 	o.table = cli.AddTableFlags(cmd, cli.ImportFormatsHelp)
 	o.table.DefaultFormat = client.FormatValues
+	o.table.AddCodeFlag(cmd)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.BoolVar(&o.request.DryRun, "dry-run", false, "validate every line, but report nothing")
 	flags.BoolVar(&o.request.Anyway, "yes", false,
@@ -286,7 +287,7 @@ func (o *importOptions) readOnlyHere(cmd *cobra.Command) error {
 	return nil
 }
 
-// validateImportArgs accepts one file, or the two files that make up the US Treasury's sanctions
+// validateImportArgs accepts one file, or the three files that make up the US Treasury's sanctions
 // list (OFAC). It also rejects an --expires value that lacks a unit.
 func validateImportArgs(cmd *cobra.Command, args []string) error {
 	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && cli.LacksUnit(expiry) { // longer numbers are parsed as times
@@ -294,10 +295,10 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {
-		return cli.Usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)",
+		return cli.Usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses several: sdn.csv, alt.csv and sdn_comments.csv)",
 			i18n.Count(len(args), "file"))
 	}
-	if len(args) == 2 {
+	if len(args) == 2 || len(args) == 3 {
 		return nil
 	}
 	return cobra.ExactArgs(1)(cmd, args)

@@ -20,15 +20,15 @@ import (
 	"github.com/risknet/risknet/internal/usecase"
 )
 
-// openInputs opens one or two import files as a single reader. It separates two files with a DOS
+// openInputs opens some import files as a single reader. It separates the files with a DOS
 // end-of-file character, at which the row reader restarts line numbering. It also returns the total
-// size and the earlier of the modification times.
+// size and the earliest of the modification times.
 func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.Time, error) {
 	first, size, modTime, err := cli.OpenInput(cmd, paths[0])
 	if err != nil || len(paths) == 1 {
 		return first, size, modTime, err
 	}
-	second, secondSize, secondModTime, err := cli.OpenInput(cmd, paths[1])
+	second, secondSize, secondModTime, err := openInputs(cmd, paths[1:])
 	if err != nil {
 		_ = first.Close()
 		return nil, 0, time.Time{}, err

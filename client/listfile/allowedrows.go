@@ -1,0 +1,86 @@
+package listfile
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// A list of referrals has rows to block and rows to trust in one table. In an export of frauds, "allow"
+// is only the old system's decision. The reader cannot tell these apart, so the user must.
+
+var (
+	allowingWords = wordSet("trust trusted allow allowed permit 放行 信任 可信 允许 whitelist whitelisted allowlist 白名单")
+	blockingWords = wordSet("block deny 拦截")
+)
+
+// findUnreviewedColumns returns the columns of a blacklist whose meaning neither a field nor the user gives.
+func (r *RowReader) findUnreviewedColumns(titles []string) (columns []int) {
+	for col, title := range titles {
+		isMapped := slices.ContainsFunc(r.helperColumns, func(h auxiliaryColumn) bool { return h.index == col && h.isMapped })
+		if r.isBlacklist && strings.TrimSpace(title) != "" && !isMapped && !slices.Contains(r.columnIndexes, col) {
+			columns = append(columns, col)
+		}
+	}
+	return columns
+}
+
+func (r *RowReader) refuseAllowedRecord(rec *record) error {
+	for _, col := range r.unreviewedColumns {
+		if col < len(rec.fields) && r.allowsRow(col, rec.fields[col]) {
+			return allowedRowError(rec.line, r.layout.titles[col], rec.fields[col])
+		}
+	}
+	return nil
+}
+
+// noKeyColumn stands for a key of a JSON object that has no column.
+const noKeyColumn = -1
+
+func (r *RowReader) refuseAllowedObject(line int, text string) error {
+	if !r.isBlacklist || r.format != FormatNDJSON || !mayHaveAllowingWord(text) {
+		return nil
+	}
+	object, _ := r.decodeObject(strings.TrimSuffix(text, ",")) // readObject rejects an invalid line
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		col, hasColumn := r.keyIndexes[key]
+		if !hasColumn {
+			col = noKeyColumn
+		}
+		isUnreviewed := slices.Contains(r.unreviewedColumns, col) || !hasColumn && !r.options.isLeftOut(key)
+		if cell, _ := scalarText(object[key]); isUnreviewed && r.allowsRow(col, cell) {
+			return allowedRowError(line, key, cell)
+		}
+	}
+	return nil
+}
+
+func mayHaveAllowingWord(text string) bool {
+	text = strings.ToLower(text)
+	for word := range allowingWords {
+		if strings.Contains(text, word) {
+			return true
+		}
+	}
+	return strings.Contains(text, `\u`)
+}
+
+// allowsRow reports whether a cell says that its row is good, and no status column skips the row for it.
+func (r *RowReader) allowsRow(col int, cell string) bool {
+	const longestWord = 20
+	if len(cell) > longestWord {
+		return false
+	}
+	word := strings.ToLower(strings.TrimSpace(cell))
+	isColumn := func(h auxiliaryColumn) bool { return h.index == col }
+	return allowingWords[word] && (!unlistedStatuses[word] || !slices.ContainsFunc(r.helperColumns, isColumn))
+}
+
+func allowedRowError(line int, title, cell string) error {
+	return problem.Errorf("file: line %d says %q in the column %q, so it may not belong on a blacklist; %s",
+		line, strings.TrimSpace(cell), title, problem.Remedy(
+			"add --column '%[1]s=state' to skip such rows, or --column '%[1]s=-' to list them too",
+			"enter %[1]s=state under “Columns” to skip such rows, or %[1]s=- to list them too", title))
+}
