@@ -11,6 +11,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/links"
@@ -61,6 +62,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 		retention,                           // an institution's exceptions
 		links.OnboardedRetention, retention, // merchants' registration numbers; record of a withdrawn case
 		inbox.Retention, inbox.DoneRetention, // inbox
+		team.TaskRetention,                                   // notes on tasks
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}
 	complaintPeriods := []time.Duration{risk.ClearedTokenRetentionDays * oneDay, retention, risk.SealedTextDays * oneDay, retention}

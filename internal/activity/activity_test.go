@@ -112,3 +112,23 @@ func TestOtherPayeesLeaveOutWhatEverybodyShares(t *testing.T) {
 		t.Errorf("got %q, without %d payees and %d links", got, summary.LargePayees, summary.SharedLinks)
 	}
 }
+
+func TestOtherPayeesCountPayersAndSurviveANewKey(t *testing.T) {
+	var r records
+	card, phone, shared := subject("payer", "card", "card"), subject("payer", "device", "phone"), subject("payer", "device", "shared")
+	r.add("", merchant("shop"), card, phone)
+	r.add("", merchant("shop"), subject("payer", "card", "stolen"), shared)
+	r.add("", merchant("bakery"), card, phone)
+	underBothKeys := merchant("ring")
+	underBothKeys.Tokens = append(underBothKeys.Tokens, &apiv1.AskedToken{Epoch: 2, Token: []byte("renewed")})
+	for i, payee := range []*apiv1.Subject{merchant("ring"), underBothKeys, merchant("renewed")} {
+		r.add("", payee, subject("payer", "card", fmt.Sprint("stolen", i)), shared)
+	}
+	summary := Sum(merchant("shop"), r.about(merchant("shop")), MaxAnswers)
+	if err := summary.AddOtherPayees(t.Context(), merchant("shop"), &r); err != nil {
+		t.Fatal(err)
+	}
+	if got := summary.OtherPayees.First; len(got) != 2 || got[0].Links != 3 || got[1].Links != 1 {
+		t.Errorf("got %v, want the ring with three payers, then the bakery with one", got)
+	}
+}

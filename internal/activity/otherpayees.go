@@ -62,35 +62,41 @@ func (s *Summary) links() []*apiv1.Party {
 	return links[:min(len(links), maxLinks)]
 }
 
-// otherPayeesOf counts a payment once, even if both its payer and its device are links.
+// otherPayeesOf counts the payments of the links, and their payers. A card on its own device is one payer, and
+// four cards on one device are four.
 func (s *Summary) otherPayeesOf(subject *apiv1.Subject, found []*apiv1.FoundAnswers) (payees []*apiv1.Party, payments int) {
-	var others partySet
-	isCounted := map[string]bool{}
+	var others, payers partySet
+	isLinked := map[[2]*apiv1.Party]bool{}
+	linked := s.paymentsOfLinks(found)
+	for _, p := range linked {
+		payee := PayeeOf(p)
+		if payee == nil || AreSame(payee, subject) || s.payees.find(payee) != nil {
+			continue
+		}
+		party := others.findOrAdd(payee)
+		count(party, p)
+		pair := [2]*apiv1.Party{party, payers.findOrAdd(cmp.Or(PayerOf(p), DeviceOf(p), &apiv1.Subject{}))}
+		if !isLinked[pair] {
+			isLinked[pair] = true
+			party.Links++
+		}
+	}
+	return others.all, len(linked)
+}
+
+// paymentsOfLinks returns each payment once, even if both its payer and its device are links. The newest come
+// first, so that those with the tokens of two keys join the later ones to the earlier.
+func (s *Summary) paymentsOfLinks(found []*apiv1.FoundAnswers) (payments []*apiv1.Decision) {
 	for _, ofLink := range found {
 		answers := newestFirst(ofLink.Answers)
 		ofLink := Payments(answers[:min(len(answers), maxLinkAnswers)])
 		if countPayees(ofLink) > maxLinkPayees {
 			s.SharedLinks++
-			continue
-		}
-		isLinked := map[*apiv1.Party]bool{}
-		for _, p := range ofLink {
-			payee, isNew := PayeeOf(p), !isCounted[p.Id]
-			isCounted[p.Id] = true
-			if payee == nil || AreSame(payee, subject) || s.payees.find(payee) != nil {
-				continue
-			}
-			party := others.findOrAdd(payee)
-			if isNew {
-				count(party, p)
-			}
-			if !isLinked[party] {
-				isLinked[party] = true
-				party.Links++
-			}
+		} else {
+			payments = append(payments, ofLink...)
 		}
 	}
-	return others.all, len(isCounted)
+	return slices.CompactFunc(newestFirst(payments), func(a, b *apiv1.Decision) bool { return a.Id == b.Id })
 }
 
 func countPayees(payments []*apiv1.Decision) int {

@@ -133,15 +133,15 @@ type blindSpot struct {
 // end returns the time after the spot's last answer in a log, or zero. It assumes that the spot reaches one of the
 // log's ends.
 func (b blindSpot) end(ctx context.Context, log *recordlog.Log, now int64) int64 {
-	if b.hasLastAnswerBefore(ctx, log, now) {
-		return now
+	if at := b.lastAnswerBefore(ctx, log, now); at != 0 {
+		return at + 1
 	}
 	blind, seen := log.Stats().Oldest+1, now
-	if !b.hasLastAnswerBefore(ctx, log, blind) {
+	if b.lastAnswerBefore(ctx, log, blind) == 0 {
 		return 0
 	}
 	for seen-blind > 1 {
-		if middle := blind + (seen-blind)/2; b.hasLastAnswerBefore(ctx, log, middle) {
+		if middle := blind + (seen-blind)/2; b.lastAnswerBefore(ctx, log, middle) != 0 {
 			blind = middle
 		} else {
 			seen = middle
@@ -153,11 +153,12 @@ func (b blindSpot) end(ctx context.Context, log *recordlog.Log, now int64) int64
 // maxProbedRecords bounds the search for an own answer among those of guests.
 const maxProbedRecords = 1000
 
-func (b blindSpot) hasLastAnswerBefore(ctx context.Context, log *recordlog.Log, before int64) (isBlind bool) {
-	count := 0
+// lastAnswerBefore returns the time of the last answer before a time if it is in the spot, and else zero.
+func (b blindSpot) lastAnswerBefore(ctx context.Context, log *recordlog.Log, before int64) (last int64) {
+	count, isBlind := 0, false
 	// The search in the index has already met any error.
-	_ = log.Scan(ctx, 0, before, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
-		count++
+	_ = log.Scan(ctx, 0, before, 0, func(_ recordlog.Position, at int64, record []byte) bool {
+		count, last = count+1, at
 		switch {
 		case !isDecision(record):
 		case checklog.IsFor(checklog.Journal, record):
@@ -169,5 +170,8 @@ func (b blindSpot) hasLastAnswerBefore(ctx context.Context, log *recordlog.Log, 
 		}
 		return !isBlind && count < maxProbedRecords
 	})
-	return isBlind
+	if !isBlind {
+		return 0
+	}
+	return last
 }

@@ -68,16 +68,16 @@ func (h *Handlers) showTask(pc *web.Page, formErr error) error {
 		return err
 	}
 	subjects := h.subjectsOf(pc, all)
-	task := h.Desk.Tasks.Get(entry.Id)
+	task, officers := h.Desk.Tasks.Get(entry.Id), h.Desk.Officers()
 	page := &taskView{
 		inboxEntry: h.newEntry(pc, entry, subjects), NoteText: pc.PostForm.Get("note"), Error: pc.ExplainError(formErr),
 		To: web.Field{Name: "to", Label: "Give it to", Value: pc.PostForm.Get("to")},
 	}
 	if tasks.Owner(h.Session, entry).ID != "" {
-		page.Giver = task.Giver.Name
+		page.Giver = uniqueName(task.Giver, officers)
 	}
 	for _, note := range slices.Backward(task.Notes) {
-		page.Notes = append(page.Notes, web.TimelineEvent{AtMS: note.At.UnixMilli(), Text: note.Author.Name, Note: note.Text})
+		page.Notes = append(page.Notes, web.TimelineEvent{AtMS: note.At.UnixMilli(), Text: uniqueName(note.Author, officers), Note: note.Text})
 	}
 	page.Others = h.openTasks(pc, all, func(e *apiv1.InboxEntry) bool { return e != entry && subjects.areSame(e, entry) })
 	if entry.State != "done" {
@@ -87,17 +87,20 @@ func (h *Handlers) showTask(pc *web.Page, formErr error) error {
 	return pc.Render(web.StatusOf(formErr), "task.html", "Task", "", page)
 }
 
-// colleagueOptions tells namesakes apart by their ids.
+// uniqueName tells namesakes apart by their ids.
+func uniqueName(person team.Person, officers []team.Person) string {
+	if slices.ContainsFunc(officers, func(other team.Person) bool { return other.Name == person.Name && other.ID != person.ID }) {
+		return person.Name + " · " + person.ID
+	}
+	return person.Name
+}
+
 func (h *Handlers) colleagueOptions(pc *web.Page) []web.Option {
 	officers := h.Desk.Officers()
 	options := []web.Option{{Text: pc.Translate("nobody else")}}
 	for _, officer := range officers {
-		option := web.Option{Value: officer.ID, Text: officer.Name}
-		if slices.ContainsFunc(officers, func(other team.Person) bool { return other.Name == officer.Name && other.ID != officer.ID }) {
-			option.Text += " · " + officer.ID
-		}
 		if officer.ID != h.Desk.Person().ID {
-			options = append(options, option)
+			options = append(options, web.Option{Value: officer.ID, Text: uniqueName(officer, officers)})
 		}
 	}
 	return options

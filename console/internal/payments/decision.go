@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/activity"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -451,7 +452,14 @@ func (h *Handlers) DecisionFromURL(pc *web.Page) (*apiv1.Decision, error) {
 	if _, err := hex.DecodeString(id); err != nil {
 		return nil, web.ErrPageNotFound
 	}
-	return h.Node.Decision(pc.Context(), id)
+	decision, err := h.Node.Decision(pc.Context(), id)
+	if err != nil {
+		return nil, err
+	}
+	if payee := activity.PayeeOf(decision); payee != nil {
+		pc.NoteSubject(payee)
+	}
+	return decision, nil
 }
 
 // factsText formats facts with the names used in rules. It omits zero and false values, which rules

@@ -264,7 +264,7 @@ func newOtherPayees(pc *web.Page, a *apiv1.SubjectActivity) *otherPayees {
 	case a.OtherPayees == nil:
 		return &otherPayees{Method: pc.Translate("This part needs the journal, and the present release, at all your nodes.")}
 	}
-	view := &otherPayees{WereSought: true, Method: pc.Translate("“In common” counts the payers and devices that paid both. At most 50 were followed, those with frauds first.")}
+	view := &otherPayees{WereSought: true, Method: pc.Translate("“In common” counts the payers who paid both, or used the same device. At most 50 payers and devices were followed, those with frauds first.")}
 	for _, party := range a.OtherPayees.First {
 		view.Rows = append(view.Rows, otherPayee{party, pc.LinkSubject(party.Subject.GetKind(), party.Subject.GetTokens()...)})
 	}

@@ -33,6 +33,9 @@ func (h Handlers) Area() web.Area {
 // allChanges is the filter for all acts that change something.
 const allChanges = "changes"
 
+// These two acts have one title, and so one filter.
+const actLift, actLiftByProgram = "listing.lift", "lift"
+
 type trailView struct {
 	web.Table[row]
 	Fields  []web.Field
@@ -97,14 +100,19 @@ func (h Handlers) parseQuery(input url.Values) (q trail.Query, err error) {
 	if subject != nil {
 		q.Tokens = trail.TokensOf(web.EncodeSubject(subject))
 	}
-	if q.Acts = []string{input.Get("act")}; input.Get("act") == allChanges {
+	switch act := input.Get("act"); act {
+	case allChanges:
 		q.Acts = h.changeActs()
+	case actLift:
+		q.Acts = []string{actLift, actLiftByProgram}
+	default:
+		q.Acts = []string{act}
 	}
 	return q, err
 }
 
 func (h Handlers) changeActs() []string {
-	acts := map[string]bool{"lift": true} // of a program
+	acts := map[string]bool{actLiftByProgram: true}
 	for _, access := range h.Desk.Access {
 		if access.Title != "" {
 			acts[access.Act] = true
@@ -124,7 +132,9 @@ func (h Handlers) fields(pc *web.Page) []web.Field {
 	}
 	acts := []web.Option{{Text: pc.Translate("everything")}, {Value: allChanges, Text: pc.Translate("all changes")}}
 	for _, act := range append([]string{web.ActRead, web.ActSearch, web.ActExport, trail.ActSignIn}, h.changeActs()...) {
-		acts = append(acts, web.Option{Value: act, Text: h.Desk.ActTitle(pc.Locale, act)})
+		if act != actLiftByProgram {
+			acts = append(acts, web.Option{Value: act, Text: h.Desk.ActTitle(pc.Locale, act)})
+		}
 	}
 	var kinds []web.Option
 	for _, kind := range web.AllSubjectOptions.Kinds {

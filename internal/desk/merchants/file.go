@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -135,10 +136,27 @@ func (r *Result) noteLeftOut(line int) {
 	r.LeftOut++
 }
 
+// rounded matches a number that a spreadsheet has saved as 8.98E+14.
+var rounded = regexp.MustCompile(`/\d(\.\d+)?[eE]\+\d+$`)
+
+// withCode adds the acquirer's code, or gives it back the zeros that a spreadsheet has cut off.
+func (c Config) withCode(number string) string {
+	code, rest, hasCode := strings.Cut(number, "/")
+	switch {
+	case c.Code == "":
+	case !hasCode:
+		return c.Code + "/" + number
+	case code == strings.TrimLeft(c.Code, "0"):
+		return c.Code + "/" + rest
+	}
+	return number
+}
+
 // add keeps the first row of a merchant.
 func (c *content) add(ctx context.Context, f *File, number, name string) error {
-	if f.Code != "" && !strings.ContainsAny(number, "/／") {
-		number = f.Code + "/" + number
+	number = f.withCode(listfile.NormaliseNumberOrID(number))
+	if rounded.MatchString(number) {
+		return errNoTable
 	}
 	subject, err := f.Tokens.ListedSubject(ctx, risk.KindMerchant, number)
 	if err != nil || c.byToken[risk.Token(subject.Tokens[0].Token)] != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
@@ -63,8 +64,25 @@ func (t *Table) Lookup(subject *apiv1.Subject) Merchant {
 	return Merchant{}
 }
 
-// fold makes the cases of letters alike, and the two widths of brackets and digits.
-func fold(text string) string { return strings.ToLower(norm.NFKC.String(text)) }
+// fold makes the cases of letters alike, and the two widths of brackets and digits. It removes spaces and
+// invisible characters.
+func fold(text string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.IsSpace(c) || unicode.Is(unicode.Cf, c) {
+			return -1
+		}
+		return unicode.ToLower(c)
+	}, norm.NFKC.String(text))
+}
+
+// unfolded returns a pattern for the texts that fold to a name.
+func unfolded(name string) string {
+	var characters []string
+	for _, c := range name {
+		characters = append(characters, regexp.QuoteMeta(string(c)))
+	}
+	return strings.Join(characters, `[\s\v\x{85}\pZ\p{Cf}]*`)
+}
 
 // Search returns the merchants whose name has a text, or whose number is that text. Exact matches come first.
 func (t *Table) Search(text string, limit int) (found []Merchant, hasMore bool) {
@@ -93,7 +111,7 @@ func (t *Table) Mask(note string) string {
 	var patterns []string
 	for _, m := range t.content().all {
 		if strings.Contains(folded, m.folded) && utf8.RuneCountInString(m.folded) >= shortestName {
-			patterns = append(patterns, regexp.QuoteMeta(m.folded))
+			patterns = append(patterns, unfolded(m.folded))
 		}
 		if number := m.bareNumber(); len(number) >= shortestNumber && strings.Contains(note, number) {
 			patterns = append(patterns, regexp.QuoteMeta(m.Number), regexp.QuoteMeta(number))
