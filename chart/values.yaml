@@ -14,6 +14,7 @@ service:
   type: LoadBalancer
   annotations: {}
 
+# helm upgrade cannot change these. Some clouds have no disk below 20Gi.
 storage: {class: "", data: 100Gi, anchor: 1Gi}
 # An existing claim for a node's backups.
 backupClaim: ""
@@ -22,9 +23,11 @@ env: {}
 # The content of desk.yaml. Its paths are keys of the Secret.
 desk: {}
 
+# Unless you give one, the memory limit equals the request.
 resources:
   requests: {cpu: "2", memory: 4Gi}
 imagePullSecrets: []
 nodeSelector: {}
 tolerations: []
+# Unless it has a podAntiAffinity, nodes prefer different hosts.
 affinity: {}

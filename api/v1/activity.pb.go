@@ -380,7 +380,7 @@ type Party struct {
 	Payments uint32                 `protobuf:"varint,2,opt,name=payments,proto3" json:"payments,omitempty"`
 	// Payments that proved fraud, or were charged back.
 	Frauds uint32 `protobuf:"varint,3,opt,name=frauds,proto3" json:"frauds,omitempty"`
-	// Of other_payees: how many of the payers and devices have paid it, and whether a listing is in force.
+	// Of other_payees: how many payers made those payments, and whether a listing is in force.
 	Links         uint32 `protobuf:"varint,4,opt,name=links,proto3" json:"links,omitempty"`
 	Listed        bool   `protobuf:"varint,5,opt,name=listed,proto3" json:"listed,omitempty"`
 	unknownFields protoimpl.UnknownFields

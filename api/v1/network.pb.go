@@ -4921,10 +4921,12 @@ type OwnControls struct {
 	// The institution's nodes from which it has no recent copy.
 	SilentNodes []string `protobuf:"bytes,3,rep,name=silent_nodes,json=silentNodes,proto3" json:"silent_nodes,omitempty"`
 	// The setting backup.dir, or editors, is empty.
-	NoBackups     bool `protobuf:"varint,4,opt,name=no_backups,json=noBackups,proto3" json:"no_backups,omitempty"`
-	NoEditors     bool `protobuf:"varint,5,opt,name=no_editors,json=noEditors,proto3" json:"no_editors,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NoBackups bool `protobuf:"varint,4,opt,name=no_backups,json=noBackups,proto3" json:"no_backups,omitempty"`
+	NoEditors bool `protobuf:"varint,5,opt,name=no_editors,json=noEditors,proto3" json:"no_editors,omitempty"`
+	// The settings that an institution's nodes should share, by key, as texts to compare.
+	SharedSettings map[string]string `protobuf:"bytes,6,rep,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OwnControls) Reset() {
@@ -4990,6 +4992,13 @@ func (x *OwnControls) GetNoEditors() bool {
 		return x.NoEditors
 	}
 	return false
+}
+
+func (x *OwnControls) GetSharedSettings() map[string]string {
+	if x != nil {
+		return x.SharedSettings
+	}
+	return nil
 }
 
 type StatusRequest struct {
@@ -6738,7 +6747,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControlsB\v\n" +
-	"\t_in_force\"\x9a\x01\n" +
+	"\t_in_force\"\xb3\x02\n" +
 	"\vOwnControls\x12\x18\n" +
 	"\amissing\x18\x01 \x01(\bR\amissing\x12\x10\n" +
 	"\x03old\x18\x02 \x01(\bR\x03old\x12!\n" +
@@ -6746,7 +6755,11 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\n" +
 	"no_backups\x18\x04 \x01(\bR\tnoBackups\x12\x1d\n" +
 	"\n" +
-	"no_editors\x18\x05 \x01(\bR\tnoEditors\"\x0f\n" +
+	"no_editors\x18\x05 \x01(\bR\tnoEditors\x12T\n" +
+	"\x0fshared_settings\x18\x06 \x03(\v2+.risknet.v1.OwnControls.SharedSettingsEntryR\x0esharedSettings\x1aA\n" +
+	"\x13SharedSettingsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x0f\n" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
@@ -6908,7 +6921,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -6997,30 +7010,31 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*CosignRequest)(nil),            // 84: risknet.v1.CosignRequest
 	(*CosignResponse)(nil),           // 85: risknet.v1.CosignResponse
 	(*Recording)(nil),                // 86: risknet.v1.Recording
-	(*Head)(nil),                     // 87: risknet.v1.Head
-	(*Scope)(nil),                    // 88: risknet.v1.Scope
-	(*Exit)(nil),                     // 89: risknet.v1.Exit
-	(*Taken)(nil),                    // 90: risknet.v1.Taken
+	nil,                              // 87: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 88: risknet.v1.Head
+	(*Scope)(nil),                    // 89: risknet.v1.Scope
+	(*Exit)(nil),                     // 90: risknet.v1.Exit
+	(*Taken)(nil),                    // 91: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	87, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	88, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	87, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	88, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	87, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	88, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	88, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	89, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	89, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	90, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	90, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	91, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	87, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	88, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -7033,104 +7047,105 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	87, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	88, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	88, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	89, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	88, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	89, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	88, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	89, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
 	59, // 38: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
 	58, // 39: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
 	58, // 40: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
 	86, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
 	66, // 42: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	69, // 43: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	86, // 44: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	66, // 45: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	80, // 46: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	82, // 47: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	83, // 48: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	88, // 49: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	88, // 50: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 51: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 52: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 53: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 54: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 55: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 56: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 57: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 58: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 59: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 60: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 61: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 62: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 63: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 64: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 65: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 66: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 67: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 68: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 69: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 70: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	62, // 71: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	62, // 72: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	80, // 73: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	60, // 74: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	60, // 75: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	64, // 76: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	67, // 77: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	72, // 78: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	74, // 79: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 80: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	70, // 81: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	76, // 82: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	78, // 83: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	84, // 84: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	80, // 85: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	81, // 86: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 87: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 88: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 89: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 90: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 91: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 92: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 93: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 94: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 95: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 96: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 97: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 98: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 99: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 100: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 101: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 102: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 103: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 104: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	63, // 105: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 106: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 107: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	63, // 108: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	82, // 109: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	61, // 110: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	61, // 111: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	65, // 112: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	68, // 113: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	73, // 114: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	75, // 115: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 116: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	71, // 117: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	77, // 118: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	79, // 119: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	85, // 120: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	82, // 121: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	82, // 122: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	87, // [87:123] is the sub-list for method output_type
-	51, // [51:87] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	87, // 43: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	69, // 44: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	86, // 45: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	66, // 46: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	80, // 47: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	82, // 48: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	83, // 49: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	89, // 50: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	89, // 51: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 52: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 53: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 54: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 55: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 56: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 57: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 58: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 59: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 60: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 61: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 62: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 63: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 64: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 65: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 66: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 67: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 68: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 69: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 70: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 71: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	62, // 72: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	62, // 73: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	80, // 74: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	60, // 75: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	60, // 76: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	64, // 77: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	67, // 78: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	72, // 79: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	74, // 80: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 81: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	70, // 82: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	76, // 83: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	78, // 84: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	84, // 85: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	80, // 86: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	81, // 87: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 88: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 89: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 90: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 91: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 92: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 93: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 94: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 95: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 96: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 97: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 98: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 99: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 100: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 101: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 102: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 103: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 104: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 105: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	63, // 106: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 107: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 108: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	63, // 109: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	82, // 110: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	61, // 111: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	61, // 112: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	65, // 113: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	68, // 114: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	73, // 115: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	75, // 116: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 117: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	71, // 118: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	77, // 119: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	79, // 120: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	85, // 121: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	82, // 122: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	82, // 123: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	88, // [88:124] is the sub-list for method output_type
+	52, // [52:88] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7149,7 +7164,7 @@ func file_risknet_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   87,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -16,15 +16,17 @@ spec:
   template:
     metadata:
       labels: {{- include "risknet.labels" . | nindent 8 }}
+        app.kubernetes.io/component: {{ .Values.role }}
       annotations:
         checksum/desk: {{ toJson .Values.desk | sha256sum | quote }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
-      {{- range list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
+      {{- range list "imagePullSecrets" "nodeSelector" "tolerations" }}
       {{ . }}: {{ get $.Values . | toJson }}
       {{- end }}
+      affinity: {{ include "risknet.affinity" . }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -69,7 +71,7 @@ spec:
             httpGet: {path: /readyz, port: 7005}
             periodSeconds: 5
             timeoutSeconds: 3
-          resources: {{ toJson .Values.resources }}
+          resources: {{ include "risknet.resources" . }}
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false

@@ -6,6 +6,7 @@ import shutil
 import socket
 import subprocess
 import threading
+import time
 from contextlib import suppress
 from http.client import HTTPConnection
 from pathlib import Path
@@ -18,6 +19,13 @@ ADDRESSES = ipaddress.ip_network("10.9.1.0/24").hosts()
 
 def sh(script):
     return subprocess.run(["bash", "-ec", script], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
 
 
 def render(name, values):

@@ -3,9 +3,8 @@
 import json
 import os
 import subprocess
-import time
 
-from pod import Pod, render, sh
+from pod import Pod, render, sh, until
 
 
 def risknet(arguments):
@@ -22,13 +21,6 @@ def join(folder, request, sign="", approve=""):
     risknet(f"ca sign {folder}/request.txt {ca} --institution acme {sign} --out signed {heard}")
     answer = risknet(f"institution approve signed {approve} --out answer {heard}")
     risknet(f"institution join answer --dir {folder} --fingerprint {answer['fingerprint']}")
-
-
-def until(condition):
-    deadline = time.monotonic() + 120
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
 
 
 def await_ready(pod):
@@ -67,6 +59,7 @@ for node in first, second:
     until(lambda node=node: node.probe("liveness"))
     assert not node.probe("readiness")
     node.open_service()
+for node in first, second:  # a new node waits for its institution's other nodes
     await_ready(node)
 risknet("cluster wait --voters 3")
 for stage in "sandbox", "shadow", "signed --purposes transaction_screening", "live":

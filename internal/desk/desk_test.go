@@ -190,3 +190,16 @@ func TestDeskRefusesPersonalProfilesAndBadSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestADeletedTrailIsNoted(t *testing.T) {
+	site := desktest.New(t).Start()
+	site.Restart()
+	site.Stop()
+	if strings.Contains(site.Trail(), "trail_deleted") {
+		t.Fatal("a whole trail counts as deleted")
+	}
+	site.Must(os.RemoveAll(filepath.Join(site.Config.Data, "trail")))
+	if trail := site.Start().Trail(); !strings.Contains(trail, `"reason":"trail_deleted"`) {
+		t.Errorf("the new trail begins with %s", trail)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -65,13 +66,14 @@ func (d *Desk) serve(ctx context.Context, listeners Listeners) error {
 		return err
 	}
 	probes := d.newProbes()
+	start := d.startEntry()
 	if _, err := d.node.Author(ctx); err != nil { // also creates the outbox, which a monitor may be reading
 		return err
 	}
 	if _, err := d.node.Keyring(ctx); err != nil {
 		return err
 	}
-	if err := d.team.Trail.Write(trail.Entry{Who: "desk", Act: "start", Step: trail.Done}); err != nil {
+	if err := d.team.Trail.Write(start); err != nil {
 		return err
 	}
 	group.Go(func() error { return d.servePort(ctx, "people", listeners.People, d.gate) })
@@ -184,4 +186,15 @@ func (d *Desk) servePort(ctx context.Context, name string, listener net.Listener
 		return server.Close()
 	}
 	return nil
+}
+
+// startEntry notes that the trail is gone, if the outbox shows that the desk has run before.
+func (d *Desk) startEntry() trail.Entry {
+	entry := trail.Entry{Who: "desk", Act: "start", Step: trail.Done}
+	if _, err := os.Stat(filepath.Join(d.Config.Data, outboxFile)); err == nil && d.team.Trail.IsEmpty() {
+		d.Log.Error("the trail is gone, although this desk has run before; find out who has deleted it, and keep the last backup",
+			"folder", filepath.Join(d.Config.Data, trailFolder))
+		entry.Details = trail.Details{"reason": "trail_deleted"}
+	}
+	return entry
 }

@@ -25,6 +25,8 @@ type Approval struct {
 	// Node is the new node's record. If IsRegistered, an earlier approval has put it into the ledger.
 	Node         *risk.NodeRecord
 	IsRegistered bool
+	// WasRemoved is set if the answer would register a node again that the hub has removed.
+	WasRemoved bool
 
 	hub          *client.Client
 	openingsPath string

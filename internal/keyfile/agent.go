@@ -22,6 +22,9 @@ import (
 // agentTimeout leaves a person time to confirm a signature.
 const agentTimeout = time.Minute
 
+// maxAgentMessage is what fits into OpenSSH's largest request, beside the key.
+const maxAgentMessage = 256<<10 - 1<<10
+
 // agentKey is a crypto.MessageSigner. Each call connects anew, so the agent may be restarted.
 type agentKey struct{ public crypto.PublicKey }
 
@@ -64,6 +67,9 @@ func (k agentKey) SignMessage(_ io.Reader, message []byte, _ crypto.SignerOpts) 
 		}
 		return public.Verify(message, signature)
 	})
+	if err != nil && len(message) > maxAgentMessage {
+		return nil, problem.Errorf("key: an ssh-agent signs at most 256 KiB, and this is longer; save a draft with --draft FILE and send that file to the second person, or unset SSH_AUTH_SOCK to use the key's passphrase")
+	}
 	if err != nil {
 		return nil, problem.Errorf("key: the ssh-agent has not signed (%w); check with ssh-add -l that it has the key, and is not locked", err)
 	}

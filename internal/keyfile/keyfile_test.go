@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/crypto/ssh"
@@ -68,5 +69,8 @@ func TestAgentSignsUntilItIsLocked(t *testing.T) {
 	_ = keyring.Lock(nil)
 	if _, err := Sign(key, nil); err == nil {
 		t.Error("a locked agent gives no error")
+	}
+	if _, err := Sign(key, make([]byte, 300<<10)); err == nil || !strings.Contains(err.Error(), "--draft FILE") {
+		t.Errorf("a long text is refused with %v", err)
 	}
 }

@@ -46,6 +46,12 @@ func (r ApproveAdmission) Plan(ctx context.Context, hub *client.Client) (*Approv
 			"a new institution gets the token key and every listing, so say with --vetted how it was vetted",
 			"a new institution gets the token key and every listing, so say how it was vetted"))
 	}
+	if approval.Node != nil && !approval.IsRegistered {
+		signedAt := approval.Certificates[0].NotBefore
+		if approval.WasRemoved, err = wasRemoved(ctx, hub.Profile(), approval.Node.Node, signedAt); err != nil {
+			return nil, err
+		}
+	}
 	return &ApprovalPlan{Caveats{NeedsConfirmation: true}, approval, vetted}, nil
 }
 

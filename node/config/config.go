@@ -213,7 +213,8 @@ type Raft struct {
 	// leader fails, commands are delayed by about twice this value.
 	Heartbeat time.Duration `yaml:"heartbeat"`
 	// How long a candidate without a majority waits before it tries again. The time that the voters
-	// need to store their votes does not count. At least `raft.heartbeat`.
+	// need to store their votes does not count. At least `raft.heartbeat`, which it follows
+	// if that is longer than the default.
 	Election time.Duration `yaml:"election"`
 	// How long a leader may go without hearing from a majority before it steps down. At most
 	// `raft.heartbeat`. With 0, it is equal to `raft.heartbeat`.
@@ -288,20 +289,26 @@ var serviceLink = regexp.MustCompile(`^\w+_(SERVICE_HOST=|SERVICE_PORT(_\w+)?=|P
 
 // Load reads a configuration file, and applies the environment variables.
 func Load(path string) (Config, error) {
-	data, err := settings.ReadFile(path, settings.MaxBytes)
-	if err != nil {
-		return Default(), problem.Errorf("config: %s: %w; specify a readable YAML file", path, err)
-	}
-	cfg, err := parse(path, data, os.Environ())
+	cfg, err := Read(path)
 	if err != nil {
 		return cfg, err
 	}
 	return cfg, cfg.makeDirectories()
 }
 
+// Read is like [Load], but creates no directory.
+func Read(path string) (Config, error) {
+	data, err := settings.ReadFile(path, settings.MaxBytes)
+	if err != nil {
+		return Default(), problem.Errorf("config: %s: %w; specify a readable YAML file", path, err)
+	}
+	return parse(path, data, os.Environ())
+}
+
 // parse decodes and validates a configuration file. It writes nothing.
 func parse(path string, data []byte, environment []string) (Config, error) {
 	cfg := Default()
+	cfg.Raft.Election = 0 // its default depends on raft.heartbeat
 	if err := settings.Decode(keepLastReporter(data), &cfg); err != nil {
 		return cfg, fmt.Errorf("config %s: %w", path, err)
 	}

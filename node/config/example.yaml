@@ -147,7 +147,8 @@ raft:
   # If the leader fails, commands are delayed by about twice this value.
   #heartbeat: 600ms
   # How long a candidate without a majority waits before it tries again. The time that the
-  # voters need to store their votes does not count. At least raft.heartbeat.
+  # voters need to store their votes does not count. At least raft.heartbeat, which it
+  # follows if that is longer than the default.
   #election: 600ms
   # How long a leader may go without hearing from a majority before it steps down. At most
   # raft.heartbeat. With 0, it is equal to raft.heartbeat.

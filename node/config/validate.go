@@ -178,7 +178,8 @@ const minRaftTimeout = 5 * time.Millisecond
 // setDefaults replaces zero values with the defaults.
 func (r *Raft) setDefaults() {
 	d := Default().Raft
-	r.Heartbeat, r.Election = cmp.Or(r.Heartbeat, d.Heartbeat), cmp.Or(r.Election, d.Election)
+	r.Heartbeat = cmp.Or(r.Heartbeat, d.Heartbeat)
+	r.Election = cmp.Or(r.Election, max(d.Election, r.Heartbeat))
 	r.CommitTimeout, r.SnapshotInterval = cmp.Or(r.CommitTimeout, d.CommitTimeout), cmp.Or(r.SnapshotInterval, d.SnapshotInterval)
 	r.TrailingLogs, r.TrailingBytes = cmp.Or(r.TrailingLogs, d.TrailingLogs), cmp.Or(r.TrailingBytes, d.TrailingBytes)
 	r.SnapshotThreshold = cmp.Or(r.SnapshotThreshold, d.SnapshotThreshold)

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/pem"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
+	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
 // imageUser is the uid that runs the program in the container and owns the data directory.
@@ -61,8 +63,8 @@ func (r *release) writeImage(arch, outDir string) error {
 	return writeFile(filepath.Join(outDir, "risknet-"+tag+"-"+arch+".oci.tar"), func(file *os.File) error { return writeTar(file, entries) })
 }
 
-// layer returns the image's only layer, with the programs, their licences, their user and a data
-// directory.
+// layer returns the image's only layer, with the programs, their licences, their user, the public
+// CAs and a data directory.
 func (r *release) layer(arch string) (v1.Layer, error) {
 	binaries, err := r.programEntries(arch, installedProgramDir[1:])
 	if err != nil {
@@ -72,6 +74,7 @@ func (r *release) layer(arch string) (v1.Layer, error) {
 		{"etc/", 0o755, 0, nil},
 		{"etc/passwd", 0o644, 0, []byte("root:x:0:0:root:/:/sbin/nologin\nrisknet:x:65532:65532:risknet:/var/lib/risknet:/sbin/nologin\n")},
 		{"etc/group", 0o644, 0, []byte("root:x:0:\nrisknet:x:65532:\n")},
+		{"etc/ssl/certs/ca-certificates.crt", 0o644, 0, publicRoots()},
 		{"tmp/", 0o1777, 0, nil},
 		{"var/lib/risknet/", 0o750, imageUser, nil},
 	}
@@ -87,6 +90,16 @@ func (r *release) layer(arch string) (v1.Layer, error) {
 	}
 	return tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive.Bytes())), nil },
 		tarball.WithMediaType(types.OCILayer))
+}
+
+// publicRoots returns Mozilla's CAs. It leaves out those that are trusted only in part, which PEM cannot express.
+func publicRoots() (text []byte) {
+	for root := range bundle.Roots() {
+		if root.Constraint == nil {
+			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
+		}
+	}
+	return text
 }
 
 // addDockerManifest adds manifest.json, which `docker load` requires in Docker 24 and earlier.

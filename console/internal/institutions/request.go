@@ -115,6 +115,9 @@ func (h *Handlers) previewRequest(pc *web.Page) error {
 		}
 		plan.Lines = []string{line}
 	}
+	if approval.WasRemoved {
+		plan.Lines = append(plan.Lines, pc.Translate("warning: this node was removed from the network, and this registers it again"))
+	}
 	if approval.IsRegistered {
 		plan.Lines = append(plan.Lines, pc.Translate("this request was approved before, and its node stays as it is"))
 	}

@@ -114,6 +114,13 @@ func (t *Trail) turnDay(now time.Time) {
 // ErrUnwritable means that an act must not happen, because its entry is not on disk.
 var ErrUnwritable = problem.NotNow.Errorf("trail: cannot be written, so nothing was done; ask your technical staff to look at the desk's disk")
 
+// IsEmpty reports whether the trail has no line.
+func (t *Trail) IsEmpty() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lastHash == ""
+}
+
 // Write returns when the entry is on disk.
 func (t *Trail) Write(e Entry) error {
 	t.mu.Lock()

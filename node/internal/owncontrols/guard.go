@@ -7,6 +7,7 @@ package owncontrols
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -182,6 +183,12 @@ func (g *Guard) Status() *apiv1.OwnControls {
 		Missing:   g.loss.Lack != nil,
 		NoBackups: g.env.Config.Backup.Dir == "",
 		NoEditors: len(g.env.Config.Editors) == 0,
+		SharedSettings: map[string]string{
+			"editors":  fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Editors))),
+			"serves":   fmt.Sprint(slices.Sorted(slices.Values(g.env.Config.Serves))),
+			"stale":    fmt.Sprint(g.env.Config.Stale),
+			"dynamics": fmt.Sprint(g.env.Config.Dynamics),
+		},
 	}
 	for _, s := range g.siblings {
 		if !g.env.Now().Before(g.silentFrom(s)) {

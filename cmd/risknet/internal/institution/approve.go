@@ -99,6 +99,9 @@ func noteApproval(cmd *cobra.Command, a *joining.Approval) {
 	} else {
 		cli.Note(cmd, "  no vote")
 	}
+	if a.WasRemoved {
+		cli.Note(cmd, "warning: this node was removed from the network, and this registers it again")
+	}
 	if a.IsRegistered {
 		cli.Note(cmd, "this request was approved before, and its node stays as it is")
 	}

@@ -3,8 +3,6 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -106,30 +104,6 @@ func newLogger(cfg node.LogConfig) (*slog.Logger, error) {
 	}
 	noColor := os.Getenv("NO_COLOR") != "" || !isatty.IsTerminal(os.Stderr.Fd())
 	return slog.New(tint.NewTextHandler(os.Stderr, &tint.Options{Level: level, NoColor: noColor})), nil
-}
-
-func newNodeConfigCommand() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "config --example",
-		Short: "Print an example configuration file that explains every setting",
-		Long: `Print an example configuration file that explains every setting and shows its default. Settings
-without a default have placeholder values, which you must replace. For a new node, "risknet node join"
-writes a configuration file with the real values.`,
-		Example: "  risknet node config --example > node.yaml",
-		Args:    cobra.NoArgs,
-	}
-	example := cmd.Flags().Bool("example", false, "print the example configuration file (required)")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if !*example {
-			return cli.Usagef("example: is missing; run risknet node config --example")
-		}
-		cli.Note(cmd, "the values for name, id, network, addresses and files are placeholders: replace them with your own")
-		out := struct {
-			YAML string `json:"yaml"`
-		}{node.ExampleConfig}
-		return cli.Emit(cmd, out, func(w io.Writer) { fmt.Fprint(w, out.YAML) })
-	}
-	return cmd
 }
 
 // By default, Go collects garbage when the heap has doubled, and at least every two minutes. A node can

@@ -2,6 +2,8 @@ package status
 
 import (
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +20,8 @@ type ownControlsJSON struct {
 	SilentNodes []string `json:"silent_nodes"`
 	NoBackups   bool     `json:"no_backups"`
 	NoEditors   bool     `json:"no_editors"`
+
+	sharedSettings map[string]string
 }
 
 func newOwnControlsJSON(c *apiv1.OwnControls) *ownControlsJSON {
@@ -30,6 +34,8 @@ func newOwnControlsJSON(c *apiv1.OwnControls) *ownControlsJSON {
 		SilentNodes: append([]string{}, c.SilentNodes...),
 		NoBackups:   c.NoBackups,
 		NoEditors:   c.NoEditors,
+
+		sharedSettings: c.SharedSettings,
 	}
 }
 
@@ -47,6 +53,26 @@ func (s *statusJSON) warnOfOwnControls(cmd *cobra.Command) {
 		case c.Old:
 			cli.Note(cmd, "warning: %s may lack the last changes to your own rules, lists and exceptions, and its answers say so; "+
 				"repeat these changes, then close its inbox entry", n.Name)
+		}
+	}
+}
+
+// warnOfDifferentSettings compares each node with the first. A node of v0.4.0 does not tell its settings.
+func (s *statusJSON) warnOfDifferentSettings(cmd *cobra.Command) {
+	var firstName string
+	var first map[string]string
+	for _, n := range s.OwnNodes {
+		if n.OwnControls == nil || len(n.OwnControls.sharedSettings) == 0 {
+			continue
+		}
+		own := n.OwnControls.sharedSettings
+		if first == nil {
+			firstName, first = n.Name, own
+		}
+		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(first)), func(key string) bool { return first[key] == own[key] })
+		if len(keys) > 0 {
+			cli.Note(cmd, "warning: %s and %s differ in these settings, so the same call can get two results: %s; make their node.yaml alike",
+				firstName, n.Name, strings.Join(keys, ", "))
 		}
 	}
 }

@@ -116,6 +116,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	}
 	shared.PrintAlarms(cmd, ownRows)
 	out.warnOfOwnControls(cmd)
+	out.warnOfDifferentSettings(cmd)
 	return readErr
 }
 

@@ -94,7 +94,8 @@ refused risknet institution join changed.txt --dir acme
 (at ann && risknet cluster remove --node acme-1 --yes)
 refused risknet institution join answer.txt --dir acme
 says 'has removed the node'
-(at ann && heard=$request risknet institution approve signed.txt --out answer.txt)
+(at ann && heard=$request run risknet institution approve signed.txt --out answer.txt)
+says 'this node was removed from the network'
 [ ! -e acme/node/tls.pem ]
 killed=$moments page deploy/join#join-with-the-answer 1
 page deploy/join#start-the-node 1 'node.yaml=node.yaml 2> node.log & first=$!'

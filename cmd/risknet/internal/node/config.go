@@ -1,0 +1,59 @@
+package node
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/node"
+	"github.com/risknet/risknet/node/config"
+)
+
+func newNodeConfigCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "config (--example | --validate FILE)",
+		Short: "Print an example configuration file, or validate yours",
+		Long: `Print an example configuration file that explains every setting and shows its default. Settings
+without a default have placeholder values, which you must replace. For a new node, "risknet node join"
+writes a configuration file with the real values.
+
+Before a restart, use --validate. It reads the settings and the variables of the environment as a node
+does, and changes nothing. It opens neither the data, the certificates nor the ports.`,
+		Example: "  risknet node config --example > node.yaml\n  risknet node config --validate /etc/risknet/node.yaml",
+		Args:    cobra.NoArgs,
+	}
+	example := cmd.Flags().Bool("example", false, "print the example configuration file")
+	file := cmd.Flags().String("validate", "", "validate this configuration `file`")
+	cmd.MarkFlagsMutuallyExclusive("example", "validate")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case !*example && *file == "":
+			return cli.Usagef("example: is missing; run risknet node config --example, or risknet node config --validate FILE")
+		case *example:
+			return printExampleConfig(cmd)
+		}
+		return validateConfig(cmd, *file)
+	}
+	return cmd
+}
+
+func printExampleConfig(cmd *cobra.Command) error {
+	cli.Note(cmd, "the values for name, id, network, addresses and files are placeholders: replace them with your own")
+	out := struct {
+		YAML string `json:"yaml"`
+	}{node.ExampleConfig}
+	return cli.Emit(cmd, out, func(w io.Writer) { fmt.Fprint(w, out.YAML) })
+}
+
+func validateConfig(cmd *cobra.Command, path string) error {
+	cfg, err := config.Read(path)
+	if err != nil {
+		return err
+	}
+	out := struct {
+		Node string `json:"node"`
+	}{cfg.Name}
+	return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "the settings of %s are valid\n", cfg.Name) })
+}
