@@ -29,7 +29,7 @@ func TestLibrariesInCarelessOrCrowdedPrograms(t *testing.T) {
 	java := slices.Concat([]string{"java"}, options)
 	crowdedJava := slices.Concat([]string{"env", "MALLOC_ARENA_MAX=1", "prlimit", "--as=8000000000", "java", "-Xmx64m", "-Xss256m"}, options)
 	node := strings.Replace(n.ownNodes()[0], "127.0.0.1", "localhost", 1)
-	const abandoned = "calls lost in shadow because the program did not wait for them: 1"
+	const abandoned = "calls lost in shadow in all: 1; still waiting: 1"
 
 	for _, c := range []struct {
 		language string

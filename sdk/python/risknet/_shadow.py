@@ -57,11 +57,11 @@ class ShadowQueue:
                 lane.put(None)
             self._lock.wait_for(lambda: self._unfinished == 0, _CLOSE_SECONDS)
             self._is_abandoned = True
-            abandoned = self._unfinished
+            abandoned, lost = self._unfinished, self.lost
         if self._at_exit:
             self._at_exit.cancel()
-        if abandoned:
-            log.warning("calls lost in shadow because the program did not wait for them: %d", abandoned)
+        if lost + abandoned:
+            log.warning("calls lost in shadow in all: %d; still waiting: %d", lost + abandoned, abandoned)
 
     def _run(self, lane: SimpleQueue[Callable[[], object] | None]) -> None:
         while call := lane.get():

@@ -98,8 +98,9 @@ final class ShadowQueue {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    if (unfinished > 0) {
-      warn.accept("calls lost in shadow because the program did not wait for them: " + unfinished);
+    long total = lost.get() + unfinished;
+    if (total > 0) {
+      warn.accept("calls lost in shadow in all: " + total + "; still waiting: " + unfinished);
     }
   }
 }
