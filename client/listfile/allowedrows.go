@@ -12,15 +12,20 @@ import (
 // is only the old system's decision. The reader cannot tell these apart, so the user must.
 
 var (
-	allowingWords = wordSet("trust trusted allow allowed permit 放行 信任 可信 允许 whitelist whitelisted allowlist 白名单")
-	blockingWords = wordSet("block deny 拦截")
+	allowingWords = wordSet("trust trusted allow allowed permit 放行 信任 可信 允许 whitelist whitelisted allowlist 白名单 " +
+		"allow_always always_allow benign safe 加白 不拦截")
+	// passingWords are ambiguous outside a status column, as in spf=pass.
+	passingWords  = wordSet("pass accept")
+	blockingWords = wordSet("block blocked deny malicious 拦截")
 )
 
-// findUnreviewedColumns returns the columns of a blacklist whose meaning neither a field nor the user gives.
-func (r *RowReader) findUnreviewedColumns(titles []string) (columns []int) {
+// findUnreviewedColumns returns the columns whose meaning neither a field nor the user gives.
+func (r *RowReader) findUnreviewedColumns(titles []string, o *RowOptions) (columns []int) {
 	for col, title := range titles {
 		isMapped := slices.ContainsFunc(r.helperColumns, func(h auxiliaryColumn) bool { return h.index == col && h.isMapped })
-		if r.isBlacklist && strings.TrimSpace(title) != "" && !isMapped && !slices.Contains(r.columnIndexes, col) {
+		i := slices.Index(r.columnIndexes, col)
+		isRead := i >= 0 && (r.Columns[i].Field != "advice" || !o.OverridesAdvice)
+		if strings.TrimSpace(title) != "" && !isMapped && !isRead {
 			columns = append(columns, col)
 		}
 	}
@@ -28,6 +33,9 @@ func (r *RowReader) findUnreviewedColumns(titles []string) (columns []int) {
 }
 
 func (r *RowReader) refuseAllowedRecord(rec *record) error {
+	if !r.isBlacklist {
+		return nil
+	}
 	for _, col := range r.unreviewedColumns {
 		if col < len(rec.fields) && r.allowsRow(col, rec.fields[col]) {
 			return allowedRowError(rec.line, r.layout.titles[col], rec.fields[col])
@@ -64,7 +72,7 @@ func mayHaveAllowingWord(text string) bool {
 			return true
 		}
 	}
-	return strings.Contains(text, `\u`)
+	return strings.Contains(text, `\u`) || strings.Contains(text, "pass") || strings.Contains(text, "accept")
 }
 
 // allowsRow reports whether a cell says that its row is good, and no status column skips the row for it.
@@ -74,8 +82,10 @@ func (r *RowReader) allowsRow(col int, cell string) bool {
 		return false
 	}
 	word := strings.ToLower(strings.TrimSpace(cell))
-	isColumn := func(h auxiliaryColumn) bool { return h.index == col }
-	return allowingWords[word] && (!unlistedStatuses[word] || !slices.ContainsFunc(r.helperColumns, isColumn))
+	if slices.ContainsFunc(r.helperColumns, func(h auxiliaryColumn) bool { return h.index == col }) {
+		return (allowingWords[word] || passingWords[word]) && !unlistedStatuses[word]
+	}
+	return allowingWords[word]
 }
 
 func allowedRowError(line int, title, cell string) error {

@@ -67,7 +67,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
 	}
 	r.findIdentityColumns()
-	r.unreviewedColumns = r.findUnreviewedColumns(titles)
+	r.unreviewedColumns = r.findUnreviewedColumns(titles, o)
 	if r.isUnmappedJSON {
 		return nil
 	}

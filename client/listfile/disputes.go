@@ -19,13 +19,17 @@ const (
 	skipReasonOpenDispute = "disputes that are still open"
 )
 
-// skipIfUndecidedDispute reports whether a row of outcomes is such a step. If so, it counts the row as skipped.
-func (r *RowReader) skipIfUndecidedDispute(cells []string) bool {
-	i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "result" })
-	if i < 0 {
-		return false
+// skipIfUndecidedDispute reports whether a row of outcomes is such a step, by its result or by a column that is
+// not used. If so, it counts the row as skipped.
+func (r *RowReader) skipIfUndecidedDispute(row *Row, cellAt func(col int) string) bool {
+	if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "result" }); i >= 0 && r.skipIfDisputeStep(row.Cells[i]) {
+		return true
 	}
-	switch word := strings.ReplaceAll(foldWord(cells[i]), "_", ""); {
+	return slices.ContainsFunc(r.unreviewedColumns, func(col int) bool { return r.skipIfDisputeStep(cellAt(col)) })
+}
+
+func (r *RowReader) skipIfDisputeStep(cell string) bool {
+	switch word := strings.ReplaceAll(foldWord(cell), "_", ""); {
 	case wonDisputeWords[word]:
 		r.countSkipped(skipReasonWonDispute)
 	case openDisputeWords[word]:

@@ -243,7 +243,7 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		}
 	}
 	r.setRowCurrency(row)
-	return !r.isOutcomes || !r.skipIfUndecidedDispute(row.Cells)
+	return !r.isOutcomes || !r.skipIfUndecidedDispute(row, cellAt)
 }
 
 // hasEndDate reports whether a row has a delisting date.

@@ -16,13 +16,13 @@ import (
 // Names have dedicated fields. All other identifiers appear as free text in the remarks of sdn.csv.
 // See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
 type usTreasuryReader struct {
-	lines         *lineReader
-	kinds         map[string]risk.Kind // by record number; 0 for ships and aircraft, which have no Kind
-	earlyAliases  []sdnAlias           // aliases that were read before their records
-	hasAliases    bool                 // a record of alt.csv was read
-	longRecords   []record             // wait for the end, because their remarks may go on
-	restOfRemarks map[string]string    // by record number
-	lacksRest     map[string]bool      // the numbers of the records whose remarks stayed cut off
+	lines        *lineReader
+	kinds        map[string]risk.Kind // by record number; 0 for ships and aircraft, which have no Kind
+	earlyAliases []sdnAlias           // aliases that were read before their records
+	hasAliases   bool                 // a record of alt.csv was read
+	longRecords  []record             // wait for the end, because their remarks may go on
+	comments     []record             // of sdn_comments.csv, until their record has taken them
+	lacksRest    map[string]bool      // the numbers of the records whose remarks stayed cut off
 }
 
 // sdnAlias is a record of alt.csv.
@@ -49,7 +49,7 @@ const (
 
 func newUSTreasuryReader(in io.Reader) (*usTreasuryReader, error) {
 	lines, err := newLineReader(in, &RowOptions{}, nil)
-	return &usTreasuryReader{lines: lines, kinds: map[string]risk.Kind{}, restOfRemarks: map[string]string{}, lacksRest: map[string]bool{}}, err
+	return &usTreasuryReader{lines: lines, kinds: map[string]risk.Kind{}, lacksRest: map[string]bool{}}, err
 }
 
 func (r *usTreasuryReader) next() (party, error) {
@@ -61,8 +61,12 @@ func (r *usTreasuryReader) next() (party, error) {
 	if isEOF(err) && len(r.earlyAliases) > 0 {
 		return r.nextEarlyAlias()
 	}
-	if isEOF(err) && len(r.kinds) == 0 && len(r.restOfRemarks) > 0 {
+	if isEOF(err) && len(r.kinds) == 0 && len(r.comments) > 0 {
 		return party{}, problem.Errorf("file: the input has only remarks (sdn_comments.csv) and no main records (sdn.csv); import all files together")
+	}
+	if isEOF(err) && len(r.comments) > 0 { // it continues no record, so it may be one that was cut short
+		rec, r.comments, err = r.comments[0], r.comments[1:], nil
+		rec.err = wrongColumnsError(rec)
 	}
 	p := party{line: rec.line}
 	switch {
@@ -79,7 +83,7 @@ func (r *usTreasuryReader) next() (party, error) {
 		}
 		return r.aliasParty(alias), nil
 	case len(rec.fields) == commentColumns:
-		r.restOfRemarks[rec.fields[0]] += rec.fields[1]
+		r.comments = append(r.comments, rec)
 	case len(rec.fields[sdnRemarksColumn]) >= sdnMaxRemarks:
 		r.longRecords = append(r.longRecords, rec)
 	default:
@@ -91,8 +95,11 @@ func (r *usTreasuryReader) next() (party, error) {
 func (r *usTreasuryReader) recordParty(rec record) party {
 	p := party{line: rec.line, reference: rec.fields[0]}
 	remarks := rec.fields[sdnRemarksColumn]
-	rest, hasRest := r.restOfRemarks[p.reference]
-	isCutOff := !hasRest && len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".")
+	var rest string
+	if len(remarks) >= sdnMaxRemarks {
+		rest = r.takeComments(p.reference)
+	}
+	isCutOff := rest == "" && len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".")
 	if isCutOff {
 		r.lacksRest[p.reference] = true
 	}
@@ -115,8 +122,7 @@ func (r *usTreasuryReader) record() (record, error) {
 		return rec, err
 	}
 	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns && !isRestOfRemarks(rec.fields) {
-		rec.err = problem.Errorf("the record has %d columns; expected %d for sdn.csv or %d for alt.csv",
-			len(rec.fields), sdnColumns, altColumns)
+		rec.err = wrongColumnsError(rec)
 		return rec, nil
 	}
 	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
@@ -129,6 +135,21 @@ func (r *usTreasuryReader) record() (record, error) {
 		}
 	}
 	return rec, nil
+}
+
+func wrongColumnsError(rec record) error {
+	return problem.Errorf("the record has %d columns; expected %d for sdn.csv or %d for alt.csv", len(rec.fields), sdnColumns, altColumns)
+}
+
+// takeComments removes and returns the rest of a record's remarks.
+func (r *usTreasuryReader) takeComments(number string) (rest string) {
+	r.comments = slices.DeleteFunc(r.comments, func(comment record) bool {
+		if comment.fields[0] == number {
+			rest += comment.fields[1]
+		}
+		return comment.fields[0] == number
+	})
+	return rest
 }
 
 func isRestOfRemarks(fields []string) bool {

@@ -44,6 +44,8 @@ func TestBlacklistsOfOthers(t *testing.T) {
 		{"ip,名单类型\n203.0.113.1,白名单\n203.0.113.2,黑名单\n", "", "203.0.113.2"},
 		{`{"ip":"203.0.113.1","rule":"allow"}`, "", `file: line 1 says "allow" in the column "rule", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "rule")},
 		{`{"ip":"203.0.113.1","rule":"allow"}`, "rule=-", "203.0.113.1"},
+		{"ip,allowed\n203.0.113.1,false\n203.0.113.2,true\n", "", "203.0.113.1"},
+		{"ip,spf\n203.0.113.1,pass\n", "", "203.0.113.1"},
 		{"ip,netmask\n203.0.113.0,24\n198.51.100.0,255.255.255.128\n203.0.113.7,24\n203.0.113.8,\n", "", "203.0.113.0/24|198.51.100.0/25|203.0.113.7|203.0.113.8"},
 		{"Start\tEnd\tNetblock\n203.0.113.0\t203.0.113.255\t24\n203.0.113.1\t203.0.113.9\t24\n", "Start=ip", "203.0.113.0/24|rejected"},
 		{"start_ip,end_ip\n2001:db8::,2001:db8::ffff\n", "start_ip=ip", "2001:db8::/112"},
@@ -72,6 +74,15 @@ func TestAnAllowedRowIsFoundBeforeAnythingIsSent(t *testing.T) {
 	}
 }
 
+func TestAnOverriddenAdviceDoesNotDenyAnAllowedRow(t *testing.T) {
+	for _, overrides := range []bool{false, true} {
+		o := RowOptions{Format: FormatCSV, Fields: []string{"ip", "advice", "delisted"}, OverridesAdvice: overrides}
+		if got := describeRows("ip,advice\n203.0.113.1,allow\n", o); strings.Contains(got[0], "advice=state") != overrides {
+			t.Errorf("overridden: %t; got %q", overrides, got)
+		}
+	}
+}
+
 func TestTheInstitutionsCodeCompletesOneParty(t *testing.T) {
 	o := RowOptions{Format: FormatCSV, Repeat: true, InstitutionCode: "0102", Fields: []string{"payee.merchant", "payer.account", "payee.account"}}
 	got := describeRows("payee.merchant,payer.account,payee.account\n4711,6001,\n0103/4711,,\n,6001,\n,6001,6002\n#1,,\n", o)
@@ -89,6 +100,10 @@ func TestWonDisputesAreNoOutcomes(t *testing.T) {
 	got := describeRows("transaction_id,Record Type\nT-1,Chargeback\nT-2,ChargebackReversed\nT-3,PREARBITRATION_WON\n", o, "Record Type=result")
 	if !slices.Equal(got, []string{"Chargeback T-1"}) {
 		t.Errorf("got %q", got)
+	}
+	got = describeRows("transaction_id,Record Type\nT-1,Chargeback\nT-2,ChargebackReversed\n", o)
+	if !slices.Equal(got, []string{"T-1"}) {
+		t.Errorf("with one result for all rows: got %q", got)
 	}
 }
 

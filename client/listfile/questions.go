@@ -49,7 +49,7 @@ func removeNoun(topic string) string {
 // For other titles the result is "".
 func statusField(title string) string {
 	switch topic := questionTopic(title); {
-	case unlistedStatuses[topic] && len(topic) > 1:
+	case unlistedStatuses[topic] && len(topic) > 1, allowingWords[topic]:
 		return helperDelisted
 	case listedStatuses[topic] && len(topic) > 1, wrongdoingWords[topic]:
 		return helperStatus

@@ -186,6 +186,8 @@ type RowOptions struct {
 	// InstitutionCode completes the numbers that lack one: those of a row's merchant, terminal and store,
 	// or else that of its only account.
 	InstitutionCode string
+	// OverridesAdvice says that the caller gives all rows one advice. A row whose own is "allow" then stops the reader.
+	OverridesAdvice bool
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
 	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then

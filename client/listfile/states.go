@@ -44,7 +44,7 @@ func isStatusWord(text string) bool {
 // counts skipped rows and records unrecognised values.
 func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) bool {
 	word := NormaliseTitle(normaliseCell(cell))
-	isDelisted := unlistedStatuses[word] || allowingWords[word]
+	isDelisted := unlistedStatuses[word] || allowingWords[word] || passingWords[word]
 	if statusColumn.Field == helperDelisted && (yesWords[word] || noWords[word]) {
 		isDelisted = yesWords[word]
 	} else if statusColumn.Field == helperDelisted && r.isPastDate(cell) {

@@ -52,7 +52,7 @@ var paymentResults = wordMap(map[string]string{
 		"成功 交易成功 支付成功 付款成功 扣款成功 已支付 已付款 已完成 交易完成 批准 已批准 通过 已通过",
 	"declined":        "decline rejected refused failed failure payerror 失败 交易失败 支付失败 付款失败 扣款失败 拒绝 已拒绝 未通过",
 	"charged_back":    "chargeback charge_back secondchargeback second_chargeback 拒付 已拒付",
-	"confirmed_fraud": "fraud fraudulent 欺诈 确认欺诈 已确认欺诈 诈骗 盗刷",
+	"confirmed_fraud": "fraud fraudulent notificationoffraud notification_of_fraud 欺诈 确认欺诈 已确认欺诈 诈骗 盗刷",
 	"confirmed_good":  "good not_fraud 非欺诈 非诈骗 排除欺诈 legitimate genuine false_positive 确认正常 已确认正常 误报",
 	"unpaid":          "notpay trade_closed closed cancelled canceled 待支付 未支付 已取消 已撤销 已关闭 交易关闭",
 	"refunded":        "refund 已退款 转入退款",

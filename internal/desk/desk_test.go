@@ -193,13 +193,16 @@ func TestDeskRefusesPersonalProfilesAndBadSettings(t *testing.T) {
 
 func TestADeletedTrailIsNoted(t *testing.T) {
 	site := desktest.New(t).Start()
+	site.SignIn("olga", "officers")
 	site.Restart()
+	site.SignIn("olga", "officers")
 	site.Stop()
 	if strings.Contains(site.Trail(), "trail_deleted") {
 		t.Fatal("a whole trail counts as deleted")
 	}
 	site.Must(os.RemoveAll(filepath.Join(site.Config.Data, "trail")))
-	if trail := site.Start().Trail(); !strings.Contains(trail, `"reason":"trail_deleted"`) {
+	site.Start().SignIn("olga", "officers")
+	if trail := site.Trail(); !strings.Contains(trail, `"reason":"trail_deleted"`) {
 		t.Errorf("the new trail begins with %s", trail)
 	}
 }

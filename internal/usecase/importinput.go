@@ -76,6 +76,7 @@ func asUsage(err error) error {
 // openRows runs the guards that need only the first rows.
 func (p *ImportPlan) openRows() (err error) {
 	in := &p.request.Input
+	in.Options.OverridesAdvice = p.request.Here != nil && *p.request.Here != risk.Allow
 	if in.Options.Zone != nil {
 		p.Template.SetZone(in.Options.Zone)
 	}
