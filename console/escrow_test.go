@@ -73,5 +73,5 @@ func TestEscrowDecisionForm(t *testing.T) {
 	if len(node.escrowChanges) != 1 || node.escrowChanges[0].Change != "return" || node.escrowChanges[0].Words != "closed" {
 		t.Errorf("got changes %v, want one return with the note", node.escrowChanges)
 	}
-	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "累计纳入", "退回付款人", "notice in zh")
+	wantTexts(t, web.get(200, page+"?lang=zh-CN"), "资金监管", "监管中", "累计纳入", "退回付款方", "notice in zh")
 }

@@ -30,7 +30,7 @@ const figuresInEnglish = `   Both rows have the same payments and the same rules
 `
 
 const figuresInChinese = `   两行使用同一批交易、同一套规则。机构在欺诈发生一周后才得知。
-   “拦截”指至少要求核验付款人身份。
+   “拦截”指至少要求核验付款方身份。
 
    拦截欺诈（共 1,900 笔）  误拦正常交易（共 20,914 笔）
                        900                           200  各机构只凭自己报送的名单
