@@ -27,7 +27,7 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"id: the hold was withdrawn; ask for a new one", "该请求已撤回，请重新提出"},
 	{
 		"paid_by: the order was paid by a customer of %q, and %s asks; hold nothing: refuse with not_your_customer, or release what is held",
-		"该订单由 %s 的客户付款，而请求方为 %s：请勿止付，并以“付款人不是请求机构的客户”为由拒绝；已止付的请解除",
+		"该订单由 %s 的客户付款，而请求方为 %s：请勿止付，并以“付款方不是请求机构的客户”为由拒绝；已止付的请解除",
 	},
 	{"paid_by: is missing; name the institution whose customer paid the order", "请填写订单由哪家机构的客户付款"},
 	{"order_amount: is missing; give what the order was paid with", "请填写订单的支付金额"},
@@ -35,7 +35,7 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"until: must lie ahead, and not behind %s", "止付截止时间须晚于当前时间，且不晚于 %s"},
 	{"reason: %q must be one of %v", "请选择原因"},
 	{"id: no money is held yet; answer held or refused", "资金尚未止付，请答复已止付或拒绝"},
-	{"id: the money is held until %s; release or return it", "资金已止付至 %s，请解除止付或退回付款人"},
+	{"id: the money is held until %s; release or return it", "资金已止付至 %s，请解除止付或退回付款方"},
 	{"id: %s does not need the hold since %s; hold nothing, or release what is held", "%s 已于 %s 撤回请求：请勿止付，已止付的请解除"},
 	{"id: you have withdrawn the request at %s; ask again if you need it", "该请求已于 %s 撤回，如仍需要请重新提出"},
 	{"id: the request lapsed at %s without an answer; ask again if you need it", "该请求已于 %s 逾期失效，如仍需要请重新提出"},
@@ -96,7 +96,7 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"paid_by: money of order %s is held for %s already, whose customer paid it as you have said; release that first if it was wrong", "订单 %s 已为 %s 止付，当时登记由其客户付款；如有误，请先解除"},
 	{
 		"amount: %s of order %s are held already for another request, or went back to the payer; hold no more than is left",
-		"订单 %[2]s 已有 %[1]s 为另一请求止付或已退回付款人，请仅止付剩余金额",
+		"订单 %[2]s 已有 %[1]s 为另一请求止付或已退回付款方，请仅止付剩余金额",
 	},
 	{"currency: order %s was paid in %s, as you have said before, and this request is about %s; refuse it", "订单 %s 此前登记的支付币种为 %s，而该请求的币种为 %s，请拒绝"},
 	{
@@ -113,7 +113,7 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"id: a colleague or %s was faster; look at the hold again, which is %s now", "同事或 %s 刚刚已更新该请求（%s），请重新查看"},
 	{
 		"paid_by: %q has no node in this network. If a customer of %s paid the order, write %s; if not, hold nothing: refuse with not_your_customer",
-		"%s 在网络中没有节点。若订单由 %s 的客户付款，请填写 %s；否则请勿止付，并以“付款人不是请求机构的客户”为由拒绝",
+		"%s 在网络中没有节点。若订单由 %s 的客户付款，请填写 %s；否则请勿止付，并以“付款方不是请求机构的客户”为由拒绝",
 	},
 	{"id: %s has asked again about this order; answer that request: %s", "%s 已就该订单重新提出请求，请答复新的请求：%s"},
 
