@@ -178,7 +178,8 @@ func TestAlertsAndDashboardUseExistingMetrics(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal("found no files in ../monitoring:", err)
 	}
-	for _, file := range files {
+	isOfExport := func(file string) bool { return strings.HasPrefix(filepath.Base(file), "export") } // it has its own test
+	for _, file := range slices.DeleteFunc(files, isOfExport) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -28,7 +29,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 		Now:               r.now,
 		Logger:            r.log,
 		Heartbeat:         r.cfg.Raft.Heartbeat,
-		Election:          r.cfg.Raft.Election,
+		Election:          cmp.Or(r.cfg.Raft.Election, r.cfg.Raft.Heartbeat),
 		Lease:             r.cfg.Raft.Lease,
 		CommitTimeout:     r.cfg.Raft.CommitTimeout,
 		TrailingLogs:      r.cfg.Raft.TrailingLogs,

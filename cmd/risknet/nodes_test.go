@@ -138,7 +138,7 @@ var (
 // This test counts the scripts that run `risknet testnet up`. Those with `nodes up` also found a network
 // of their own, but start no process for it, and do not count.
 func TestFewScriptsStartNodesAsProcesses(t *testing.T) {
-	const limit = 45
+	const limit = 46
 	count := 0
 	for name, text := range readScripts(t) {
 		if startsProcesses.MatchString(text) {

@@ -122,7 +122,7 @@ func (c *Config) durationRanges() []durationRange {
 		{"stale.max_age", c.Stale.MaxAge, time.Second, 7 * day},
 		{"disk.verify_every", c.Disk.VerifyEvery, time.Second, year},
 		{"raft.heartbeat", c.Raft.Heartbeat, minRaftTimeout, time.Hour},
-		{"raft.election", c.Raft.Election, minRaftTimeout, time.Hour},
+		{"raft.election", cmp.Or(c.Raft.Election, c.Raft.Heartbeat), minRaftTimeout, time.Hour},
 		{"raft.lease", cmp.Or(c.Raft.Lease, c.Raft.Heartbeat), minRaftTimeout, time.Hour},
 		{"raft.commit_timeout", c.Raft.CommitTimeout, time.Millisecond, time.Hour},
 		{"raft.snapshot_interval", c.Raft.SnapshotInterval, minRaftTimeout, year},
@@ -179,7 +179,9 @@ const minRaftTimeout = 5 * time.Millisecond
 func (r *Raft) setDefaults() {
 	d := Default().Raft
 	r.Heartbeat = cmp.Or(r.Heartbeat, d.Heartbeat)
-	r.Election = cmp.Or(r.Election, max(d.Election, r.Heartbeat))
+	if r.Heartbeat <= d.Election { // otherwise zero stays, and follows the heartbeat
+		r.Election = cmp.Or(r.Election, d.Election)
+	}
 	r.CommitTimeout, r.SnapshotInterval = cmp.Or(r.CommitTimeout, d.CommitTimeout), cmp.Or(r.SnapshotInterval, d.SnapshotInterval)
 	r.TrailingLogs, r.TrailingBytes = cmp.Or(r.TrailingLogs, d.TrailingLogs), cmp.Or(r.TrailingBytes, d.TrailingBytes)
 	r.SnapshotThreshold = cmp.Or(r.SnapshotThreshold, d.SnapshotThreshold)
@@ -190,7 +192,7 @@ func (r *Raft) validate() error {
 	switch {
 	case r.Lease > r.Heartbeat:
 		return problem.Errorf("raft.lease: %s is longer than raft.heartbeat (%s); remove raft.lease, so that it follows raft.heartbeat", r.Lease, r.Heartbeat)
-	case r.Election < r.Heartbeat:
+	case r.Election != 0 && r.Election < r.Heartbeat:
 		return problem.Errorf("raft.election: %s is shorter than raft.heartbeat (%s); make raft.election at least as long", r.Election, r.Heartbeat)
 	case r.TrailingBytes > maxTrailingBytes:
 		return problem.Errorf("raft.trailing_bytes: %d is too large; use %d or less", r.TrailingBytes, uint64(maxTrailingBytes))

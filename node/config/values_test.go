@@ -23,7 +23,7 @@ func TestValidConfigsAreAccepted(t *testing.T) {
 		"journal: {keep: 8640h, bytes: 2e9}":         func(c *Config) { c.Journal = Journal{360 * 24 * time.Hour, 2_000_000_000} },
 		"imports: {stop: true}":                      func(c *Config) { c.Imports.Stop = true },
 		"raft: {heartbeat: 0, trailing_logs: 0}":     func(*Config) {},
-		"raft: {heartbeat: 2s}":                      func(c *Config) { c.Raft.Heartbeat, c.Raft.Election = 2*time.Second, 2*time.Second },
+		"raft: {heartbeat: 2s}":                      func(c *Config) { c.Raft.Heartbeat, c.Raft.Election = 2*time.Second, 0 },
 		"raft: {heartbeat: 2s, election: 2s}":        func(c *Config) { c.Raft.Heartbeat, c.Raft.Election = 2*time.Second, 2*time.Second },
 		"raft: {trailing_logs: 4}":                   func(c *Config) { c.Raft.TrailingLogs = 4 },
 		"raft: {snapshot_interval: 100ms}":           func(c *Config) { c.Raft.SnapshotInterval = 100 * time.Millisecond },

@@ -78,7 +78,13 @@ func writeMetrics(t *testing.T, page *strings.Builder) {
 			}
 		}
 	}
-	if err := yaml.Unmarshal(must(os.ReadFile("../../../../monitoring/export.yml")), &file); err != nil {
+	alerts := must(os.ReadFile("../../../../monitoring/export.yml"))
+	for _, name := range regexp.MustCompile(`\brisknet_[a-z_]+`).FindAllString(string(alerts), -1) {
+		if !strings.Contains(page.String(), "`"+name+"`") {
+			t.Errorf("an alert refers to the unknown metric %s", name)
+		}
+	}
+	if err := yaml.Unmarshal(alerts, &file); err != nil {
 		t.Fatal(err)
 	}
 	page.WriteString("\n[monitoring/export.yml](../../monitoring/export.yml) has these alerts. Those of gaps last six hours.\n\n| alert | severity | says |\n|---|---|---|\n")
