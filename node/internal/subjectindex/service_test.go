@@ -31,7 +31,7 @@ func TestActivityCoversAllNodesOrSaysWhyNot(t *testing.T) {
 		},
 	}
 	network := must(testnet.NewLocal(t.Context(), options, slog.New(slog.DiscardHandler)))
-	defer network.Stop()
+	defer func() { _ = network.Stop() }()
 	clients := map[string]*client.Client{}
 	for name, institution := range map[string]string{"n2": "member-1", "n3": "member-1", "n4": "member-2"} {
 		clients[name] = must(network.Client(institution, name))
