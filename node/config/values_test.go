@@ -147,7 +147,7 @@ func TestRaftAcceptsEachValidConfig(t *testing.T) {
 		cfg.Raft.setDefaults()
 		raftConfig := raft.DefaultConfig()
 		raftConfig.LocalID = "n1"
-		raftConfig.HeartbeatTimeout, raftConfig.ElectionTimeout, raftConfig.LeaderLeaseTimeout = cfg.Raft.Heartbeat, cfg.Raft.Election, cmp.Or(cfg.Raft.Lease, cfg.Raft.Heartbeat)
+		raftConfig.HeartbeatTimeout, raftConfig.ElectionTimeout, raftConfig.LeaderLeaseTimeout = cfg.Raft.Heartbeat, cmp.Or(cfg.Raft.Election, cfg.Raft.Heartbeat), cmp.Or(cfg.Raft.Lease, cfg.Raft.Heartbeat)
 		raftConfig.CommitTimeout, raftConfig.SnapshotInterval = cfg.Raft.CommitTimeout, cfg.Raft.SnapshotInterval
 		if err := cfg.validate(); err != nil {
 			return
