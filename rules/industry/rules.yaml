@@ -73,7 +73,7 @@ rules:
     advice: step_up
     reason:
       en: A risk hint names the payee; verify the payer first.
-      zh: 收款方有风险提示信息，须先核验付款人。
+      zh: 收款方有风险提示信息，须先核验付款方。
     public_reason:
       en: For your safety, this payment needed a further identity check.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
@@ -108,7 +108,7 @@ rules:
     advice: step_up
     reason:
       en: The payer is protected as a victim of fraud; warn and verify before the payment goes on.
-      zh: 付款人属受害人保护对象，须提醒并核实后再支付。
+      zh: 付款方属受害人保护对象，须提醒并核实后再支付。
     public_reason:
       en: For your safety, this payment needed a further identity check.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
@@ -329,7 +329,7 @@ rules:
     mode: shadow
     reason:
       en: An unusual amount, and another payment of this payer was suspicious in the last days.
-      zh: 付款金额超出交易习惯，且该付款人近日有可疑交易。
+      zh: 付款金额超出交易习惯，且该付款方近日有可疑交易。
     public_reason:
       en: For your safety, this payment needed a further identity check.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
