@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/check/internal/counters"
 )
 
-// VelocityCounters tracks each subject's payment activity (事中交易动态): its usual amounts, and its
+// VelocityCounters tracks each subject's payment activity (指标): its usual amounts, and its
 // payment counts, totals and counterparties per time window. This data never leaves the institution.
 // The memory is limited. When it is full, the oldest payments are forgotten first.
 //

@@ -19,7 +19,7 @@ var WindowNames = [Windows]string{"1m", "10m", "1h", "24h", "7d", "30d"}
 var windowZH = [Windows]string{"1分钟", "10分钟", "1小时", "24小时", "7天", "30天"}
 
 // Velocity holds the counters of a subject's earlier payments, as seen by the nodes of one institution
-// (事中交易动态). It is stored in SubjectFacts.Moves. All fields are zero if no payment of the subject
+// (指标). It is stored in SubjectFacts.Moves. All fields are zero if no payment of the subject
 // was counted.
 type Velocity struct {
 	Count   [Windows]int64 // number of payments, each counted once

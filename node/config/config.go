@@ -92,7 +92,7 @@ type Config struct {
 	ResponseCodes ResponseCodes `yaml:"response_codes"`
 }
 
-// Velocity: velocity counters (事中交易动态). The node remembers the payments that it has checked, so
+// Velocity: velocity counters (指标). The node remembers the payments that it has checked, so
 // that a rule can count, for example, a payer's payments in the last hour.
 type Velocity struct {
 	// Memory for counts, in bytes. It is taken as payments arrive. A payment needs 44 bytes for each

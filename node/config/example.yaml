@@ -193,8 +193,8 @@ log:
   # Format of the lines: text or json.
   #format: text
 
-# Velocity counters (事中交易动态). The node remembers the payments that it has
-# checked, so that a rule can count, for example, a payer's payments in the last hour.
+# Velocity counters (指标). The node remembers the payments that it has checked, so that
+# a rule can count, for example, a payer's payments in the last hour.
 dynamics:
   # Memory for counts, in bytes. It is taken as payments arrive. A payment needs 44 bytes
   # for each counted subject, and a quarter is kept for busy subjects, at 8 KiB each. 0
