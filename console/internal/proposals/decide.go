@@ -59,6 +59,10 @@ func (h *Handlers) reject(pc *web.Page) error {
 		return err
 	}
 	reason := pc.PostForm.Get("reason")
+	// The form of v0.4.0 lacks the field, and its requests must keep working.
+	if pc.PostForm.Has("reason") && strings.TrimSpace(reason) == "" {
+		return web.Errorf("reason: is missing; tell the proposer why you reject it")
+	}
 	if len(reason) > web.MaxNoteBytes {
 		return web.Errorf("%s: is longer than %d bytes; shorten it", "reason", web.MaxNoteBytes)
 	}

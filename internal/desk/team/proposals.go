@@ -169,7 +169,7 @@ type Decision struct {
 	Step trail.Step // Released, Rejected or Withdrawn
 	// Provisional is the result of a release until Finish is called.
 	Provisional trail.Details
-	// Reason is required for a rejection, and must be masked.
+	// Reason says why a proposal is rejected, and must be masked.
 	Reason string
 }
 
@@ -190,9 +190,6 @@ func (s *Proposals) Decide(id string, person Person, d Decision) error {
 	if refusal != nil {
 		_ = s.trail.Write(p.endedAs(trail.Refused).entry(person)) // the trail reports its own errors
 		return problem.Forbidden.Wrap(refusal)
-	}
-	if decision == trail.Rejected && d.Reason == "" {
-		return problem.Errorf("reason: is missing; tell the proposer why you reject it")
 	}
 	p.Decider, p.DecidedAt, p.Result, p.Reason = person, s.now(), d.Provisional, d.Reason
 	return s.save(p.endedAs(decision), person)
