@@ -22,7 +22,7 @@ import (
 	"github.com/risknet/risknet/console"
 )
 
-var screenshotDir = flag.String("pictures", "", "directory for the pictures of docs/desk/console.md; empty writes none")
+var screenshotDir = flag.String("pictures", "", "directory for the pictures of docs/desk/console.md and the README; empty writes none")
 
 // maxPictureBytes limits the size of a screenshot in the manual.
 const maxPictureBytes = 100 << 10
@@ -31,7 +31,12 @@ const maxPictureBytes = 100 << 10
 // screenshot shows the given element or, if element is empty, the top of the page at desktop width.
 func (chrome *testBrowser) takeScreenshot(name, page, element string) {
 	chrome.t.Helper()
-	chrome.run(chromedp.EmulateViewport(1180, 960), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("main:not(:has([data-every='1']))")))
+	chrome.takeScreenshotOfHeight(name, page, element, 960)
+}
+
+func (chrome *testBrowser) takeScreenshotOfHeight(name, page, element string, height int64) {
+	chrome.t.Helper()
+	chrome.run(chromedp.EmulateViewport(1180, height), chromedp.Navigate(page), chromedp.WaitVisible(chromedp.CSS("main:not(:has([data-every='1']))")))
 	action := chromedp.CaptureScreenshot()
 	if element != "" {
 		action = chromedp.Screenshot(chromedp.CSS(element))

@@ -32,6 +32,7 @@ import (
 	"github.com/risknet/risknet/console/internal/today"
 	"github.com/risknet/risknet/console/internal/trailpage"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/desk/merchants"
 )
 
 // Node is the subset of the methods of client.Client that the pages use.
@@ -113,6 +114,9 @@ func (c *Console) Pages() (paths []string) {
 
 // MarkDemo labels every page as showing sample data.
 func (c *Console) MarkDemo() { c.session.IsDemo = true }
+
+// SetMerchants gives merchants their names, before the first request. Only this module can call it.
+func (c *Console) SetMerchants(table *merchants.Table) { c.session.Identifiers.Merchants = table }
 
 // SetProfilePath sets the path of the profile file, so that the console can add new encryption keys
 // to the profile.

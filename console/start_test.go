@@ -126,7 +126,4 @@ func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node := busyNode(time.Now())
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
 	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 refused payments, because the answers for the other payments were not stored", "Based on only 10 out of", "because the answers")
-	demo := startConsole(t, node)
-	demo.MarkDemo() // marks the console as a demo with sample data
-	wantTexts(t, openLink(t, demo, "inbox").getWhenLoaded("inbox"), "because the demo stores no details for the other payments")
 }

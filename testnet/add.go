@@ -311,7 +311,7 @@ func (a *nodeAdder) admitInstitution(ctx context.Context, home PlannedNode, logK
 	}
 	oneNodePlan := &Plan{Dir: a.plan.Dir, Network: a.plan.Network, ID: a.author.Network, Nodes: []PlannedNode{home}, Profiles: a.plan.Profiles}
 	w := &planWriter{plan: oneNodePlan, ca: ca, now: time.Now(), logKeys: map[string]ed25519.PrivateKey{home.Name: logKey}}
-	err = errors.Join(w.writeProfile(p), w.appendToOpeningsFile(p))
+	err = errors.Join(w.writeProfile(p.name, p), w.appendToOpeningsFile(p))
 	return oneNodePlan.Profiles[p.name], err
 }
 

@@ -11,11 +11,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -33,7 +35,7 @@ type Demo struct {
 	// demo simulates payments, listings and node failures.
 	Stay bool
 	// Open, if not nil, is called after the last step when Stay is set. It should serve the user
-	// interface until the context ends. profiles maps each institution to its client profile's path.
+	// interface until the context ends. profiles maps hub, member-1 and so on to the path of a client profile.
 	Open func(ctx context.Context, profiles map[string]string) error
 
 	net           *Local
@@ -43,8 +45,9 @@ type Demo struct {
 	lastMessageAt time.Time     // time of the latest output
 	setupDuration time.Duration // time until the first node was configured; shows the machine's speed
 	listedDomains []string
-	eventTimes    eventTimes // intervals of the simulated events; zero means defaultEventTimes
-	pastResults
+	clockDelay    atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
+	story         *story
+	receipt       string // of the last complaint
 }
 
 // demoSeed makes the demo's blacklist the same in every run.
@@ -83,13 +86,17 @@ func (d *Demo) writePlan(dir string) (err error) {
 	if d.Stay {
 		d.setClockDelay(pastDays * 24 * time.Hour)
 	}
-	d.net, err = planLocal(Options{Dir: dir, Nodes: d.Nodes, Rules: industry.Complete, Now: d.now(), Tune: d.tune, Environment: d.environment}, d.Log)
+	d.story = newStory(d.begin)
+	d.net, err = planLocal(Options{
+		Dir: dir, Nodes: d.Nodes, Rules: industry.Complete, Now: d.now(), Tune: d.tune, Environment: d.environment,
+		minMembers: len(storyMembers), names: d.names(),
+	}, d.Log)
 	return err
 }
 
 func (d *Demo) runSteps(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
-		d.addPastPayments, d.start, d.simulatePast, d.importList, d.checkEverywhere, d.addSecondReport, d.publishRule, d.killLeader, d.compareRoots, d.showBenefit,
+		d.start, d.simulatePast, d.importList, d.checkEverywhere, d.addSecondReport, d.publishRule, d.killLeader, d.compareRoots, d.showBenefit,
 	} {
 		err := step(ctx)
 		if ctx.Err() != nil {
@@ -116,12 +123,7 @@ func (d *Demo) printLine(english string, args ...any) {
 }
 
 // localize returns the text in the language of the demo.
-func (d *Demo) localize(text explain.Text) string {
-	if d.Chinese {
-		return text.Chinese()
-	}
-	return text.String()
-}
+func (d *Demo) localize(text explain.Text) string { return demostory.In(text, d.Chinese) }
 
 // start starts the nodes one after the other, and waits until they have elected a leader.
 func (d *Demo) start(ctx context.Context) error {
@@ -144,9 +146,9 @@ func (d *Demo) start(ctx context.Context) error {
 	}
 	var owners []string
 	for _, n := range d.net.Plan.Nodes {
-		owners = append(owners, n.Name+" "+n.Institution)
+		owners = append(owners, n.Name+" "+d.nameOf(n.Institution))
 	}
-	d.printLine("each institution runs its own node: %s (the hub is the clearing house)", strings.Join(owners, ", "))
+	d.printLine("each node belongs to a made-up institution: %s; the first is the hub, which runs the network", strings.Join(owners, ", "))
 	d.printLine("the nodes have elected %s as their leader; a starter set of rules is in force", leader)
 	return nil
 }
@@ -180,8 +182,8 @@ func demoList() []string {
 
 func (d *Demo) importList(ctx context.Context) error {
 	d.listedDomains = demoList()
-	d.printStep("%s reports %d fake web shops to its own node", d.member(1), len(d.listedDomains))
-	return d.report(ctx, d.member(1), d.listedDomains)
+	d.printStep("%s reports %d fake web shops to its own node", d.nameOf(acquirer), len(d.listedDomains))
+	return d.report(ctx, acquirer, d.listedDomains)
 }
 
 // addSecondReport shows that a second, independent report makes the advice stricter. That report
@@ -244,9 +246,6 @@ func (d *Demo) importValues(ctx context.Context, institution string, template cl
 	}
 	return r.report(ctx, template, values...)
 }
-
-// member returns the name of the i-th member institution, or the last one if i is too large.
-func (d *Demo) member(i int) string { return institutionOf(min(i, max(1, d.Nodes-1))) }
 
 // awaitSize waits until the ledger of every running node has at least size entries.
 func (d *Demo) awaitSize(ctx context.Context, size uint64) error {

@@ -19,24 +19,16 @@ import (
 	"github.com/risknet/risknet/replay"
 )
 
-const figuresInEnglish = `   Both rows have the same payments and the same rules. An institution learns of a fraud a week later.
-   A payment counts as stopped if the advice was to verify the payer, or anything stricter.
-
+const figuresInEnglish = `
    frauds stopped, of 1,900  good payments stopped, of 20,914
                         900                               200  each institution knows only its own reports
                       1,000                               600  risknet: the institutions share their reports
-
-   ` + "`risknet replay`" + ` runs this comparison on your own payments.
 `
 
-const figuresInChinese = `   两行使用同一批交易、同一套规则。机构在欺诈发生一周后才得知。
-   “拦截”指至少要求核验付款方身份。
-
+const figuresInChinese = `
    拦截欺诈（共 1,900 笔）  误拦正常交易（共 20,914 笔）
                        900                           200  各机构只凭自己报送的名单
                      1,000                           600  risknet：各机构共享名单
-
-   用 risknet replay 可以测算自己的交易。
 `
 
 // cancelingWriter cancels a context when its output contains text.
@@ -57,7 +49,8 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 	for _, step := range []struct {
 		firstText string
 		chinese   bool
-	}{{"\n1. ", false}, {"\n6. ", false}, {"\n9. ", true}} {
+		stay      bool
+	}{{"\n1. ", false, true}, {"made-up weeks", false, true}, {"\n6. ", false, false}, {"\n9. ", true, false}} {
 		t.Run(strings.TrimSpace(step.firstText), func(t *testing.T) {
 			dir, err := os.MkdirTemp("", "demo") // short, because socket paths have a length limit
 			if err != nil {
@@ -68,7 +61,7 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			out := &cancelingWriter{text: step.firstText, cancel: cancel}
-			demo := &Demo{Nodes: 3, Out: out, Log: slog.New(slog.DiscardHandler), Chinese: step.chinese, Stay: true}
+			demo := &Demo{Nodes: 3, Out: out, Log: slog.New(slog.DiscardHandler), Chinese: step.chinese, Stay: step.stay}
 			if err := demo.Run(ctx); !errors.Is(err, context.Canceled) {
 				t.Errorf("got error %v, want context.Canceled; output:\n%s", err, out.written.String())
 			}
@@ -101,9 +94,10 @@ func TestDemoExplainsItsFigures(t *testing.T) {
 		var out bytes.Buffer
 		d := &Demo{Out: &out, Chinese: chinese}
 		d.printComparison(result)
-		if out.String() != want {
+		if !strings.Contains(out.String(), want) {
 			t.Errorf("got\n%s--- want\n%s", out.String(), want)
 		}
+		wantOneLanguage(t, strings.ReplaceAll(out.String(), want, ""), chinese)
 	}
 }
 

@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"time"
 
@@ -9,8 +10,13 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/demostory"
+	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/scorecard"
+	replaying "github.com/risknet/risknet/internal/simulation"
 	"github.com/risknet/risknet/replay"
+	"github.com/risknet/risknet/risk"
 )
 
 // comparedPolicies are the rows of the demo's table. They have the same rules, so their difference
@@ -23,33 +29,64 @@ var comparedPolicies = []struct {
 	{replay.Default, i18n.Textf("risknet: the institutions share their reports")},
 }
 
-// showBenefit replays generated payments to show the benefit of sharing fraud reports.
+const (
+	comparedDays         = 21
+	comparedInstitutions = 10
+)
+
+// storyHistory returns the story's payments as a replay reads them. They begin on a fixed day, so the
+// figures are the same in every run.
+func storyHistory() *history.History {
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.FixedZone("", 8*60*60))
+	never := start.AddDate(1, 0, 0)
+	b := history.NewBuilder()
+	for number := range comparedDays {
+		for _, p := range demostory.Day(start, number) {
+			past := history.Payment{
+				At: p.At.UnixMilli(), Amount: p.Amount, Label: scorecard.Good, ReportedAt: p.KnownAt.UnixMilli(),
+				Payer: b.Identify(risk.KindAccount, strconv.Itoa(p.Payer)), Payee: b.Identify(risk.KindMerchant, p.Merchant.Number()),
+			}
+			if p.IsFraud {
+				past.Label = scorecard.Fraud
+			}
+			if p.IsSilent {
+				past.ReportedAt = never.UnixMilli()
+			}
+			b.Add(past, risk.Payment{
+				TransactionID: p.Order, Currency: "CNY", Country: "CN", Channel: p.Channel, MCC: p.Merchant.MCC(),
+				Phase: risk.PhaseIn, Purpose: risk.PurposeScreening,
+			})
+		}
+	}
+	return b.Build()
+}
+
+// showBenefit replays the story's payments with and without sharing.
 func (d *Demo) showBenefit(ctx context.Context) error {
-	world := replay.DefaultWorld()
-	world.Days, world.Customers, world.Terminals = 60, 200, 300
-	payments := world.Generate()
-	d.printStep("the benefit of sharing: %s simulated payments at ten institutions, on a simulated clock", explain.FormatNumber(len(payments)))
+	payments := storyHistory()
+	d.printStep("what sharing does: three weeks of made-up payments, replayed at ten institutions")
 	if !d.Stay { // unless the demo keeps running, stop the nodes to free CPU time
 		if err := d.awaitLocal(ctx, i18n.Textf("the nodes to stop"), func(context.Context) error { return d.net.Stop() }); err != nil {
 			return err
 		}
 	}
-	var result *replay.Result
+	var result *replaying.Result
 	err := d.awaitLocal(ctx, i18n.Textf("the payments to be replayed"), func(ctx context.Context) (err error) {
-		result, err = replay.Run(ctx, payments, replay.Options{Institutions: 10, Delay: 7 * 24 * time.Hour, Life: 28 * 24 * time.Hour})
+		result, err = replaying.Run(ctx, payments, replaying.Options{Institutions: comparedInstitutions, Delay: 24 * time.Hour, Life: 28 * 24 * time.Hour})
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	d.printComparison(result)
+	d.printComparison(&replay.Result{Payments: len(payments.Payments), Frauds: result.Frauds, Policies: result.Policies})
 	return nil
 }
 
 // printComparison prints the results with and without sharing, and explains the figures.
 func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
-	d.printLine("Both rows have the same payments and the same rules. An institution learns of a fraud a week later.")
+	d.printLine("Each day a false shop opens, and delivers only one order in ten. Half of its victims complain, about a day later.")
+	d.printLine("One account a day is stolen too, and used at honest merchants. Both rows have the same payments and the same rules.")
 	d.printLine("A payment counts as stopped if the advice was to verify the payer, or anything stricter.")
 	d.printLine("")
 	tableWriter := table.NewWriter()
@@ -71,5 +108,5 @@ func (d *Demo) printComparison(result *replay.Result) {
 		d.printLine("%s", line)
 	}
 	d.printLine("")
-	d.printLine("`risknet replay` runs this comparison on your own payments.")
+	d.printLine("Sharing is made for such shops, and helps little against stolen accounts. `risknet replay` runs this comparison on your own payments.")
 }

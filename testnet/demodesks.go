@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -18,47 +19,68 @@ const (
 	// firstHoldAge is how old the first hold request is when the demo becomes ready. An unanswered
 	// hold request lapses after two hours.
 	firstHoldAge = 80 * time.Minute
-	// ruleTrialPayments is the number of past payments against which a new rule set can be tested.
-	// It must be large, because institutions do not disclose small counts.
-	ruleTrialPayments = 2000
-	// colleague is an employee of the acquirer.
-	colleague = "Li Wei"
+	// oldTaskAge is the age at which the story's staff have closed a task that waits for no answer.
+	oldTaskAge = 36 * time.Hour
 )
 
-// createConsoleTasks creates open tasks for each role in the web console.
+// createConsoleTasks brings the story to the present, and leaves open tasks for each role in the web console.
 func (sim *simulation) createConsoleTasks(ctx context.Context) error {
-	if sim.clockDelay.Load() > 0 {
-		if err := sim.await(ctx, i18n.Textf("the nodes to be ready"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
+	if err := sim.awaitPayments(ctx, firstHoldAge); err != nil {
+		return err
+	}
+	for _, step := range []func(context.Context) error{sim.awaitFreshData, sim.askHold, sim.assignHold} {
+		if err := sim.await(ctx, i18n.Textf("the nodes to accept the sample tasks"), step); err != nil {
 			return err
 		}
 	}
-	if len(sim.clients[sim.acquirer].Profile().SealingKeys) == 0 {
-		if err := sim.addSealingKeys(ctx); err != nil {
+	if err := sim.awaitPayments(ctx, 0); err != nil {
+		return err
+	}
+	sim.setClockDelay(0)
+	for _, step := range []func(context.Context) error{
+		sim.awaitFreshData, sim.askHold, sim.closeOldTasks, sim.closePastDays, sim.admitInstitution, sim.addAcquirerCode, sim.proposeRules,
+	} {
+		if err := sim.await(ctx, i18n.Textf("the nodes to accept the sample tasks"), step); err != nil {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{sim.watchMerchants, sim.makePayment, sim.reportMerchant, sim.assignHold, sim.setClocksToPresent, sim.makePayment, sim.reportMerchant} {
-		if err := sim.await(ctx, i18n.Textf("the nodes to accept the first payments"), step); err != nil {
+	refused := sim.story.newestRefused
+	sim.printLine("false shops have cheated customers of %s and %s, who reported them; the shops' acquirer is %s", sim.nameOf(wallet), sim.nameOf(bank), sim.nameOf(acquirer))
+	sim.printLine("try these in the search field: order %s, merchant %s, complaint receipt %s", refused.Order, refused.Merchant.Name(sim.Chinese), sim.receipt)
+	return nil
+}
+
+// closeOldTasks closes the old entries of each inbox, as staff would have done.
+func (sim *simulation) closeOldTasks(ctx context.Context) error {
+	for _, planned := range sim.net.Plan.Nodes {
+		if err := sim.closeOldTasksOf(ctx, planned.Institution); err != nil {
 			return err
 		}
-	}
-	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.addAcquirerCode, sim.proposeRules} {
-		if err := sim.await(ctx, i18n.Textf("the nodes to accept the sample tasks for the hub's staff"), step); err != nil {
-			return err
-		}
-	}
-	if sim.refusedOrder.number != "" {
-		sim.printLine("try these in the search field: order %s, merchant %s, listing %s, complaint receipt %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
 	}
 	return nil
 }
 
+func (sim *simulation) closeOldTasksOf(ctx context.Context, profile string) error {
+	c, err := sim.net.Client(profile, "")
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error {
+		if e.DueMs != 0 || time.Since(time.UnixMilli(e.AtMs)) < oldTaskAge {
+			return nil
+		}
+		_, err := c.HandleEntry(ctx, &apiv1.HandleEntryRequest{Id: e.Id, State: "done", By: sim.localize(demostory.Colleague)})
+		return err
+	})
+}
+
 // assignHold assigns the hold request in the acquirer's inbox to a colleague.
 func (sim *simulation) assignHold(ctx context.Context) error {
-	if sim.Nodes < 2 {
+	if !sim.hasNode(wallet) {
 		return nil
 	}
-	id, c := "", sim.clients[sim.acquirer]
+	id, c := "", sim.clients[acquirer]
 	if err := sim.net.pollUntil(ctx, func() bool {
 		_ = c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error { // errors are retried
 			if e.What == "hold_asked" {
@@ -70,11 +92,9 @@ func (sim *simulation) assignHold(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	_, err := c.HandleEntry(ctx, &apiv1.HandleEntryRequest{Id: id, State: "taken", By: colleague})
+	_, err := c.HandleEntry(ctx, &apiv1.HandleEntryRequest{Id: id, State: "taken", By: sim.localize(demostory.Colleague)})
 	return err
 }
-
-func (sim *simulation) setClocksToPresent(ctx context.Context) error { return sim.moveClocks(ctx, 0) }
 
 // addAcquirerCode lets the hub open products to the acquirer.
 func (sim *simulation) addAcquirerCode(ctx context.Context) error {
@@ -88,7 +108,7 @@ func (sim *simulation) addAcquirerCode(ctx context.Context) error {
 		return err
 	}
 	change := client.NewCodesChange(directory)
-	if _, err := change.Add(1<<risk.KindMerchant, "0102", sim.acquirer); err != nil {
+	if _, err := change.Add(1<<risk.KindMerchant, demostory.AcquirerCode, sim.nameOf(acquirer)); err != nil {
 		return err
 	}
 	_, err = change.Send(ctx, author)
@@ -103,7 +123,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	applicant := newInstitution(institutionOf(max(2, sim.Nodes)), risk.RoleMember, 1)
+	applicant := newInstitution(sim.localize(demostory.Applicant), risk.RoleMember, 1)
 	admission := client.Admission{Name: applicant.name, Role: applicant.role, Keys: applicant.publicKeys()}
 	application, err := client.Draft(author, admission)
 	if err == nil {
@@ -121,7 +141,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 	// The salt is needed to prove which institution is behind a reporter's pseudonym.
 	applicant.salt = application.Salt
 	for _, to := range []risk.Stage{risk.StageVetted, risk.StageSandbox} {
-		if _, err := author.Do(ctx, &risk.ChangeStage{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {
+		if _, err := author.Do(ctx, &risk.ChangeStage{Reporter: applicant.reporter, To: to, Comment: sim.localize(demostory.PapersInOrder)}, nil, nil); err != nil {
 			return err
 		}
 	}
@@ -162,39 +182,17 @@ func (sim *simulation) proposeRules(ctx context.Context) error {
 	if !isDraft {
 		return errors.Join(errors.New("expected the rule set's activation to require a second signature"), err)
 	}
-	drafted.Draft.Comment = "Many complaints about printed codes this month."
+	drafted.Draft.Comment = sim.localize(demostory.PrintedCodes)
 	return c.PutDraft(ctx, drafted.Draft)
-}
-
-// makeManyPayments makes a batch of payments and reports the outcomes of most. Two of the rules
-// are deliberately triggered many times, because institutions do not disclose small counts.
-func (sim *simulation) makeManyPayments(ctx context.Context) error {
-	orders, outcomes := make([]order, ruleTrialPayments), []*apiv1.PaymentOutcome{}
-	for i := range orders {
-		orders[i] = sim.newOrder()
-		switch {
-		case i%20 == 0:
-			outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: orders[i].number, Result: "confirmed_fraud"})
-		case i%20 == 4:
-			orders[i].channel, orders[i].amount = "qr_static", orders[i].amount+50_000
-		case i%40 == 8:
-			orders[i].category = "7995" // betting
-		case i%4 != 0:
-			outcomes = append(outcomes, &apiv1.PaymentOutcome{TransactionId: orders[i].number, Result: "confirmed_good"})
-		}
-	}
-	errs := []error{sim.payAll(ctx, orders)}
-	for _, c := range sim.clients {
-		_, err := c.ReportOutcomes(ctx, outcomes)
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
 }
 
 // answerHolds simulates the acquirer's settlement system. It holds the money when a hold request is
 // approved, and releases the money when the request is withdrawn.
 func (sim *simulation) answerHolds(ctx context.Context) error {
-	c := sim.clients[sim.acquirer]
+	if !sim.hasNode(wallet) {
+		return nil
+	}
+	c := sim.clients[acquirer]
 	return c.FollowHolds(ctx, &apiv1.ListHoldsRequest{Direction: "received", ToDo: true}, func(h *apiv1.Hold) error {
 		answer := &apiv1.AnswerHoldRequest{Id: h.Id, Answer: partner.Held, Amount: h.Amount, OrderAmount: h.Amount, PaidBy: h.Partner}
 		switch h.ToDo {

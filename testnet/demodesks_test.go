@@ -3,6 +3,7 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -45,21 +47,22 @@ func newDemoFixture(t *testing.T) *demoFixture {
 		demo.must(os.RemoveAll(dir))
 	})
 	demo.must(d.writePlan(dir))
-	for _, step := range []func(context.Context) error{d.addPastPayments, d.start, d.simulatePast} {
+	for _, step := range []func(context.Context) error{d.start, d.simulatePast} {
 		demo.must(step(demo.ctx))
 	}
 	demo.simulation, err = d.newSimulation()
 	demo.must(err)
 	t.Cleanup(demo.close)
 	demo.must(demo.createConsoleTasks(demo.ctx))
-	demo.must(demo.makeManyPayments(demo.ctx))
 	return demo
 }
 
 func TestDemoCreatesTasksForEachRole(t *testing.T) {
 	demo := newDemoFixture(t)
-	demo.wantRefusedPayments()
-	demo.wantSuggestedListing()
+	demo.wantEachPaymentCounted()
+	demo.wantTwoReportsOfSuggestedMerchant()
+	demo.wantHonestOutcomes()
+	demo.wantNoOldTask()
 	demo.wantAssignedHold()
 	c, _, err := demo.connectHub(demo.ctx)
 	demo.must(err)
@@ -88,6 +91,7 @@ func TestDemoCreatesTasksForEachRole(t *testing.T) {
 	demo.wantRulesToSign(c)
 	demo.wantReportOfLastMonth()
 	demo.wantRuleStatsAfterOutage(c)
+	demo.wantPaymentsDuringOutage()
 }
 
 // wantReportOfLastMonth verifies, as the auditor, that both members submitted each day's totals on
@@ -135,54 +139,93 @@ func (demo *demoFixture) wantRuleStatsAfterOutage(c *client.Client) {
 	if len(hits.Reach.Missing) > 0 {
 		demo.Errorf("all nodes answer, but %v are missing", hits.Reach.Missing)
 	}
-	for _, rule := range []string{"static-code-limit", "betting-category"} {
-		if !slices.ContainsFunc(hits.Rules, func(r *apiv1.RuleHits) bool { return r.Rule == rule && r.Live.GetAll().GetPayments() > 0 }) {
-			demo.Errorf("got no hit count for rule %s", rule)
-		}
+	if !slices.ContainsFunc(hits.Rules, func(r *apiv1.RuleHits) bool {
+		return r.Rule == "payee-corroborated" && r.Live.GetAll().GetPayments() > 0
+	}) {
+		demo.Error("got no hit count for the rule payee-corroborated")
 	}
 }
 
-// wantRefusedPayments expects last night's refused payments, and payment counts for the preceding
-// days.
-func (demo *demoFixture) wantRefusedPayments() {
-	counts, err := demo.clients[demo.acquirer].CountPayments(demo.ctx, time.Now().AddDate(0, 0, -9))
-	if err != nil || len(counts.Hours) < 9*24 {
-		demo.Errorf("got payment counts for %d hours (error: %v), want at least 9 days", len(counts.GetHours()), err)
+// wantEachPaymentCounted compares the acquirer's hourly counts with the story's past days.
+func (demo *demoFixture) wantEachPaymentCounted() {
+	counts, err := demo.clients[acquirer].CountPayments(demo.ctx, demo.story.start.Add(-time.Hour))
+	demo.must(err)
+	counted := map[int64]uint64{}
+	for _, hour := range counts.Hours {
+		counted[hour.AtMs] = hour.Payments()
 	}
-	var first, last int64
-	refused := 0
-	_, err = demo.clients[demo.acquirer].Decisions(demo.ctx, &apiv1.ListDecisionsRequest{FromMs: time.Now().Add(-24 * time.Hour).UnixMilli(), ToMs: time.Now().Add(-5 * time.Hour).UnixMilli(), Advice: "deny"}, func(page *apiv1.ListDecisionsResponse) error {
+	made := map[int64]uint64{}
+	for number := range checkedDays - 1 {
+		for _, p := range demostory.Day(demo.story.start, number) {
+			made[p.At.Truncate(time.Hour).UnixMilli()]++
+		}
+	}
+	// The clocks run on during a check, so the last payments of an hour can slip into the next.
+	agreeing := 0
+	for hour, want := range made {
+		if counted[hour] == want {
+			agreeing++
+		}
+	}
+	if 2*agreeing < len(made) {
+		demo.Errorf("only %d of %d hours have the story's number of payments", agreeing, len(made))
+	}
+}
+
+func (demo *demoFixture) wantTwoReportsOfSuggestedMerchant() {
+	listings, err := demo.clients[acquirer].Listings(demo.ctx, risk.KindMerchant, demo.story.newestRefused.Merchant.Number(), 0)
+	if err != nil || len(listings) != 2 || listings[0].Reporter == listings[1].Reporter {
+		demo.Errorf("got the listings %v, %v", listings, err)
+	}
+}
+
+// wantHonestOutcomes expects that the refused payments have their true outcomes, and that a few of them were good.
+func (demo *demoFixture) wantHonestOutcomes() {
+	truth := map[string]string{}
+	for number := range checkedDays + 1 {
+		for _, p := range demostory.Day(demo.story.start, number) {
+			truth[p.Order] = map[bool]string{false: "confirmed_good", true: "confirmed_fraud"}[p.IsFraud]
+		}
+	}
+	outcomes := map[string]int{}
+	_, err := demo.clients[acquirer].Decisions(demo.ctx, &apiv1.ListDecisionsRequest{Advice: "deny"}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			if refused++; last == 0 {
-				last = d.AtMs
+			outcome := d.LastFinding().GetResult()
+			if outcomes[outcome]++; outcome != "" && outcome != truth[d.Payment.TransactionId] || d.Answer.Stale {
+				demo.Errorf("got the decision %v", d)
 			}
-			first = d.AtMs
 		}
 		return nil
 	})
-	if hour := time.Hour.Milliseconds(); err != nil || refused != nightPayments || first/hour != last/hour {
-		demo.Errorf("%d payments were refused at night, from %s to %s, %v", refused, time.UnixMilli(first), time.UnixMilli(last), err)
+	if good := outcomes["confirmed_good"]; err != nil || good == 0 || outcomes["confirmed_fraud"] < 5*good {
+		demo.Errorf("the refused payments have the outcomes %v, %v", outcomes, err)
 	}
 }
 
-// wantSuggestedListing expects the listing that the demo suggests searching for.
-func (demo *demoFixture) wantSuggestedListing() {
-	listings, err := demo.clients[demo.acquirer].Listings(demo.ctx, risk.KindMerchant, demo.refusedOrder.merchant, 0)
-	if err != nil || !slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == demo.refusedMerchantListing.String() }) {
-		demo.Errorf("listing %s is not among %v, %v", demo.refusedMerchantListing, listings, err)
+func (demo *demoFixture) wantNoOldTask() {
+	for _, planned := range demo.net.Plan.Nodes {
+		c, err := demo.net.Client(planned.Institution, "")
+		demo.must(err)
+		defer c.Close()
+		demo.must(c.Inbox(demo.ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error {
+			if time.Since(time.UnixMilli(cmp.Or(e.DueMs, e.AtMs))) > 3*24*time.Hour {
+				demo.Errorf("%s has the old task %v", planned.Institution, e)
+			}
+			return nil
+		}))
 	}
 }
 
 func (demo *demoFixture) wantAssignedHold() {
 	var holds []*apiv1.InboxEntry
-	demo.must(demo.clients[demo.acquirer].Inbox(demo.ctx, 0, nil, func(e *apiv1.InboxEntry) error {
+	demo.must(demo.clients[acquirer].Inbox(demo.ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 		if e.What == "hold_asked" {
 			holds = append(holds, e)
 		}
 		return nil
 	}))
 	slices.SortFunc(holds, func(a, b *apiv1.InboxEntry) int { return int(a.DueMs - b.DueMs) })
-	if len(holds) == 0 || holds[0].By != colleague || time.Until(time.UnixMilli(holds[0].DueMs)) > time.Hour {
+	if len(holds) == 0 || holds[0].By != demostory.Colleague.String() || time.Until(time.UnixMilli(holds[0].DueMs)) > time.Hour {
 		demo.Errorf("got hold requests %v, want an assigned one that is due within an hour", holds)
 	}
 }
@@ -213,7 +256,7 @@ func (demo *demoFixture) wantRulesToSign(c *client.Client) {
 	commands, _ := drafts[0].Draft.Commands()
 	source, err := c.RuleSource(demo.ctx, commands[0].Params.(*risk.ActivateRules).Version)
 	demo.must(err)
-	trial, err := c.AskTrial(demo.ctx, &apiv1.TryRulesRequest{Source: source, FromMs: time.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: 60})
+	trial, err := c.AskTrial(demo.ctx, &apiv1.TryRulesRequest{Source: source, FromMs: time.Now().AddDate(0, 0, -7).UnixMilli(), Seconds: 60})
 	demo.must(err)
 	if counts := trial.GetStopped().GetAll(); counts.GetAll().GetPayments() == 0 || counts.GetConfirmedGood().GetPayments() == 0 {
 		demo.Errorf("got %v, want the rule set to stop some good payments", counts)

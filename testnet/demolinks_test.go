@@ -89,7 +89,7 @@ func (v visitor) followLinks() (pages int) {
 }
 
 func (demo *demoFixture) countedPayments(since time.Time) (total uint64) {
-	counts, err := demo.clients[demo.acquirer].CountPayments(demo.ctx, since)
+	counts, err := demo.clients[acquirer].CountPayments(demo.ctx, since)
 	demo.must(err)
 	for _, hour := range counts.Hours {
 		total += hour.Payments()
@@ -98,7 +98,7 @@ func (demo *demoFixture) countedPayments(since time.Time) (total uint64) {
 }
 
 func (demo *demoFixture) newestDecision() (id string) {
-	_, err := demo.clients[demo.acquirer].Decisions(demo.ctx, &apiv1.ListDecisionsRequest{Limit: 1}, func(page *apiv1.ListDecisionsResponse) error {
+	_, err := demo.clients[acquirer].Decisions(demo.ctx, &apiv1.ListDecisionsRequest{Limit: 1}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			id = cmp.Or(id, decision.Id)
 		}
@@ -109,7 +109,7 @@ func (demo *demoFixture) newestDecision() (id string) {
 }
 
 func (demo *demoFixture) countAlerts() (count int) {
-	demo.must(demo.clients[demo.acquirer].WatchAlerts(demo.ctx, 0, false, func(*apiv1.Alert) error {
+	demo.must(demo.clients[acquirer].WatchAlerts(demo.ctx, 0, false, func(*apiv1.Alert) error {
 		count++
 		return nil
 	}))
@@ -122,7 +122,7 @@ func TestConsolesOfTheDemoAgreeWithTheNodes(t *testing.T) {
 	var decision string
 	var payments uint64
 	var alerts int
-	for _, institution := range []string{hubName, "auditor", demo.acquirer} {
+	for _, institution := range []string{hubName, "auditor", acquirer} {
 		// The last values count, because the node records the demo's own payments in the background.
 		decision, payments = demo.newestDecision(), demo.countedPayments(since)
 		alerts = demo.countAlerts()
@@ -135,7 +135,7 @@ func TestConsolesOfTheDemoAgreeWithTheNodes(t *testing.T) {
 	}
 	hub := demo.visit(hubName)
 	hub.get(hub.address("alerts"))
-	demo.visit(demo.acquirer).wantAdviceNow()
+	demo.visit(acquirer).wantAdviceNow()
 }
 
 func (v visitor) address(page string) string {
@@ -144,12 +144,15 @@ func (v visitor) address(page string) string {
 }
 
 func (v visitor) wantAdviceNow() {
-	c := v.clients[v.acquirer]
-	subject, err := c.ListedSubject(v.ctx, risk.KindMerchant, v.refusedOrder.merchant)
+	c := v.clients[acquirer]
+	merchant := v.story.newestRefused.Merchant.Number()
+	subject, err := c.ListedSubject(v.ctx, risk.KindMerchant, merchant)
+	v.must(err)
+	listings, err := c.Listings(v.ctx, risk.KindMerchant, merchant, 0)
 	v.must(err)
 	token := subject.Tokens[0]
 	want := func(advice, why string) {
-		for _, path := range []string{"about", "listings/" + fmt.Sprint(v.refusedMerchantListing)} {
+		for _, path := range []string{"about", "listings/" + listings[0].Id} {
 			page, _ := v.get(v.address(fmt.Sprintf("%s?subject=merchant~%d.%x", path, token.Epoch, token.Token)))
 			if got := advicePattern.FindAllStringSubmatch(page, -1); len(got) != 1 || got[0][1] != advice || !strings.Contains(page, why) {
 				v.Errorf("%s shows %q, want only %s, with %q", path, got, advice, why)

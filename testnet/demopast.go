@@ -7,13 +7,14 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -21,63 +22,56 @@ import (
 )
 
 // The web console compares days and shows overdue tasks, so a demo that keeps running needs a
-// history. The nodes' clocks start pastDays days in the past and jump forward one day at a time.
-// The narrated part of the demo then takes place a few hours before the present.
+// history. The nodes' clocks start pastDays days in the past and jump forward. The narrated part of
+// the demo then takes place a few hours before the present.
 
 const (
 	pastDays = 56
-	// One merchant receives a burst of nightPayments payments, nightBurstAge before the demo
-	// starts.
-	nightBurstAge = 7 * time.Hour
-	nightPayments = 400
+	// narrationAge is how long before the present the narrated part takes place.
+	narrationAge = 3 * time.Hour
 	// maxFreshAge is how old a node's data may be and still count as fresh.
 	maxFreshAge = 5 * time.Second
 	// maxTimestampAttempts limits the attempts to send a command whose timestamp is rejected.
 	// After a clock jump, nodes may reject timestamps until they have compared their clocks again.
 	maxTimestampAttempts = 50
-	// paymentsPerHour is the simulated payment rate of one institution.
-	paymentsPerHour = 9000
 )
 
 // pastEvents maps a number of days ago to the event on that day.
 var pastEvents = map[int]func(*pastSimulation, context.Context) error{
-	29: func(p *pastSimulation, ctx context.Context) error {
-		return p.complain(ctx, p.wallet, risk.WrongFacts, "The goods were delivered, and the payer has confirmed it.")
-	},
-	27: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.wallet) }, // the hub never decides, and misses its two-week deadline
 	24: (*pastSimulation).retractFalseReport,
-	17: (*pastSimulation).retractFalseReport,
+	17: func(p *pastSimulation, ctx context.Context) error {
+		return p.complain(ctx, wallet, risk.WrongFacts, demostory.GoodsDelivered)
+	},
+	16: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, wallet) }, // the hub never decides, and misses its two-week deadline
+	14: (*pastSimulation).retractFalseReport,
 	10: (*pastSimulation).retractFalseReport,
 	9:  (*pastSimulation).sendRefusedCommand,
 	6: func(p *pastSimulation, ctx context.Context) error {
-		return p.complain(ctx, p.acquirer, risk.NotMe, "The shop belongs to another company of the same name.")
+		return p.complain(ctx, acquirer, risk.NotMe, demostory.OtherCompany)
 	},
-	4: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.acquirer) },
+	4: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, acquirer) },
 	3: (*pastSimulation).retractFalseReport,
 	2: func(p *pastSimulation, ctx context.Context) error {
-		return p.complain(ctx, p.acquirer, risk.NoLongerApplies, "The false offers were removed, and all payers have their money back.")
+		return p.complain(ctx, acquirer, risk.NoLongerApplies, demostory.MoneyReturned)
 	},
-}
-
-// pastResults holds the results of the simulated history that later steps need.
-type pastResults struct {
-	clockDelay             atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
-	ordersCreated          int
-	refusedOrder           order          // the last refused payment of the night
-	refusedMerchantListing risk.ListingID // the first listing of that payment's merchant
-	receipt                string         // receipt of the last complaint
 }
 
 // setClockDelay makes the clocks of all nodes lag behind the present. The delay must decrease with
 // each call, because clocks must not go backwards.
 func (d *Demo) setClockDelay(delay time.Duration) { d.clockDelay.Store(int64(delay)) }
 
+// advanceClocks moves the nodes' clocks forward to a time, but not beyond the present.
+func (d *Demo) advanceClocks(to time.Time) {
+	if delay := max(0, time.Since(to)); delay < time.Duration(d.clockDelay.Load()) {
+		d.setClockDelay(delay)
+	}
+}
+
 // now returns the time on the nodes' clocks.
 func (d *Demo) now() time.Time { return time.Now().Add(-time.Duration(d.clockDelay.Load())) }
 
-// moveClocks calls setClockDelay and waits until all nodes have fresh data again.
-func (d *Demo) moveClocks(ctx context.Context, delay time.Duration) error {
-	d.setClockDelay(delay)
+// awaitFreshData waits until all nodes have heard from the leader since the last jump of their clocks.
+func (d *Demo) awaitFreshData(ctx context.Context) error {
 	c, err := d.net.Client(hubName, "")
 	if err != nil {
 		return err
@@ -145,40 +139,13 @@ func (r *reporter) report(ctx context.Context, template client.Report, values ..
 	return importer.Run(ctx, rows)
 }
 
-// addPastPayments adds two weeks of payment counts to the acquirer's and the wallet's nodes. It
-// must run before the nodes start.
-func (d *Demo) addPastPayments(context.Context) error {
-	if !d.Stay { // only a demo that keeps running needs a history
-		return nil
-	}
-	random := rand.New(rand.NewPCG(demoSeed, 4))
-	now := time.Now()
-	acquirer, wallet := d.acquirerAndWallet()
-	for _, institution := range []string{acquirer, wallet} {
-		var paymentHours []*apiv1.PaymentHour
-		for hour := now.Add(-14 * 24 * time.Hour).Truncate(time.Hour); hour.Before(now); hour = hour.Add(time.Hour) {
-			n := uint64(float64(paymentsPerHour) * (0.92 + 0.16*random.Float64()) * min(1, now.Sub(hour).Hours()))
-			paymentHours = append(paymentHours, &apiv1.PaymentHour{AtMs: hour.UnixMilli(), Allow: n - n/40, StepUp: n / 60, Limit: n / 250, Deny: n/40 - n/60 - n/250})
-		}
-		cfg, err := node.LoadConfig(d.nodeOfInstitution(institution).Config)
-		if err == nil {
-			err = node.AddDemoPayments(cfg, institution, paymentHours)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // pastSimulation simulates the days before the narrated part of the demo.
 type pastSimulation struct {
-	*Demo
-	acquirer, wallet string
-	reporters        map[string]*reporter
-	random           *rand.Rand
-	newest           map[string]risk.ListingID // newest listing of each institution
-	complaints       map[string]risk.ID        // newest complaint about each institution's listings
+	*simulation
+	reporters  map[string]*reporter
+	random     *rand.Rand
+	newest     map[string]risk.ListingID // newest listing of each institution
+	complaints map[string]risk.ID        // newest complaint about each institution's listings
 }
 
 func (d *Demo) simulatePast(ctx context.Context) error {
@@ -188,9 +155,13 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	if err := d.addSealingKeys(ctx); err != nil {
 		return err
 	}
-	p := &pastSimulation{Demo: d, reporters: map[string]*reporter{}, random: rand.New(rand.NewPCG(demoSeed, 3)), newest: map[string]risk.ListingID{}, complaints: map[string]risk.ID{}}
-	p.acquirer, p.wallet = d.acquirerAndWallet()
-	for _, name := range []string{hubName, p.acquirer, p.wallet} {
+	sim, err := d.newSimulation()
+	if err != nil {
+		return err
+	}
+	defer sim.close()
+	p := &pastSimulation{simulation: sim, reporters: map[string]*reporter{}, random: rand.New(rand.NewPCG(demoSeed, 3)), newest: map[string]risk.ListingID{}, complaints: map[string]risk.ID{}}
+	for _, name := range []string{hubName, acquirer, wallet} {
 		c, err := d.net.Client(name, "")
 		if err != nil {
 			return err
@@ -200,20 +171,35 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := d.await(ctx, i18n.Textf("the nodes to be ready"), sim.watchMerchants); err != nil {
+		return err
+	}
+	d.printLine("the nodes now live through eight made-up weeks, which you can browse in the web console later")
 	for daysAgo := pastDays; daysAgo > 0; daysAgo-- {
-		d.setClockDelay(time.Duration(daysAgo) * 24 * time.Hour)
+		if err := sim.awaitPayments(ctx, time.Duration(daysAgo)*24*time.Hour); err != nil {
+			return err
+		}
+		if daysAgo == checkedDays+1 { // the first payments come next, and must get no stale answers
+			if err := d.await(ctx, i18n.Textf("the nodes to be ready"), d.awaitFreshData); err != nil {
+				return err
+			}
+		}
 		if err := d.await(ctx, i18n.Textf("a past day's reports to be accepted"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
 			return err
 		}
 	}
-	if err := d.await(ctx, i18n.Textf("last night's payments to be checked"), p.makeNightPayments); err != nil {
-		return err
-	}
-	d.printLine("the network has eight weeks of history to browse in the web console later; these reports and payments are simulated")
-	return nil
+	return sim.awaitPayments(ctx, narrationAge)
 }
 
-// simulateDay runs the day's event, if any, and then has two institutions report merchants.
+// awaitPayments plays the story until a time that is so long before the present.
+func (sim *simulation) awaitPayments(ctx context.Context, age time.Duration) error {
+	return sim.await(ctx, i18n.Textf("past payments to be checked"), func(ctx context.Context) error {
+		return sim.playUntil(ctx, time.Now().Add(-age))
+	})
+}
+
+// simulateDay runs the day's event, if any, and then has two institutions report merchants of
+// another acquirer.
 func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 	if event := pastEvents[daysAgo]; event != nil {
 		if err := event(p, ctx); err != nil {
@@ -222,7 +208,7 @@ func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 	}
 	reports, groupCtx := errgroup.WithContext(ctx)
 	var results [2]client.ImportResult
-	for i, name := range []string{p.acquirer, p.wallet} { // the wallet reports more merchants than the acquirer
+	for i, name := range []string{acquirer, wallet} { // the wallet reports more merchants than the acquirer
 		template := client.NewReport(risk.KindMerchant, p.now())
 		code := []string{"12", "12", "13", "46", "2"}[p.random.IntN(5)]
 		if err := errors.Join(template.Set("code", code), template.Set("expires", "60d")); err != nil {
@@ -238,18 +224,18 @@ func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 		})
 	}
 	err := reports.Wait()
-	p.newest[p.acquirer], p.newest[p.wallet] = risk.ListingID{Leaf: results[0].From}, risk.ListingID{Leaf: results[1].From}
+	p.newest[acquirer], p.newest[wallet] = risk.ListingID{Leaf: results[0].From}, risk.ListingID{Leaf: results[1].From}
 	return err
 }
 
 // complain files a complaint as the hub, about the newest listing of an institution.
-func (p *pastSimulation) complain(ctx context.Context, institution string, ground risk.Ground, complaintText string) error {
+func (p *pastSimulation) complain(ctx context.Context, institution string, ground risk.Ground, note explain.Text) error {
 	hub, listing := p.reporters[hubName], p.newest[institution]
 	sealer, err := client.NewSealer(ctx, hub.Client, listing)
 	if err != nil {
 		return err
 	}
-	text, _, err := sealer.Seal(client.ComplaintContent{Text: complaintText}, sealer.Reporters...)
+	text, _, err := sealer.Seal(client.ComplaintContent{Text: p.localize(note)}, sealer.Reporters...)
 	if err != nil {
 		return err
 	}
@@ -279,7 +265,7 @@ func refusalError(receipt *apiv1.Receipt) error {
 
 // retractFalseReport removes the wallet provider's newest listing, and marks it as a false report.
 func (p *pastSimulation) retractFalseReport(ctx context.Context) error {
-	_, err := client.Lift(ctx, p.reporters[p.wallet], risk.LiftWrongReport, "a mix-up of two merchant numbers", p.newest[p.wallet])
+	_, err := client.Lift(ctx, p.reporters[wallet], risk.LiftWrongReport, p.localize(demostory.NumbersMixedUp), p.newest[wallet])
 	return err
 }
 
@@ -290,44 +276,6 @@ func (p *pastSimulation) sendRefusedCommand(ctx context.Context) error {
 		return nil
 	}
 	return errors.Join(errors.New("expected the network to refuse to activate an unpublished rule set"), err)
-}
-
-// makeNightPayments has two institutions report a merchant, and then makes many payments to that
-// merchant. The payments start at ten past the hour, so that they all fall within the same hour.
-func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
-	if err := p.moveClocks(ctx, time.Since(time.Now().Add(-nightBurstAge).Truncate(time.Hour).Add(10*time.Minute))); err != nil {
-		return err
-	}
-	p.refusedOrder = order{merchant: demoMerchant(17)}
-	template := client.NewReport(risk.KindMerchant, p.now())
-	if err := errors.Join(template.Set("code", "46"), template.Set("level", "1")); err != nil {
-		return err
-	}
-	ledgerSize := uint64(0)
-	for _, name := range []string{p.wallet, hubName} {
-		result, err := p.reporters[name].report(ctx, template, p.refusedOrder.merchant)
-		if err != nil {
-			return err
-		}
-		if ledgerSize = max(ledgerSize, result.Size); name == p.wallet && p.refusedMerchantListing == (risk.ListingID{}) { // keep the first id: a retry creates no new listing
-			p.refusedMerchantListing = risk.ListingID{Leaf: result.From}
-		}
-	}
-	if err := p.net.awaitSize(ctx, ledgerSize); err != nil {
-		return err
-	}
-	sim, err := p.newSimulation()
-	if err != nil {
-		return err
-	}
-	defer sim.close()
-	orders := make([]order, nightPayments)
-	for i := range orders {
-		orders[i] = sim.newOrder()
-		orders[i].merchant = p.refusedOrder.merchant
-	}
-	p.refusedOrder = orders[len(orders)-1]
-	return sim.payAll(ctx, orders)
 }
 
 // isRefusedForItsTime reports whether the network has refused a command as too new or too old. Without

@@ -67,6 +67,11 @@ type Options struct {
 	// means the real ones.
 	Environment func(node string) node.Environment
 	Now         time.Time
+
+	// minMembers is the least number of members. Those without a node are guests at the first node.
+	minMembers int
+	// names gives institutions other names than their profiles have, by profile.
+	names map[string]string
 }
 
 // MaxNodes is the maximum number of nodes in a test network, which runs on one machine.
@@ -126,7 +131,7 @@ func NewPlan(o Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &planWriter{plan: p, ca: ca, now: o.Now, institutions: map[string]*institution{}, logKeys: map[string]ed25519.PrivateKey{}}
+	w := &planWriter{plan: p, names: o.names, ca: ca, now: o.Now, institutions: map[string]*institution{}, logKeys: map[string]ed25519.PrivateKey{}}
 	_, _ = rand.Read(w.tokenKey[:]) // never fails since Go 1.24
 	if err := w.writeAuthority(); err != nil {
 		return nil, err
@@ -137,7 +142,7 @@ func NewPlan(o Options) (*Plan, error) {
 	for _, n := range p.Nodes {
 		_, w.logKeys[n.Name], _ = ed25519.GenerateKey(rand.Reader) // never fails since Go 1.24
 	}
-	w.createInstitutions()
+	w.createInstitutions(max(1, o.Nodes-1, o.minMembers))
 	if err := w.writeFounding(o); err != nil {
 		return nil, err
 	}

@@ -25,9 +25,10 @@ type planWriter struct {
 	plan         *Plan
 	ca           *node.Authority
 	now          time.Time
+	names        map[string]string // see Options
 	tokenKey     [32]byte
-	institutions map[string]*institution
-	order        []string // institution names, in the order of creation
+	institutions map[string]*institution // by profile
+	order        []string                // the profiles, in the order of creation
 	logKeys      map[string]ed25519.PrivateKey
 	spareKey     ed25519.PrivateKey // spare signing key of the hub, the network's operator
 }
@@ -45,24 +46,25 @@ func (w *planWriter) writeAuthority() error {
 
 func (w *planWriter) caFile() string { return filepath.Join(w.plan.Dir, "ca.pem") }
 
-// createInstitutions creates the hub (the network's operator), an auditor and the members. It
-// creates one member for each node after the first, and always at least one member.
-func (w *planWriter) createInstitutions() {
-	hub := newInstitution(hubName, risk.RoleHub, 3) // two signing keys and a spare
+// nameOf returns the name of a profile's institution.
+func (w *planWriter) nameOf(profile string) string { return cmp.Or(w.names[profile], profile) }
+
+// createInstitutions creates the hub (the network's operator), the members and an auditor.
+func (w *planWriter) createInstitutions(members int) {
+	hub := w.addInstitution(hubName, risk.RoleHub, 3) // two signing keys and a spare
 	client.SortKeys(hub.keys)
 	hub.keys, w.spareKey = hub.keys[:2], hub.keys[2]
-	w.addInstitution(hub)
-	for i := 1; i < max(2, len(w.plan.Nodes)); i++ {
-		w.addInstitution(newInstitution(institutionOf(i), risk.RoleMember, 1))
+	for i := range members {
+		w.addInstitution(institutionOf(i+1), risk.RoleMember, 1)
 	}
-	w.addInstitution(newInstitution(auditorName, risk.RoleAuditor, 1))
+	w.addInstitution(auditorName, risk.RoleAuditor, 1)
 }
 
 // writeProfiles writes a client profile for each institution, the hub's spare key, and the file
 // that maps pseudonyms to institutions. No profile refers to the spare key.
 func (w *planWriter) writeProfiles() error {
 	for _, name := range w.order {
-		if err := w.writeProfile(w.institutions[name]); err != nil {
+		if err := w.writeProfile(name, w.institutions[name]); err != nil {
 			return err
 		}
 	}
@@ -73,9 +75,10 @@ func (w *planWriter) writeProfiles() error {
 	return errors.Join(writePrivateFile(filepath.Join(w.plan.Dir, "profiles", hubName, "spare.key"), spare), w.writeOpenings())
 }
 
-func (w *planWriter) addInstitution(inst *institution) {
-	w.institutions[inst.name] = inst
-	w.order = append(w.order, inst.name)
+func (w *planWriter) addInstitution(profile string, role risk.InstitutionRole, keyCount int) *institution {
+	w.institutions[profile] = newInstitution(w.nameOf(profile), role, keyCount)
+	w.order = append(w.order, profile)
+	return w.institutions[profile]
 }
 
 // homeNode returns the node that serves an institution: its own node, or the first node if it has
@@ -111,8 +114,8 @@ func (w *planWriter) appendToOpeningsFile(inst *institution) error {
 	return writePrivateFile(file, fmt.Appendf(text, "%s %x %s\n", inst.reporter, inst.salt, inst.name))
 }
 
-func (w *planWriter) writeProfile(inst *institution) error {
-	dir := filepath.Join(w.plan.Dir, "profiles", inst.name)
+func (w *planWriter) writeProfile(name string, inst *institution) error {
+	dir := filepath.Join(w.plan.Dir, "profiles", name)
 	cert, key, err := w.ca.Issue(node.Identity{Network: w.plan.Network, Institution: inst.name, Role: inst.role.String(), Name: inst.name}, nil, w.now)
 	if err != nil {
 		return err
@@ -123,7 +126,7 @@ func (w *planWriter) writeProfile(inst *institution) error {
 		if err != nil {
 			return err
 		}
-		file := fmt.Sprintf("%s/signing-%d.key", inst.name, i+1)
+		file := fmt.Sprintf("%s/signing-%d.key", name, i+1)
 		if err := writePrivateFile(filepath.Join(w.plan.Dir, "profiles", file), text); err != nil {
 			return err
 		}
@@ -135,23 +138,23 @@ func (w *planWriter) writeProfile(inst *institution) error {
 	if err := writePrivateFile(filepath.Join(dir, "tls.key"), key); err != nil {
 		return err
 	}
-	home := w.homeNode(inst.name)
+	home := w.homeNode(name)
 	profile := map[string]any{
 		"endpoint": home.API, "http": home.HTTP, "ca": "../ca.pem",
-		"certificate": inst.name + "/tls.pem", "key": inst.name + "/tls.key",
-		"signing_key": keyFiles[0], "outbox": inst.name + "/outbox.ndjson", "institution": inst.name, "reporter": inst.reporter.String(),
+		"certificate": name + "/tls.pem", "key": name + "/tls.key",
+		"signing_key": keyFiles[0], "outbox": name + "/outbox.ndjson", "institution": inst.name, "reporter": inst.reporter.String(),
 		"network": w.plan.ID.String(), "log_key": node.LogVerifier(w.plan.origin(), w.logKeys[home.Name]),
 	}
 	if len(keyFiles) > 1 {
 		profile["cosigning_keys"] = keyFiles[1:]
 	}
-	file := filepath.Join(w.plan.Dir, "profiles", inst.name+".yaml")
-	w.plan.Profiles[inst.name] = file
+	file := filepath.Join(w.plan.Dir, "profiles", name+".yaml")
+	w.plan.Profiles[name] = file
 	return writeYAML(file, profile)
 }
 
 func (w *planWriter) writeNodeKeys(n *PlannedNode) error {
-	id := node.Identity{Network: w.plan.Network, Institution: n.Institution, Role: node.RoleNode, Name: n.Name}
+	id := node.Identity{Network: w.plan.Network, Institution: w.nameOf(n.Institution), Role: node.RoleNode, Name: n.Name}
 	host, _, err := net.SplitHostPort(n.API)
 	if err != nil {
 		return err
@@ -189,7 +192,7 @@ func (w *planWriter) writeNodeConfig(i int, tune func(*node.Config)) error {
 	cfg.TLS = node.TLSConfig{CA: "../../ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	for _, name := range w.order {
 		if w.homeNode(name) == n && name != n.Institution {
-			cfg.Serves = append(cfg.Serves, name+"="+w.institutions[name].reporter.String())
+			cfg.Serves = append(cfg.Serves, w.nameOf(name)+"="+w.institutions[name].reporter.String())
 		}
 	}
 	if i == 0 {
@@ -234,7 +237,7 @@ func (w *planWriter) writeFounding(o Options) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(writePrivateFile(filepath.Join(w.plan.Dir, "profiles", hub.name, "outbox.ndjson"), outbox),
+	return errors.Join(writePrivateFile(filepath.Join(w.plan.Dir, "profiles", hubName, "outbox.ndjson"), outbox),
 		writePrivateFile(filepath.Join(w.plan.Nodes[0].Dir, "founding.bin"), node.FormatFounding(commands)))
 }
 
@@ -246,7 +249,7 @@ func (w *planWriter) setupCommands(rules []byte) []risk.Params {
 		if n.Voter {
 			suffrage = risk.Voter
 		}
-		list = append(list, &risk.NodeRecord{Node: n.ID, Name: n.Name, Institution: n.Institution,
+		list = append(list, &risk.NodeRecord{Node: n.ID, Name: n.Name, Institution: w.nameOf(n.Institution),
 			Raft: n.Raft, API: n.API, HTTP: n.HTTP, Suffrage: suffrage, LogKey: publicKey(w.logKeys[n.Name])})
 	}
 	for _, name := range w.order[1:] {

@@ -39,3 +39,11 @@ func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHo
 	}
 	return errors.Join(dayRecords.Put(records...), store.Close())
 }
+
+// SaveDemoCounts counts the latest checks for the hour that the node's clock shows, without waiting for Run.
+func (k *Keeper) SaveDemoCounts() error {
+	if err := k.Flush(); err != nil {
+		return err
+	}
+	return k.mergeHoursIntoDays()
+}

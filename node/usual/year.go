@@ -44,6 +44,14 @@ func (k *Keeper) updateYear(now int64) error {
 	if k.yearUpdatedAt == now-now%hourSeconds {
 		return nil
 	}
+	if err := k.mergeHoursIntoDays(); err != nil {
+		return err
+	}
+	k.yearUpdatedAt = now - now%hourSeconds
+	return nil
+}
+
+func (k *Keeper) mergeHoursIntoDays() error {
 	days := map[string]*dayHours{}
 	for r := range k.records.All() {
 		institution, node, hourStart, ok := parseHourID(r.ID)
@@ -71,11 +79,7 @@ func (k *Keeper) updateYear(now int64) error {
 		_, dayStart, _ := cutTime(id)
 		changed = append(changed, encodeRecord(id, day, dayStart, yearSeconds))
 	}
-	if err := k.dayRecords.Put(changed...); err != nil {
-		return err
-	}
-	k.yearUpdatedAt = now - now%hourSeconds
-	return nil
+	return k.dayRecords.Put(changed...)
 }
 
 // parseHourID parses the ID of an hour record.

@@ -145,7 +145,7 @@ func (h *Handlers) searchSources(pc *web.Page, s *client.SearchText, isConfirmed
 			return h.findSubject(pc, s.Text, kind, isLikely)
 		})
 	}
-	if h.Desk != nil && h.Desk.Merchants != nil && !s.IsIdentifier {
+	if h.Identifiers.Merchants != nil && !s.IsIdentifier {
 		addSource("{searchfind}merchants", h.findMerchants)
 	}
 	if s.ID != "" || strings.ContainsFunc(s.Text, unicode.IsLetter) {

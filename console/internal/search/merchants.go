@@ -10,7 +10,7 @@ const maxMerchantHits = 20
 
 // findMerchants searches the names in the desk's table. If it finds any, that counts as one look-up.
 func (h *Handlers) findMerchants(pc *web.Page, s *client.SearchText) (hits []searchHit, err error) {
-	found, hasMore := h.Desk.Merchants.Search(s.Text, maxMerchantHits)
+	found, hasMore := h.Identifiers.Merchants.Search(s.Text, maxMerchantHits)
 	if len(found) == 0 {
 		return nil, nil
 	}

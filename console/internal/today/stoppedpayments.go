@@ -252,11 +252,8 @@ func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answ
 
 // missingAnswersReason explains why the page lacks the answers for some payments.
 func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
-	switch {
-	case !s.isComplete:
+	if !s.isComplete {
 		return pc.Translate("this page reads only the newest answers")
-	case pc.Session.IsDemo:
-		return pc.Translate("the demo stores no details for the other payments")
 	}
 	return pc.Translate("the answers for the other payments were not stored or are on an unreachable node")
 }

@@ -17,14 +17,8 @@ import (
 type KnownIdentifiers struct {
 	mu      sync.Mutex
 	byToken client.IdentifiersByToken
-	desk    *Desk // nil in a console
-}
 
-func (k *KnownIdentifiers) table() *merchants.Table {
-	if k.desk == nil {
-		return nil
-	}
-	return k.desk.Merchants
+	Merchants *merchants.Table // of a desk or the demo; otherwise nil
 }
 
 // Add remembers identifiers.
@@ -55,7 +49,7 @@ func (k *KnownIdentifiers) entered(s *apiv1.Subject) string {
 
 // Merchant returns a subject's row in the desk's table, or the zero value.
 func (k *KnownIdentifiers) Merchant(s *apiv1.Subject) merchants.Merchant {
-	return k.table().Lookup(s)
+	return k.Merchants.Lookup(s)
 }
 
 // Label is like Lookup, but adds a merchant's name. Use it for display only.
@@ -107,7 +101,7 @@ func (pc *Page) LinkSubject(kind string, tokens ...*apiv1.AskedToken) SubjectLin
 
 // AddMerchantCells adds a number and a name to each row below a sheet's titles, if the desk has a table of merchants.
 func (pc *Page) AddMerchantCells(sheet [][]string, subjectOf func(row int) *apiv1.Subject) {
-	if pc.Session.Identifiers.table() == nil {
+	if pc.Session.Identifiers.Merchants == nil {
 		return
 	}
 	sheet[0] = append(sheet[0], pc.Translate("Merchant number"), pc.Translate("Merchant name"))

@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/offers"
+	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
@@ -144,7 +145,7 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 	pageFrame := layoutData{
 		Root:         c.root,
 		CanWrite:     c.CanWrite(),
-		HasMerchants: c.Identifiers.table() != nil,
+		HasMerchants: c.Identifiers.Merchants != nil,
 		Language:     pc.LanguageTag(),
 		Title:        pc.Translate(title),
 		SharedURL:    sharedURL,
@@ -183,6 +184,9 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 }
 
 func (pc *Page) sendPage(status int, page []byte) (err error) {
+	if pc.Session.IsDemo {
+		page = []byte(demostory.TranslateNotes(string(page), pc.Chinese))
+	}
 	if pc.Session.Desk != nil {
 		if page, err = offers.Limit(page, pc.Session.mayRequest); err != nil {
 			return err

@@ -4,7 +4,6 @@ package web
 
 import (
 	"context"
-	"embed"
 	"html/template"
 	"io/fs"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/ownwrites"
+	"github.com/risknet/risknet/internal/webstatic"
 )
 
 // Session is the state of one user's console that all areas share. It is safe for concurrent use.
@@ -100,9 +100,6 @@ func NewSession(node Node, address, directory string) *Session {
 	return s
 }
 
-//go:embed static
-var staticFiles embed.FS
-
 // Mount gives the session its pages. Call it once, before the first request.
 func (s *Session) Mount(areas []Area, inbox Inbox) {
 	own := Area{
@@ -134,7 +131,7 @@ func (s *Session) Mount(areas []Area, inbox Inbox) {
 	}
 	for _, name := range []string{"console.css", "icon.svg", "live.js"} {
 		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) {
-			http.ServeFileFS(w, r, staticFiles, "static/"+name)
+			http.ServeFileFS(w, r, webstatic.Files, name)
 		})
 	}
 	s.routes, s.pages = mux, http.StripPrefix(s.root, mux)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/webstatic"
 )
 
 // noticePage has both languages, because no session knows the reader's.
@@ -13,13 +14,13 @@ var noticePage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 {{if .Forwards}}<meta http-equiv="refresh" content="0; url={{.Address}}">
 {{end}}<meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>risknet</title>
-<style>body { font: 1rem/1.6 system-ui, sans-serif; max-width: 36rem; margin: 15vh auto; padding: 0 1rem; }
-button { font: inherit; padding: .5rem 1rem; }</style>
-<main id="notice"><h1>risknet</h1>
+<style>{{.Style}}</style>
+<header class="top"><span class="brand">risknet</span></header>
+<main id="notice" class="alone"><h1 class="vh">risknet</h1><section class="card"><div class="in stack">
 <p>{{.Text}} <a href="{{.Address}}">{{.Link}}</a></p>
 <p lang="zh-CN">{{.Text.Chinese}} <a href="{{.Address}}">{{.Link.Chinese}}</a></p>
-{{if .SignOutPath}}<form method="post" action="{{.SignOutPath}}"><button>{{.SignOut}} <span lang="zh-CN">{{.SignOut.Chinese}}</span></button></form>
-{{end}}</main>
+{{if .SignOutPath}}<form method="post" action="{{.SignOutPath}}"><button>{{.SignOut}}&nbsp;<span lang="zh-CN">{{.SignOut.Chinese}}</span></button></form>
+{{end}}</div></section></main>
 `))
 
 type notice struct {
@@ -30,6 +31,9 @@ type notice struct {
 	SignOut     i18n.Text
 	SignOutPath string // empty without a session
 }
+
+// Style returns the style sheet of the console.
+func (notice) Style() template.CSS { return webstatic.InlineStyle() }
 
 func (n notice) send(w http.ResponseWriter, status int) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

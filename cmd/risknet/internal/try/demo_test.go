@@ -3,6 +3,7 @@ package try
 import (
 	"bytes"
 	"context"
+	"log/slog"
 	"net/http"
 	"net/http/cookiejar"
 	"regexp"
@@ -22,21 +23,22 @@ func (w channelWriter) Write(p []byte) (int, error) {
 
 func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	t.Setenv("LC_ALL", "C")
-	plan, err := testnet.NewPlan(testnet.Options{Dir: t.TempDir(), Nodes: 3, Now: time.Now()})
+	network, err := testnet.NewLocal(t.Context(), testnet.Options{Dir: t.TempDir(), Nodes: 1, Now: time.Now()}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer network.Stop()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	output, done := make(channelWriter), make(chan error, 1)
-	go func() { done <- openConsoles(ctx, output, plan.Profiles) }()
+	go func() { done <- openConsoles(ctx, output, network.Plan.Profiles) }()
 	text := ""
 	select {
 	case text = <-output:
 	case err := <-done:
 		t.Fatal(err)
 	}
-	links := regexp.MustCompile(`(?m)^   (acquirer|hub|auditor): (http://127\.0\.0\.1:\S+)$`).FindAllStringSubmatch(text, -1)
+	links := regexp.MustCompile(`(?m)^   (See what the network did for the acquirer|hub|auditor): (http://127\.0\.0\.1:\S+)$`).FindAllStringSubmatch(text, -1)
 	if len(links) != 3 {
 		t.Fatalf("want 3 console links, got:\n%s", text)
 	}

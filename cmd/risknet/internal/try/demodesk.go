@@ -9,14 +9,16 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/desk"
+	"github.com/risknet/risknet/internal/desk/merchants"
 	"github.com/risknet/risknet/internal/desk/signin"
 )
 
 // newDemoDesk returns the address of a member's desk, and a function that serves it until ctx is done. It is
 // on loopback without TLS, which would make browsers warn. A desk.yaml cannot ask for that.
-func newDemoDesk(ctx context.Context, profile string) (address string, serve func() error, err error) {
+func newDemoDesk(ctx context.Context, profile string, names merchants.Config) (address string, serve func() error, err error) {
 	config := desk.DefaultConfig()
 	config.Profile, config.Data = profile, filepath.Join(filepath.Dir(profile), "desk")
+	config.Merchants = names
 	config.People.Listen = "127.0.0.1:0"
 	providerPort, err := (&net.ListenConfig{}).Listen(ctx, "tcp", config.People.Listen)
 	if err != nil {

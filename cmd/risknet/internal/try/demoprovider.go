@@ -16,6 +16,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/webstatic"
 )
 
 // demoProvider is a made-up OpenID Connect provider that asks for no password. It sends people only to the
@@ -56,11 +57,12 @@ func sendJSON(w http.ResponseWriter, value any) {
 
 var demoSignInPage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>risknet demo</title>
-<style>body { font: 1rem/1.6 system-ui, sans-serif; max-width: 36rem; margin: 15vh auto; padding: 0 1rem; }
-button { font: inherit; padding: .5rem 1rem; }</style>
-<main><h1>risknet demo</h1><p>{{.Text}}</p><p lang="zh-CN">{{.Text.Chinese}}</p>
-<form method="post">{{range .Roles}}<button name="group" value="{{.}}">{{.}} <span lang="zh-CN">{{.Chinese}}</span></button> {{end}}</form></main>
+<meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>{{.Title}} · risknet</title>
+<style>{{.Style}}</style>
+<header class="top"><span class="brand">risknet</span></header>
+<main class="alone"><h1>{{.Title}} <span lang="zh-CN">{{.Title.Chinese}}</span></h1>
+<section class="card"><div class="in stack"><p>{{.Text}}</p><p lang="zh-CN">{{.Text.Chinese}}</p>
+<form class="acts" method="post">{{range .Roles}}<button name="group" value="{{.}}">{{.}}&nbsp;<span lang="zh-CN">{{.Chinese}}</span></button> {{end}}</form></div></section></main>
 `))
 
 func (p *demoProvider) signIn(w http.ResponseWriter, r *http.Request) {
@@ -72,7 +74,9 @@ func (p *demoProvider) signIn(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, p.redirectURL+"?"+answer.Encode(), http.StatusSeeOther)
 	default:
 		_ = demoSignInPage.Execute(w, map[string]any{
-			"Text":  i18n.Textf("This page stands in for your institution's sign-in. Propose an exception as the officer, sign out, and release it as the approver."),
+			"Style": webstatic.InlineStyle(),
+			"Title": i18n.Textf("{act}Sign in"),
+			"Text":  i18n.Textf("Choose a role. For example, propose an exception as the officer, sign out, and release it as the approver."),
 			"Roles": []i18n.Text{i18n.Textf("{role}viewer"), i18n.Textf("{role}officer"), i18n.Textf("{role}approver")},
 		})
 	}

@@ -1,0 +1,48 @@
+package demostory
+
+import (
+	"strings"
+
+	"github.com/risknet/risknet/explain"
+)
+
+// The names of institutions, which cannot have spaces, and of an employee of the acquirer.
+var (
+	Hub       = explain.Textf("Clearing-House", "清算中心")
+	Acquirer  = explain.Textf("Harbour-Pay", "青松支付")
+	Wallet    = explain.Textf("Lantern-Wallet", "灯笼钱包")
+	Bank      = explain.Textf("Riverside-Bank", "河畔银行")
+	Auditor   = explain.Textf("Compass-Audit", "司南审计")
+	Applicant = explain.Textf("Meadow-Pay", "草原支付")
+	Colleague = explain.Textf("Li Wei", "李伟")
+)
+
+// The notes that people in the story write. They have no character that HTML escapes.
+var (
+	GoodsDelivered = explain.Textf("The goods were delivered, and the payer has confirmed it.", "货物已送达，付款方已确认收货。")
+	OtherCompany   = explain.Textf("The shop belongs to another company of the same name.", "该店铺属于另一家同名公司。")
+	MoneyReturned  = explain.Textf("The false offers were removed, and all payers have their money back.", "虚假商品已下架，款项已全部退还付款方。")
+	NumbersMixedUp = explain.Textf("Two merchant numbers were mixed up.", "两个商户号填混了。")
+	NothingArrived = explain.Textf("Our customer has paid, but nothing has arrived.", "我方客户已付款，但始终没有收到货。")
+	PapersInOrder  = explain.Textf("The licence and the papers are in order.", "牌照和申请材料齐全。")
+	PrintedCodes   = explain.Textf("Many complaints about printed codes this month.", "本月涉及静态条码的投诉较多。")
+
+	notes = []explain.Text{GoodsDelivered, OtherCompany, MoneyReturned, NumbersMixedUp, NothingArrived, PapersInOrder, PrintedCodes}
+)
+
+// In returns a text in one language.
+func In(text explain.Text, chinese bool) string {
+	if chinese {
+		return text.Chinese()
+	}
+	return text.String()
+}
+
+// TranslateNotes returns a page with the story's notes in the page's language. Nodes store a note in
+// the language of the terminal, but the reader can switch.
+func TranslateNotes(page string, chinese bool) string {
+	for _, note := range notes {
+		page = strings.ReplaceAll(page, In(note, !chinese), In(note, chinese))
+	}
+	return page
+}

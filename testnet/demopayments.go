@@ -1,0 +1,268 @@
+package testnet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/demostory"
+	"github.com/risknet/risknet/risk"
+)
+
+// The story's payments go through the real nodes, so each figure in the console is counted by a node.
+// The acquirer checks every payment, and so does the payer's institution. Only that institution hears
+// of a victim's complaint, and may then report the merchant.
+
+const (
+	// checkedDays is more than a week, because the start page compares a day with the seven before.
+	checkedDays = 9
+	// paymentsAtOnce is the number of past payments that are checked at one time of the nodes' clocks.
+	paymentsAtOnce = 8
+	checkTimeout   = 5 * time.Second
+	// cheatingCode is the risk type "merchant that takes part in fraud".
+	cheatingCode = 13
+)
+
+// story is what has become of the payments so far.
+type story struct {
+	start     time.Time // of day 0
+	nextDay   int
+	upcoming  []demostory.Payment
+	unsettled []checkedPayment // their outcome is not known yet
+	customers map[merchantAt]*customers
+	refused   map[string]bool // by order
+
+	newestRefused demostory.Payment
+	// cheatedAtWallet has the frauds that passed and of which the wallet has heard, the newest last.
+	cheatedAtWallet []demostory.Payment
+}
+
+type checkedPayment struct {
+	demostory.Payment
+	isStopped bool
+}
+
+type merchantAt struct {
+	institution string
+	merchant    demostory.Merchant
+}
+
+// customers has the payers of one merchant at one institution.
+type customers struct {
+	all, defrauded map[int]bool
+	isReported     bool
+}
+
+func newStory(now time.Time) *story {
+	year, month, day := now.Date()
+	start := time.Date(year, month, day-checkedDays, 0, 0, 0, 0, now.Location())
+	return &story{start: start, customers: map[merchantAt]*customers{}, refused: map[string]bool{}}
+}
+
+// institutionOfPayer returns the profile of the institution where a payer has his account.
+func institutionOfPayer(payer int) string {
+	if payer%2 == 0 {
+		return wallet
+	}
+	return bank
+}
+
+// nextTime returns the time of the first upcoming payment.
+func (s *story) nextTime() time.Time {
+	if len(s.upcoming) == 0 {
+		s.upcoming = demostory.Day(s.start, s.nextDay)
+		s.nextDay++
+	}
+	return s.upcoming[0].At
+}
+
+// next returns the next few payments that are made before end.
+func (s *story) next(end time.Time) []demostory.Payment {
+	if !s.nextTime().Before(end) {
+		return nil
+	}
+	count := 0
+	for count < min(paymentsAtOnce, len(s.upcoming)) && s.upcoming[count].At.Before(end) {
+		count++
+	}
+	return s.upcoming[:count]
+}
+
+func (s *story) customersOf(p demostory.Payment) *customers {
+	key := merchantAt{institutionOfPayer(p.Payer), p.Merchant}
+	if s.customers[key] == nil {
+		s.customers[key] = &customers{all: map[int]bool{}, defrauded: map[int]bool{}}
+	}
+	return s.customers[key]
+}
+
+// addAnswer notes the strictest advice for the first upcoming payment.
+func (s *story) addAnswer(advice risk.Advice) {
+	p := s.upcoming[0]
+	s.upcoming = s.upcoming[1:]
+	s.customersOf(p).all[p.Payer] = true
+	if advice == risk.Deny {
+		s.refused[p.Order], s.newestRefused = true, p
+	}
+	// An institution examines each payment that it has stopped. Otherwise it needs a complaint to learn of a fraud.
+	if isStopped := advice >= risk.StepUp; isStopped || !p.IsSilent {
+		s.unsettled = append(s.unsettled, checkedPayment{p, isStopped})
+	}
+}
+
+// playUntil checks the payments before end, and moves the nodes' clocks along. After an error, a
+// further call goes on where this one has stopped.
+func (sim *simulation) playUntil(ctx context.Context, end time.Time) error {
+	for hourEnd := sim.story.start; hourEnd.Before(end); {
+		hourEnd = sim.story.nextTime().Truncate(time.Hour).Add(time.Hour)
+		if hourEnd.After(end) {
+			hourEnd = end
+		}
+		if err := sim.playWithinHour(ctx, hourEnd); err != nil {
+			return err
+		}
+	}
+	sim.advanceClocks(end)
+	return nil
+}
+
+func (sim *simulation) playWithinHour(ctx context.Context, end time.Time) error {
+	for payments := sim.story.next(end); len(payments) > 0; payments = sim.story.next(end) {
+		sim.advanceClocks(payments[len(payments)-1].At)
+		if err := sim.pay(ctx, payments); err != nil {
+			return err
+		}
+	}
+	if sim.clockDelay.Load() > 0 {
+		for _, planned := range sim.net.Plan.Nodes {
+			if err := sim.net.Node(planned.Name).SaveDemoCounts(); err != nil {
+				return err
+			}
+		}
+	}
+	return sim.settle(ctx)
+}
+
+// pay checks the first upcoming payments, all at once.
+func (sim *simulation) pay(ctx context.Context, payments []demostory.Payment) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	var checks errgroup.Group
+	advice := make([]risk.Advice, len(payments))
+	for i, p := range payments {
+		checks.Go(func() (err error) {
+			advice[i], err = sim.check(ctx, p)
+			return err
+		})
+	}
+	if err := checks.Wait(); err != nil {
+		return err
+	}
+	for _, strictest := range advice {
+		sim.story.addAnswer(strictest)
+	}
+	return nil
+}
+
+// check returns the stricter advice of the acquirer and the payer's institution.
+func (sim *simulation) check(ctx context.Context, p demostory.Payment) (strictest risk.Advice, err error) {
+	q := &client.Question{Payment: &apiv1.Payment{
+		TransactionId: p.Order, Amount: p.Amount, Currency: "CNY", Country: "CN", Channel: p.Channel, Mcc: p.Merchant.MCC(),
+	}}
+	if err := errors.Join(q.Set("payee.merchant", p.Merchant.Number()), q.Set("payer.device", fmt.Sprintf("device-%04d", p.Payer))); err != nil {
+		return strictest, err
+	}
+	for _, institution := range []string{institutionOfPayer(p.Payer), acquirer} {
+		if sim.isDown(institution) {
+			continue
+		}
+		answer, err := sim.clients[institution].Check(ctx, q)
+		if err != nil {
+			return strictest, err
+		}
+		advice, _ := risk.ParseAdvice(answer.Advice) // our own nodes give no unknown advice
+		strictest = max(strictest, advice)
+	}
+	return strictest, nil
+}
+
+// settle records the outcomes that have become known, and reports the merchants that they blame.
+func (sim *simulation) settle(ctx context.Context) error {
+	if sim.failedNode != "" {
+		return nil
+	}
+	now := sim.now()
+	isKnown := func(p checkedPayment) bool { return !p.KnownAt.After(now) }
+	var known []checkedPayment
+	for _, p := range sim.story.unsettled {
+		if isKnown(p) {
+			known = append(known, p)
+		}
+	}
+	if err := sim.recordOutcomes(ctx, known); err != nil {
+		return err
+	}
+	for _, p := range known {
+		if err := sim.examineMerchant(ctx, p); err != nil {
+			return err
+		}
+	}
+	for _, p := range known {
+		if p.IsFraud && !p.isStopped && sim.story.customersOf(p.Payment).isReported && institutionOfPayer(p.Payer) == wallet {
+			sim.story.cheatedAtWallet = append(sim.story.cheatedAtWallet, p.Payment)
+		}
+	}
+	sim.story.unsettled = slices.DeleteFunc(sim.story.unsettled, isKnown)
+	return nil
+}
+
+func (sim *simulation) recordOutcomes(ctx context.Context, payments []checkedPayment) error {
+	outcomes := map[string][]*apiv1.PaymentOutcome{}
+	for _, p := range payments {
+		result := "confirmed_good"
+		if p.IsFraud {
+			result = "confirmed_fraud"
+		}
+		for _, institution := range []string{institutionOfPayer(p.Payer), acquirer} {
+			outcome := &apiv1.PaymentOutcome{TransactionId: p.Order, Result: result, AtMs: p.KnownAt.UnixMilli()}
+			outcomes[institution] = append(outcomes[institution], outcome)
+		}
+	}
+	var calls errgroup.Group
+	for institution, own := range outcomes {
+		calls.Go(func() error {
+			_, err := sim.clients[institution].ReportOutcomes(ctx, own)
+			return err
+		})
+	}
+	return calls.Wait()
+}
+
+// examineMerchant has the payer's institution report the merchant of a fraud, if `risknet decision report` would blame it.
+func (sim *simulation) examineMerchant(ctx context.Context, p checkedPayment) error {
+	payers := sim.story.customersOf(p.Payment)
+	if !p.IsFraud || payers.isReported {
+		return nil
+	}
+	payers.defrauded[p.Payer] = true
+	if reason, _ := blame.JudgeOnlineMerchant(blame.Payers{Defrauded: len(payers.defrauded), All: len(payers.all)}); reason != blame.ManyVictims {
+		return nil
+	}
+	template := client.NewReport(risk.KindMerchant, sim.now())
+	if err := template.Set("code", fmt.Sprint(cheatingCode)); err != nil {
+		return err
+	}
+	result, err := sim.importValues(ctx, institutionOfPayer(p.Payer), template, []string{p.Merchant.Number()})
+	if err != nil {
+		return err
+	}
+	payers.isReported = true
+	return sim.net.awaitSize(ctx, result.Size)
+}
