@@ -52,7 +52,8 @@ type Payment struct {
 	// errors.
 	NoSubjects bool `json:"-"`
 	// Facts are for your institution's own rules. A value is a whole number of any numeric type, a
-	// string or a bool, or a pointer or a database/sql value that holds one. Nil and NaN are missing.
+	// string, a []byte or a bool, or a pointer or a database/sql value that holds one, such as
+	// sql.NullInt64. Nil and NaN are missing.
 	Facts map[string]any `json:"-"`
 	// Traceparent is the W3C header whose trace id the node stores. A malformed one is left out.
 	Traceparent string `json:"-"`

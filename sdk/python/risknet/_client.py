@@ -266,7 +266,11 @@ class Client:
         return self._running.shadow.lost
 
     def close(self) -> None:
-        """Waits up to five seconds for the queue of shadow, and closes the connections."""
+        """Waits up to five seconds for the calls that are queued in shadow mode, and closes the connections.
+
+        It logs how many calls were lost. A program that ends normally also waits for the queue, but a process
+        that is killed loses it. So call close in a worker of multiprocessing.Pool, which kills its workers.
+        """
         self._running.close()
 
     def __enter__(self) -> Client:

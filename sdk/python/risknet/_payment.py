@@ -54,7 +54,8 @@ class Payment:
     phase: Literal["pre", "in", "post"] | None = None
     purpose: str | None = None
     time: datetime | None = None  # leave it out during the authorization
-    # For your own rules. docs/integrate/facts.md lists the types, such as Decimal and Enum.
+    # For your own rules; see docs/integrate/facts.md. A value may also be a float, a Decimal, bytes or a
+    # scalar of NumPy. An Enum sends its value.
     facts: Mapping[str, int | str | bool | None] | Mapping[str, object] = field(default_factory=dict)
     traceparent: str | None = None  # the node stores its trace id
     refund: bool = False  # the merchant pays the amount back; the phase is then post

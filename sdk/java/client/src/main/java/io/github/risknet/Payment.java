@@ -95,7 +95,11 @@ public final class Payment {
     return field("timeMs", time == null ? null : Long.toString(time.toEpochMilli()));
   }
 
-  /** Adds a whole number, word, enum or boolean for your own rules. Null and NaN are missing. */
+  /**
+   * Adds a whole number, word, enum or boolean for your own rules. Null and NaN are missing. A
+   * number may be any {@link Number}. An enum sends its {@code toString()} if that is one word, and
+   * otherwise its name.
+   */
   public Payment fact(String name, Object value) {
     return changed(copy -> {
       if (!copy.has("facts")) {

@@ -234,7 +234,11 @@ public final class Risknet implements AutoCloseable {
     return shadow.lost.get();
   }
 
-  /** Waits up to five seconds for the queue of shadow, and closes the connections. */
+  /**
+   * Waits up to five seconds for the calls that are queued in shadow mode, logs how many calls were
+   * lost, and closes the connections. A program that ends normally also waits for the queue, but a
+   * process that is killed loses it.
+   */
   @Override
   public void close() {
     shadow.close();
