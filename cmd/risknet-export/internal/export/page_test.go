@@ -25,6 +25,22 @@ The columns that [risknet-export](../integrate/warehouse.md) writes, and its met
 Parquet and JSON have the same columns. Later versions may add columns, but keep the name, type and meaning of these. A time is in UTC, to the millisecond; JSON writes it as in RFC 3339. A text that the check lacked is empty.
 `
 
+const pageGaps = `
+## Gaps
+
+A gap is a span of time in which records are missing. The exporter's alarm names one of these causes.
+
+| cause | what has happened |
+|---|---|
+| ´deleted´ | The node deleted records before they were read, because the exporter was down for too long. |
+| ´dropped´ | The node could not record some answers, because its disk was slow or full, or ´decisions.allowed´ limits them. |
+| ´unclean_stop´ | The node was killed or lost power, so the last two seconds before the stop may be missing. Earlier releases do not record a clean stop, so running one has the same result. |
+| ´rebuilt´ | The node was rebuilt, because it found its data untrustworthy. If the disk had been reset to an old copy, such as a snapshot of the machine, the answers since that copy are missing. A node notices such a reset only if the ledger has grown since the copy. |
+| ´set_back´ | The node lost its stored answers, or they were restored from a backup. If [a later restore](../operate/replace.md#a-large-node) adds more, they are exported too. |
+| ´damaged´ | The node cannot read a part of its files. |
+| ´node_left´ | The hub has removed the node, perhaps before its last records were read. |
+`
+
 var columnTypes = map[string]string{
 	"string": "text", "bool": "boolean", "int32": "32-bit integer", "int64": "64-bit integer",
 	"time.Time": "time", "*time.Time": "time", "[]string": "list of texts", "[]int32": "list of 32-bit integers",
@@ -39,6 +55,7 @@ func TestPageOfTheWarehouseIsUpToDate(t *testing.T) {
 			writeColumns(t, page, d.Specs[0].(*ast.TypeSpec), oneLine(d.Doc))
 		}
 	}
+	page.WriteString(strings.ReplaceAll(pageGaps, "´", "`"))
 	writeMetrics(t, page)
 	docs.Check(t, "../../../../docs/reference/warehouse.md", page.String())
 }
