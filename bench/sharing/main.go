@@ -29,6 +29,8 @@ const (
 type results struct {
 	Machine string `json:"machine"`
 	Runs    []run  `json:"runs"`
+
+	Suggestions []suggestion `json:"suggestions"`
 }
 
 // run is one replay. Its last fields are read from the program's output.
@@ -77,6 +79,13 @@ func measure(ctx context.Context, args []string) error {
 		if err := all.Runs[i].replay(ctx, args[0]); err != nil {
 			return fmt.Errorf("%s: %w", all.Runs[i].Name, err)
 		}
+	}
+	for _, set := range publicSets {
+		result, err := suggest(ctx, args[0], set, args[1])
+		if err != nil {
+			return fmt.Errorf("%s: %w", set.Name, err)
+		}
+		all.Suggestions = append(all.Suggestions, result)
 	}
 	raw, err := json.Marshal(all)
 	if err != nil {
