@@ -393,6 +393,6 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 }
 
 var paymentOutcomeTerms = map[string]string{
-	"approved": "批准", "declined": "未通过", "charged_back": "拒付", "confirmed_fraud": "确认欺诈",
+	"approved": "已批准", "declined": "已拒绝", "charged_back": "拒付", "confirmed_fraud": "确认欺诈",
 	"confirmed_good": "确认正常",
 }
