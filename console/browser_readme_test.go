@@ -64,7 +64,7 @@ func showRefusedFraud(t *testing.T, path, language, want string) {
 	}
 	pages := startConsole(t, acquirer)
 	pages.MarkDemo()
-	startBrowser(t, language).takeScreenshotOfHeight("payment-"+language, pages.Link(page), "", 660)
+	startBrowser(t, language).takeScreenshotOfHeight("payment-"+language, pages.Link(page), "", 690)
 
 	visitor := openLink(t, pages, "")
 	wantTexts(t, visitor.get(200, page+"?lang="+language), want)

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -58,27 +60,56 @@ func TestReadmeGuide(t *testing.T) {
 	}
 }
 
-// TestReadmeShowsTheRealAnswer types the README's check, after one institution has reported the merchant.
-func TestReadmeShowsTheRealAnswer(t *testing.T) {
-	t.Parallel()
+// readmeBlock returns the README's block of a kind.
+func readmeBlock(t *testing.T, kind string) string {
+	t.Helper()
 	text, err := os.ReadFile(readme)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, example, hasCheck := strings.Cut(string(text), "```text\n$ ")
-	if !hasCheck {
-		t.Fatal("the README shows no check")
+	blocks := guideBlocks(string(text))
+	i := slices.IndexFunc(blocks, func(b guideBlock) bool { return b.kind == kind })
+	if i < 0 {
+		t.Fatalf("the README has no block of %s", kind)
 	}
-	example, _, _ = strings.Cut(example, "```")
-	check, answer, _ := strings.Cut(example, "\n")
+	return blocks[i].text
+}
+
+func TestReadmeReplaysAFileWithItsColumns(t *testing.T) {
+	t.Parallel()
 	setup := buildCommand + `
 mkdir try && cd try
-risknet testnet up --dir net --nodes 1
+echo time,payer,payee,amount,fraud > payments.csv
+risknet replay generate --days 60 --customers 200 --card-days 2 | tail -n +2 | cut -d, -f2-6 >> payments.csv
+`
+	commands := strings.ReplaceAll(readmeBlock(t, "text"), "$ go run ./cmd/risknet", "risknet")
+	outputs := runBlocks(t, []guideBlock{{kind: "sh", text: setup}, {kind: "sh", text: commands}, {kind: "sh", text: "cat own.yaml\n"}})
+	if !strings.Contains(outputs[1], "stopped by risknet") || !strings.Contains(outputs[2], "mode: shadow") {
+		t.Errorf("the commands printed\n%s\nand suggested\n%s", outputs[1], outputs[2])
+	}
+}
+
+func TestReadmeChecksAPaymentFromPython(t *testing.T) {
+	t.Parallel()
+	library, err := filepath.Abs("../../sdk/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	setup := buildCommand + `
+mkdir try && cd try
+risknet testnet up --dir net --institutions hub,member-1 --nodes 2 --voters 1
 export RISKNET_PROFILE=net/profiles/member-1.yaml
 echo 0102/4711 | risknet list import --kind merchant --code 12 -
+mkdir tls && cp net/ca.pem net/profiles/member-1/tls.* tls
+node=$(sed -n 's/^http: //p' $RISKNET_PROFILE)
 `
-	outputs := runBlocks(t, []guideBlock{{kind: "sh", text: setup}, {kind: "sh", text: check + "\n"}})
-	if !matchesOutput(maskVolatile(answer), outputs[1]) {
-		t.Errorf("the README shows\n%sbut the check printed\n%s", answer, outputs[1])
+	program := strings.ReplaceAll(readmeBlock(t, "python"), "node-1:7003", "$node")
+	// On a busy machine, the first checks can miss their deadline or the report.
+	run := "cat > check.py <<EOF\n" + program + "EOF\n" +
+		"for _ in $(seq 100); do action=$(PYTHONPATH=" + library + " python3 -B check.py); [ $action != step_up ] || break; done\n" +
+		"echo $action\n"
+	outputs := runBlocks(t, []guideBlock{{kind: "sh", text: setup}, {kind: "sh", text: run}})
+	if !strings.HasSuffix(outputs[1], "step_up\n") {
+		t.Errorf("the program printed %q", outputs[1])
 	}
 }

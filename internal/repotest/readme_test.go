@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	figureLine    = regexp.MustCompile(`(?m)^- \*\*\[[^]]+\]\((docs/results/\S+?)\)\*\*[:：](.*)$`)
+	figureLine    = regexp.MustCompile(`(?m)^\| \[[^]]+\]\((docs/results/[^#)]+)[^)]*\) \|(.*)$`)
 	numberPattern = regexp.MustCompile(`(\d[\d,]*(?:\.\d+)?)( 万)?`)
 )
 
