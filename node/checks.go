@@ -203,4 +203,4 @@ func AddDemoPayments(cfg Config, institution string, past []*apiv1.PaymentHour) 
 
 // SaveDemoCounts counts the latest checks for the hour that the node's clock shows. A node does so
 // every few seconds, which is too late if a demo moves its clock faster.
-func (n *Node) SaveDemoCounts() error { return n.features.paymentCounts.SaveDemoCounts() }
+func SaveDemoCounts(n *Node) error { return n.features.paymentCounts.SaveDemoCounts() }

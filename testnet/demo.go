@@ -286,7 +286,7 @@ func (d *Demo) checkAll(ctx context.Context, listed, unlisted string) error {
 // checkDomain checks a domain at the named node and prints the answer. It returns an error if the
 // answer does not match wantListed.
 func (d *Demo) checkDomain(ctx context.Context, c *client.Client, name, domain string, wantListed bool) error {
-	var q client.Question
+	q := client.Question{IsLookUp: true}
 	if err := q.Set("payee.domain", domain); err != nil {
 		return err
 	}
@@ -336,7 +336,7 @@ func (d *Demo) publishRule(ctx context.Context) error {
 func (d *Demo) checkNightPayment(ctx context.Context, want risk.Advice) error {
 	// The starter rules read the hour at UTC+8, where 18:00 UTC is two in the morning.
 	lastNight := d.now().Truncate(24 * time.Hour).Add(-6 * time.Hour)
-	q := client.Question{Payment: &apiv1.Payment{Amount: 800_000, Currency: "CNY", TimeMs: lastNight.UnixMilli()}}
+	q := client.Question{IsLookUp: true, Payment: &apiv1.Payment{Amount: 800_000, Currency: "CNY", TimeMs: lastNight.UnixMilli()}}
 	if err := q.Set("payee.domain", "shop.example.org"); err != nil {
 		return err
 	}

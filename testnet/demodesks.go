@@ -67,10 +67,10 @@ func (sim *simulation) closeOldTasksOf(ctx context.Context, profile string) erro
 	}
 	defer c.Close()
 	return c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error {
-		if e.DueMs != 0 || time.Since(time.UnixMilli(e.AtMs)) < oldTaskAge {
+		if e.DueMs != 0 || e.Complaint != "" || time.Since(time.UnixMilli(e.AtMs)) < oldTaskAge {
 			return nil
 		}
-		_, err := c.HandleEntry(ctx, &apiv1.HandleEntryRequest{Id: e.Id, State: "done", By: sim.localize(demostory.Colleague)})
+		_, err := c.HandleEntry(ctx, &apiv1.HandleEntryRequest{Id: e.Id, State: "done"})
 		return err
 	})
 }

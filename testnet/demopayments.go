@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/demostory"
+	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -142,7 +143,7 @@ func (sim *simulation) playWithinHour(ctx context.Context, end time.Time) error 
 	}
 	if sim.clockDelay.Load() > 0 {
 		for _, planned := range sim.net.Plan.Nodes {
-			if err := sim.net.Node(planned.Name).SaveDemoCounts(); err != nil {
+			if err := node.SaveDemoCounts(sim.net.Node(planned.Name)); err != nil {
 				return err
 			}
 		}
@@ -176,7 +177,8 @@ func (sim *simulation) check(ctx context.Context, p demostory.Payment) (strictes
 	q := &client.Question{Payment: &apiv1.Payment{
 		TransactionId: p.Order, Amount: p.Amount, Currency: "CNY", Country: "CN", Channel: p.Channel, Mcc: p.Merchant.MCC(),
 	}}
-	if err := errors.Join(q.Set("payee.merchant", p.Merchant.Number()), q.Set("payer.device", fmt.Sprintf("device-%04d", p.Payer))); err != nil {
+	account, device := fmt.Sprintf("0900/%08d", 10_000_000+p.Payer), fmt.Sprintf("device-%04d", p.Payer)
+	if err := errors.Join(q.Set("payee.merchant", p.Merchant.Number()), q.Set("payer.account", account), q.Set("payer.device", device)); err != nil {
 		return strictest, err
 	}
 	for _, institution := range []string{institutionOfPayer(p.Payer), acquirer} {

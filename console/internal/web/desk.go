@@ -58,7 +58,9 @@ const ActRead, ActSearch, ActExport = "read", "search", "export"
 func NewDeskSession(ctx context.Context, desk *Desk) *Session {
 	s := &Session{Desk: desk, root: team.Root, Role: RoleMember, Menu: deskMenu(), Tasks: NewTaskSet()}
 	s.Node = countingNode{desk.Client, s}
-	s.Identifiers.Merchants = desk.Merchants
+	if desk.Seat != nil {
+		s.Identifiers.Merchants = desk.Merchants
+	}
 	s.Tasks.Context = s.writes.Track(ctx)
 	s.OpenLedgerReader = s.openLog
 	return s

@@ -110,7 +110,7 @@ var glossedEvents = cli.GlossedNames{
 	"partner_resumed":             "合作机构已恢复",
 	"purposes_changed":            "本机构的数据用途已变更",
 	"auditor_key_new":             "审计机构启用了新的加密密钥",
-	"data_lost":                   "节点缺失本机构数据",
-	"data_restored":               "本机构数据已从备份恢复",
+	"data_lost":                   "节点缺失自有数据",
+	"data_restored":               "自有数据已从备份恢复",
 	"steps_conflict":              "操作相互冲突",
 }
