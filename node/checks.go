@@ -200,7 +200,3 @@ func AddDemoPayments(cfg Config, institution string, past []*apiv1.PaymentHour) 
 	}
 	return usual.AddDemoPayments(&env.Env{Config: &cfg, ID: id, Log: slog.New(slog.DiscardHandler), Now: time.Now}, institution, past)
 }
-
-// SaveDemoCounts counts the latest checks for the hour that the node's clock shows. A node does so
-// every few seconds, which is too late if a demo moves its clock faster.
-func SaveDemoCounts(n *Node) error { return n.features.paymentCounts.SaveDemoCounts() }

@@ -22,6 +22,9 @@ type Environment struct {
 	Memory func() uint64
 	// Synced is called after the state is synced to disk. It runs on the goroutine that waited for the sync.
 	Synced func()
+	// Counting is called when the node opens, with a function that counts the latest checks for the hour that
+	// Now shows. A node does so every few seconds, which is too late if a demo moves Now faster.
+	Counting func(save func() error)
 	// Version is the version of the program, for its metrics. If it is empty, Go's build information is
 	// used.
 	Version string

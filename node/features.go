@@ -127,6 +127,9 @@ func (n *Node) openFeatures() (err error) {
 	if f.paymentCounts, err = usual.New(f.env, f.shared, n.store, func() uint64 { return n.checker.Load().Head.Size }, f.inbox, n.institution.reporterID); err != nil {
 		return err
 	}
+	if n.env.Counting != nil {
+		n.env.Counting(f.paymentCounts.SaveDemoCounts)
+	}
 	if f.drafts, err = drafts.New(f.env, f.shared, n.store); err != nil {
 		return err
 	}

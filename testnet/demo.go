@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,7 @@ type Demo struct {
 	setupDuration time.Duration // time until the first node was configured; shows the machine's speed
 	listedDomains []string
 	clockDelay    atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
+	saveCounts    sync.Map     // maps a node's name to the function that node.Environment.Counting has got
 	story         *story
 	receipt       string // of the last complaint
 }

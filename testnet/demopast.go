@@ -82,7 +82,9 @@ func (d *Demo) awaitFreshData(ctx context.Context) error {
 	})
 }
 
-func (d *Demo) environment(string) node.Environment { return node.Environment{Now: d.now} }
+func (d *Demo) environment(name string) node.Environment {
+	return node.Environment{Now: d.now, Counting: func(save func() error) { d.saveCounts.Store(name, save) }}
+}
 
 // reporter sends an institution's commands with timestamps from the nodes' clocks.
 type reporter struct {

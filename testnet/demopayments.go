@@ -13,7 +13,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/demostory"
-	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -143,7 +142,8 @@ func (sim *simulation) playWithinHour(ctx context.Context, end time.Time) error 
 	}
 	if sim.clockDelay.Load() > 0 {
 		for _, planned := range sim.net.Plan.Nodes {
-			if err := node.SaveDemoCounts(sim.net.Node(planned.Name)); err != nil {
+			save, _ := sim.saveCounts.Load(planned.Name)
+			if err := save.(func() error)(); err != nil {
 				return err
 			}
 		}

@@ -27,7 +27,7 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer network.Stop()
+	defer func() { _ = network.Stop() }()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	output, done := make(channelWriter), make(chan error, 1)
