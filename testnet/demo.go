@@ -18,7 +18,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -125,7 +124,7 @@ func (d *Demo) printLine(english string, args ...any) {
 }
 
 // localize returns the text in the language of the demo.
-func (d *Demo) localize(text explain.Text) string { return demostory.In(text, d.Chinese) }
+func (d *Demo) localize(text explain.Text) string { return text.In(d.Chinese, nil) }
 
 // start starts the nodes one after the other, and waits until they have elected a leader.
 func (d *Demo) start(ctx context.Context) error {

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The story's payments go through the real nodes, so each figure in the console is counted by a node.
+// The story's payments go through the real nodes, which count and store them as any others.
 // The acquirer checks every payment, and so does the payer's institution. Only that institution hears
 // of a victim's complaint, and may then report the merchant.
 
@@ -32,12 +32,12 @@ const (
 
 // story is what has become of the payments so far.
 type story struct {
-	start     time.Time // of day 0
-	nextDay   int
-	upcoming  []demostory.Payment
-	unsettled []checkedPayment // their outcome is not known yet
-	customers map[merchantAt]*customers
-	refused   map[string]bool // by order
+	start          time.Time // of day 0
+	nextDay        int
+	upcoming       []demostory.Payment
+	withoutOutcome []checkedPayment
+	customers      map[merchantAt]*customers
+	refused        map[string]bool // by order
 
 	newestRefused demostory.Payment
 	// cheatedAtWallet has the frauds that passed and of which the wallet has heard, the newest last.
@@ -113,7 +113,7 @@ func (s *story) addAnswer(advice risk.Advice) {
 	}
 	// An institution examines each payment that it has stopped. Otherwise it needs a complaint to learn of a fraud.
 	if isStopped := advice >= risk.StepUp; isStopped || !p.IsSilent {
-		s.unsettled = append(s.unsettled, checkedPayment{p, isStopped})
+		s.withoutOutcome = append(s.withoutOutcome, checkedPayment{p, isStopped})
 	}
 }
 
@@ -148,7 +148,7 @@ func (sim *simulation) playWithinHour(ctx context.Context, end time.Time) error 
 			}
 		}
 	}
-	return sim.settle(ctx)
+	return sim.learnOutcomes(ctx)
 }
 
 // pay checks the first upcoming payments, all at once.
@@ -195,15 +195,15 @@ func (sim *simulation) check(ctx context.Context, p demostory.Payment) (strictes
 	return strictest, nil
 }
 
-// settle records the outcomes that have become known, and reports the merchants that they blame.
-func (sim *simulation) settle(ctx context.Context) error {
+// learnOutcomes records the outcomes that have become known, and reports the merchants that they blame.
+func (sim *simulation) learnOutcomes(ctx context.Context) error {
 	if sim.failedNode != "" {
 		return nil
 	}
 	now := sim.now()
 	isKnown := func(p checkedPayment) bool { return !p.KnownAt.After(now) }
 	var known []checkedPayment
-	for _, p := range sim.story.unsettled {
+	for _, p := range sim.story.withoutOutcome {
 		if isKnown(p) {
 			known = append(known, p)
 		}
@@ -221,7 +221,7 @@ func (sim *simulation) settle(ctx context.Context) error {
 			sim.story.cheatedAtWallet = append(sim.story.cheatedAtWallet, p.Payment)
 		}
 	}
-	sim.story.unsettled = slices.DeleteFunc(sim.story.unsettled, isKnown)
+	sim.story.withoutOutcome = slices.DeleteFunc(sim.story.withoutOutcome, isKnown)
 	return nil
 }
 

@@ -72,7 +72,7 @@ func (m Merchant) MCC() string { return m.trade().mcc }
 
 // Name returns the name in one language.
 func (m Merchant) Name(chinese bool) string {
-	return In(brands[int(m)%len(brands)], chinese) + In(m.trade().name, chinese)
+	return brands[int(m)%len(brands)].In(chinese, nil) + m.trade().name.In(chinese, nil)
 }
 
 // MerchantTable returns the acquirer's table of merchants as CSV.

@@ -44,7 +44,7 @@ func TestNamesAreUniqueAndValid(t *testing.T) {
 			t.Errorf("%d merchants have %d names", len(Merchants()), len(names))
 		}
 		for _, institution := range []explain.Text{Hub, Acquirer, Wallet, Bank, Auditor, Applicant} {
-			if name := In(institution, chinese); !identity.IsName(name) {
+			if name := institution.In(chinese, nil); !identity.IsName(name) {
 				t.Errorf("%q cannot be in a certificate", name)
 			}
 		}
@@ -54,8 +54,8 @@ func TestNamesAreUniqueAndValid(t *testing.T) {
 func TestNotesFollowThePage(t *testing.T) {
 	for _, note := range notes {
 		for _, chinese := range []bool{false, true} {
-			if got := TranslateNotes(html.EscapeString(In(note, !chinese)), chinese); got != In(note, chinese) {
-				t.Errorf("got %q, want %q", got, In(note, chinese))
+			if got := TranslateNotes(html.EscapeString(note.In(!chinese, nil)), chinese); got != note.In(chinese, nil) {
+				t.Errorf("got %q, want %q", got, note.In(chinese, nil))
 			}
 		}
 	}

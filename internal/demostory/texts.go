@@ -30,19 +30,11 @@ var (
 	notes = []explain.Text{GoodsDelivered, OtherCompany, MoneyReturned, NumbersMixedUp, NothingArrived, PapersInOrder, PrintedCodes}
 )
 
-// In returns a text in one language.
-func In(text explain.Text, chinese bool) string {
-	if chinese {
-		return text.Chinese()
-	}
-	return text.String()
-}
-
 // TranslateNotes returns a page with the story's notes in the page's language. Nodes store a note in
 // the language of the terminal, but the reader can switch.
 func TranslateNotes(page string, chinese bool) string {
 	for _, note := range notes {
-		page = strings.ReplaceAll(page, In(note, !chinese), In(note, chinese))
+		page = strings.ReplaceAll(page, note.In(!chinese, nil), note.In(chinese, nil))
 	}
 	return page
 }
