@@ -12,6 +12,8 @@ type publicSet struct {
 	Name     string
 	Input    string   // the arguments of risknet replay; the files are in a folder of the set's name
 	Variants []string // further flags, for one run each
+	// IsUnsearchable marks a set that risknet rules suggest refuses. For any other, a refusal ends the measurement.
+	IsUnsearchable bool
 }
 
 var publicSets = []publicSet{
@@ -32,7 +34,8 @@ var publicSets = []publicSet{
 		Name: "adyen-mx",
 		Input: "data_for_student_case_small.csv.gz --amounts fen --column creationdate=time --column card_id=payer " +
 			"--column accountcode=payee --column currencycode=currency --column simple_journal=fraud",
-		Variants: []string{""},
+		Variants:       []string{""},
+		IsUnsearchable: true,
 	},
 	{
 		Name: "cloudwalk",

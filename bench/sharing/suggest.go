@@ -41,8 +41,11 @@ func suggest(ctx context.Context, program string, set publicSet, folder string) 
 	if exit, hasExited := errors.AsType[*exec.ExitError](err); err != nil && (!hasExited || exit.ExitCode() != 1) {
 		return result, err
 	}
-	if len(text) == 0 {
+	if len(text) == 0 && set.IsUnsearchable {
 		return result, nil
+	}
+	if len(text) == 0 {
+		return result, errors.New("rules suggest has printed no result; see its error above")
 	}
 	var output struct {
 		Hold    bool     `json:"hold"`
