@@ -53,6 +53,14 @@ func (sim *simulation) closeDaysBefore(ctx context.Context, institution string, 
 	return err
 }
 
+// closedBy returns the one institution that counts a payment, so that the month's report has it once.
+func closedBy(p demostory.Payment) string {
+	if p.Channel == demostory.PrintedCodeChannel {
+		return acquirer
+	}
+	return institutionOfPayer(p.Payer)
+}
+
 // totalsOf adds up an institution's payments of a day that were not refused.
 func (s *story) totalsOf(institution string, midnight time.Time) figures.Day {
 	day := figures.Day{Date: midnight.Format(time.DateOnly)}
@@ -61,11 +69,12 @@ func (s *story) totalsOf(institution string, midnight time.Time) figures.Day {
 	}
 	number := midnight.Sub(s.start).Round(24*time.Hour) / (24 * time.Hour)
 	for _, p := range demostory.Day(s.start, int(number)) {
-		if isOwn := institution == acquirer || institution == institutionOfPayer(p.Payer); isOwn && !s.refused[p.Order] {
+		if closedBy(p) == institution && !s.refused[p.Order] {
 			total := &day.Figures[slices.Index(demostory.Channels, p.Channel)]
 			total.Count++
 			total.Amount += p.Amount
 		}
 	}
+	day.Figures = slices.DeleteFunc(day.Figures, func(f figures.Figure) bool { return f.Count == 0 })
 	return day
 }

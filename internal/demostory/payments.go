@@ -50,8 +50,11 @@ const (
 	soonestKnown, latestKnown = 12 * time.Hour, 36 * time.Hour
 )
 
-// Channels lists the channels of the payments. All but the last are online.
-var Channels = []string{"app", "mini_program", "web", "qr_static"}
+// PrintedCodeChannel is the only channel that is not online.
+const PrintedCodeChannel = "qr_static"
+
+// Channels lists the channels of the payments, the online ones first.
+var Channels = []string{"app", "mini_program", "web", PrintedCodeChannel}
 
 // Day returns the payments of a day in the order of time. Day 0 begins at start, and earlier days are
 // negative. The same number always gives the same payments, at the same times of day.

@@ -1,0 +1,95 @@
+package testnet
+
+import (
+	"time"
+
+	"github.com/risknet/risknet/internal/demostory"
+	"github.com/risknet/risknet/risk"
+)
+
+// story is what has become of the payments so far.
+type story struct {
+	start          time.Time // of day 0
+	nextDay        int
+	upcoming       []demostory.Payment
+	withoutOutcome []checkedPayment
+	customers      map[merchantAt]*customers
+	refused        map[string]bool // by order
+
+	newestRefused demostory.Payment
+	// cheatedAtWallet has the frauds that passed and of which the wallet has heard, the newest last.
+	cheatedAtWallet []demostory.Payment
+}
+
+type checkedPayment struct {
+	demostory.Payment
+	isStopped bool
+}
+
+type merchantAt struct {
+	institution string
+	merchant    demostory.Merchant
+}
+
+// customers has the payers of one merchant at one institution.
+type customers struct {
+	all, defrauded map[int]bool
+	isReported     bool
+}
+
+func newStory(now time.Time) *story {
+	year, month, day := now.Date()
+	start := time.Date(year, month, day-checkedDays, 0, 0, 0, 0, now.Location())
+	return &story{start: start, customers: map[merchantAt]*customers{}, refused: map[string]bool{}}
+}
+
+// institutionOfPayer returns the profile of the institution where a payer has his account.
+func institutionOfPayer(payer int) string {
+	if payer%2 == 0 {
+		return wallet
+	}
+	return bank
+}
+
+// nextTime returns the time of the first upcoming payment.
+func (s *story) nextTime() time.Time {
+	if len(s.upcoming) == 0 {
+		s.upcoming = demostory.Day(s.start, s.nextDay)
+		s.nextDay++
+	}
+	return s.upcoming[0].At
+}
+
+// next returns the next few payments that are made before end.
+func (s *story) next(end time.Time) []demostory.Payment {
+	if !s.nextTime().Before(end) {
+		return nil
+	}
+	count := 0
+	for count < min(paymentsAtOnce, len(s.upcoming)) && s.upcoming[count].At.Before(end) {
+		count++
+	}
+	return s.upcoming[:count]
+}
+
+func (s *story) customersOf(p demostory.Payment) *customers {
+	key := merchantAt{institutionOfPayer(p.Payer), p.Merchant}
+	if s.customers[key] == nil {
+		s.customers[key] = &customers{all: map[int]bool{}, defrauded: map[int]bool{}}
+	}
+	return s.customers[key]
+}
+
+// addAnswer notes the strictest advice for the first upcoming payment.
+func (s *story) addAnswer(advice risk.Advice) {
+	p := s.upcoming[0]
+	s.upcoming = s.upcoming[1:]
+	s.customersOf(p).all[p.Payer] = true
+	if advice == risk.Deny {
+		s.refused[p.Order], s.newestRefused = true, p
+	}
+	// An institution examines each payment that it has stopped. Otherwise it needs a complaint to learn of a fraud.
+	if isStopped := advice >= risk.StepUp; isStopped || !p.IsSilent {
+		s.withoutOutcome = append(s.withoutOutcome, checkedPayment{p, isStopped})
+	}
+}
