@@ -1,11 +1,10 @@
 package explain
 
 import (
-	"strings"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ownkinds"
 )
 
 // explainDataLoss explains an inbox entry about a node that has lost or restored its own data.
@@ -16,9 +15,9 @@ func explainDataLoss(e *apiv1.InboxEntry) []Text {
 		first = i18n.Textf("node %[1]s was restored from a backup of %[2]s",
 			loss.Node, formatUTC(e.SinceMs))
 	}
-	texts, kinds := []Text{first}, strings.Join(loss.Kinds, ", ")
+	texts, kinds := []Text{first}, ownkinds.Text(loss.Kinds...)
 	switch {
-	case kinds == "":
+	case len(loss.Kinds) == 0:
 		texts = append(texts, i18n.Textf("your other nodes gave everything back"))
 	case isRestored:
 		texts = append(texts, i18n.Textf("no other node of yours gave back the later changes of these kinds (%[1]s)", kinds))

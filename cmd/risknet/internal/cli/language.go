@@ -122,7 +122,7 @@ var (
 	GlossedLists            = GlossedNames{"black": "黑名单", "hint": "风险提示信息", "watch": "观察名单"}
 	GlossedEpochStates      = GlossedNames{"live": "使用中", "closed": "已关闭"}
 	GlossedEscrowStates     = GlossedNames{"running": "监管中"}
-	GlossedEntryStates      = GlossedNames{"new": "新事项", "taken": "处理中", "done": "已处理"}
+	GlossedEntryStates      = GlossedNames{"new": "新事项", "taken": "处理中", "done": "已办结"}
 
 	// GlossedFeedback has an institution's findings about a listing, and their effects in the network.
 	GlossedFeedback = GlossedNames{"confirmed": "属实", "wrong": "不属实", "clean": "已无欺诈",

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ownkinds"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -323,11 +324,11 @@ func (own *ownDataJSON) print(w io.Writer) {
 		if kind.Bytes == 0 {
 			empty = append(empty, kind.Kind)
 		} else {
-			cli.Printf(w, "  %-18s %11s %15s bytes\n", kind.Kind, count, cli.FormatCount(kind.Bytes))
+			cli.Printf(w, "  %-18s %11s %15s bytes\n", ownkinds.Text(kind.Kind), count, cli.FormatCount(kind.Bytes))
 		}
 	}
 	if len(empty) > 0 {
-		cli.Printf(w, "  empty: %s\n", strings.Join(empty, ", "))
+		cli.Printf(w, "  empty: %s\n", ownkinds.Text(empty...))
 	}
 }
 
