@@ -155,7 +155,11 @@ func (s *Store) AppendChanges(dst []byte, from, to int, now int64) (portion []by
 
 // AppendCopy is like AppendChanges, but appends all entries and leaves them unsaved.
 func (s *Store) AppendCopy(dst []byte, from int, now int64) (portion []byte, next int) {
-	return s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now), isCopy: true}, from, s.GroupCount())
+	portion, next = s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now), isCopy: true}, from, s.GroupCount())
+	// A check enters a payment in the table and then in the feed, under its shard's lock. Wait for such
+	// checks, or the other node could get the table's entry first, and take the payment for counted.
+	s.eachShard(func(*shard) {})
+	return portion, next
 }
 
 // portionWriter holds the state of one portion.
