@@ -108,6 +108,6 @@ func (d *Demo) printComparison(result *replay.Result) {
 		d.printLine("%s", line)
 	}
 	d.printLine("")
-	d.printLine("Sharing is made for such shops. It helps little against stolen accounts, and many of these can get an honest merchant reported.")
+	d.printLine("Sharing is made for such shops. It helps little against stolen accounts, which can even get an honest merchant reported.")
 	d.printLine("`risknet replay` runs this comparison on your own payments.")
 }

@@ -156,8 +156,9 @@ func (s *Store) AppendChanges(dst []byte, from, to int, now int64) (portion []by
 // AppendCopy is like AppendChanges, but appends all entries and leaves them unsaved.
 func (s *Store) AppendCopy(dst []byte, from int, now int64) (portion []byte, next int) {
 	portion, next = s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now), isCopy: true}, from, s.GroupCount())
-	// A check enters a payment in the table and then in the feed, under its shard's lock. Wait for such
-	// checks, or the other node could get the table's entry first, and take the payment for counted.
+	// A check adds a payment to the table and then to the feed, and holds its shard's lock for both. The
+	// table was read without that lock. Taking each lock once ensures that the feed has all that was read.
+	// Otherwise the other node could get the table's entry first, and skip the payment as a repetition.
 	s.eachShard(func(*shard) {})
 	return portion, next
 }
