@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )

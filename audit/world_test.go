@@ -20,8 +20,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
 // harmlessDay describes a day on which a rule set stays within its bound. The bound, or stop

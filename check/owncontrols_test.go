@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	nodes "github.com/risknet/risknet/node"
 )
 

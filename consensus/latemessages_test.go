@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
 var lateSeeds = flag.Int("late-seeds", tier.Count(2, 10), "number of seeds of TestLateMessages")

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // recoverAlone recovers a stopped server as the only member of its network, and starts it under a

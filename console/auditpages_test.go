@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console"
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	tree "github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )

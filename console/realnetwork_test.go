@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/console"
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )

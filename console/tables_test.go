@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/tables"
+	"github.com/risknet/risknet/internal/testkit/tables"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 const oldestGson = "../sdk/java/client/target/oldest/gson-2.2.4.jar" // .ci/libraries fetches it

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 // codeOfPage returns the first block of a language on a page of docs/integrate.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/installed"
-	"github.com/risknet/risknet/internal/publicnames"
+	"github.com/risknet/risknet/internal/testkit/installed"
+	"github.com/risknet/risknet/internal/testkit/publicnames"
 )
 
 const starterJars = "../sdk/java/spring-boot-starter/target/lib" // .ci/libraries copies them

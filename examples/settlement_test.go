@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 // The settlement example answers requests to withhold the payment for a purchase order, and fails

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/brake"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // The API port and the HTTP port each get 5,000 idle connections. The node must use little memory for

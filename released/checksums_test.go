@@ -3,7 +3,7 @@ package released
 import (
 	"testing"
 
-	"github.com/risknet/risknet/internal/frozensums"
+	"github.com/risknet/risknet/internal/testkit/frozensums"
 )
 
 // The other tests prove nothing if the frozen files were changed together with the code.

@@ -17,7 +17,7 @@
 //	R/chart.txt     values of the Helm chart, with their defaults and limits
 //
 // A release has no file for a part that it lacks. The tests of examples read the lists of the libraries,
-// those of internal/publicnames the chart's, and those of cmd/risknet the other texts. The command in
+// those of internal/testkit/publicnames the chart's, and those of cmd/risknet the other texts. The command in
 // released/freeze writes all of it.
 //
 // SHA256SUMS has the checksum of each of these files, and of the stored data in

@@ -6,7 +6,7 @@ import (
 
 	_ "pgregory.net/rapid" // defines the flag -rapid.seed
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
 // Property tests draw the same values in each run; -rapid.seed=0 draws others.

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/risk"
 )
 

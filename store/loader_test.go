@@ -9,7 +9,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"
 )

@@ -6,7 +6,7 @@ import (
 
 	_ "pgregory.net/rapid" // defines the flag -rapid.seed
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
 // Fix the seed so that property tests are repeatable. Use -rapid.seed=0 for a random seed.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4/table"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // startCompaction fills as many memtables as badger needs to begin a compaction. The database must

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // wantPaymentsDuringOutage plays the next payments while a node is down, and after it is back.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

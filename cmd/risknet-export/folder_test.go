@@ -23,8 +23,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/cmd/risknet-export/internal/export"
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 func TestManualsQueriesGiveTheFiguresOfASeparateCount(t *testing.T) {

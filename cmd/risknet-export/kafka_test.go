@@ -23,8 +23,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet-export/internal/export"
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 // The broker's disk outlasts a kill, so one copy of each topic is enough.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 // TestIntegratingGuide runs the commands in docs/integrate/check.md; see [TestTutorials].

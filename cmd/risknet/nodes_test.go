@@ -15,7 +15,7 @@ import (
 	"github.com/lmittmann/tint"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 // pageScripts is the directory of the scripts that type the pages for operators; see lib.sh there.

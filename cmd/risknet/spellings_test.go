@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/testnet"
 )
 

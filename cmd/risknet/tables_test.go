@@ -21,7 +21,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/history"
-	"github.com/risknet/risknet/internal/tables"
+	"github.com/risknet/risknet/internal/testkit/tables"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

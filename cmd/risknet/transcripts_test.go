@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/installed"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
 // A transcript types the commands of the pages for the risk desk and for engineers. It has what a

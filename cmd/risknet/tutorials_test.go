@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/testnet"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -14,10 +14,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
 )
 

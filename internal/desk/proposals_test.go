@@ -10,8 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/desk/desktest"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 const (

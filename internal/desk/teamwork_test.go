@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/desk/desktest"
 	"github.com/risknet/risknet/internal/desk/webhook"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 func TestTaskBelongsToAPersonAndIsHandedOver(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 func revokedSet(certs ...*x509.Certificate) map[Fingerprint]bool {

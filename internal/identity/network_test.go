@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // network is a test CA that issues node certificates.

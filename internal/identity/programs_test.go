@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // institutionCA is the CA from which an institution issues certificates to its client programs.

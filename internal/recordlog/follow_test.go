@@ -14,7 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 )
 
 func TestMain(m *testing.M) { os.Exit(quicktests.New(m).Run()) }

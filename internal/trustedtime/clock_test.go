@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 )
 
 const day = 24 * time.Hour

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/risk"
 )
 

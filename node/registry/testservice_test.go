@@ -8,7 +8,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"

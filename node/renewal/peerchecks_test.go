@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/ledgertest"
+	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )

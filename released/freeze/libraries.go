@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/risknet/risknet/internal/publicnames"
+	"github.com/risknet/risknet/internal/testkit/publicnames"
 )
 
 // listLibrariesAndChart returns the lists of a release's libraries and chart, by the name of their file.

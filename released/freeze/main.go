@@ -18,7 +18,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/risknet/risknet/internal/frozensums"
+	"github.com/risknet/risknet/internal/testkit/frozensums"
 )
 
 func main() {

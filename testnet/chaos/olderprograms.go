@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -18,9 +18,9 @@ import (
 	"github.com/oauth2-proxy/mockoidc"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/desk"
 	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // The current desk must open the folder and the backup of each released desk, and go on working.

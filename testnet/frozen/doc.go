@@ -32,6 +32,6 @@
 // files to released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
 // these test networks.
 //
-// Add the release to internal/releases too. The tests with the build tag "upgrade" pick their
+// Add the release to internal/testkit/releases too. The tests with the build tag "upgrade" pick their
 // programs from that list, and run them beside the current version. .ci/upgrade runs these tests.
 package main

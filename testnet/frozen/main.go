@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/internal/frozensums"
+	"github.com/risknet/risknet/internal/testkit/frozensums"
 )
 
 func main() {

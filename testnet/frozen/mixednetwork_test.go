@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/testnet"
 )
 

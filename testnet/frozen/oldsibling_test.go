@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/await"
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
 )
 
 const dailyLimit = `name: own

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/await"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
 )
 

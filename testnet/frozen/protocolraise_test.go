@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/loop"
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 )
 

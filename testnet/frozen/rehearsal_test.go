@@ -18,9 +18,9 @@ import (
 
 	"github.com/risknet/risknet/ask"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/loop"
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"
 )

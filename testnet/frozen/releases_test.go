@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/releases"
 )
 
 // The tests of the upgrade pick their programs from releases.All.
@@ -17,7 +17,7 @@ func TestEachFrozenReleaseIsListed(t *testing.T) {
 	for _, entry := range entries {
 		isListed := slices.ContainsFunc(releases.All, func(r releases.Release) bool { return r.Name == entry.Name() })
 		if !isListed {
-			t.Errorf("%s is frozen; add it to internal/releases, so that the upgrade from it is tested", entry.Name())
+			t.Errorf("%s is frozen; add it to internal/testkit/releases, so that the upgrade from it is tested", entry.Name())
 		}
 	}
 	newest := releases.Newest()

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/loop"
-	"github.com/risknet/risknet/internal/releases"
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
 )
 
 // member-1 runs the current version, while the hub and member-2 run an earlier release. They

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/risknet/risknet/internal/quicktests"
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
+	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(quicktests.New(m).Run()) }

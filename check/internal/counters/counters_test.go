@@ -5,7 +5,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/rules"
 )
 

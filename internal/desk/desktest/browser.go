@@ -15,8 +15,8 @@ import (
 
 	"github.com/oauth2-proxy/mockoidc"
 
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // Browser keeps cookies and follows redirects.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/testnet"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/tier"
+	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
 // RISKNET_MISTAKES_SEED is the first seed. With RISKNET_MISTAKES_TIME, further seeds are played for that long.

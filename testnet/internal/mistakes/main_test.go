@@ -10,7 +10,7 @@ import (
 
 	_ "pgregory.net/rapid" // defines the flags that TestMain sets
 
-	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/testkit/quicktests"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/tables"
+	"github.com/risknet/risknet/internal/testkit/tables"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,11 +8,11 @@ import (
 )
 
 func TestReleasedValuesOfTheChartStillExist(t *testing.T) {
-	current, err := Chart("../../chart")
+	current, err := Chart("../../../chart")
 	if err != nil {
 		t.Fatal(err)
 	}
-	problems, err := CompareWithReleases("../..", ChartFile, current)
+	problems, err := CompareWithReleases("../../..", ChartFile, current)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 // folder of a package, or the path of a library. With "/..." it includes all packages below.
 
 // libraryOwners maps a library to the only packages that import it. bench/peers is a module of its
-// own, and internal/tables makes files for tests.
+// own, and internal/testkit/tables makes files for tests.
 var libraryOwners = map[string][]string{
 	"github.com/dgraph-io/badger/...":   {"store/...", "bench/peers"},
 	"github.com/hashicorp/raft/...":     {"consensus/..."},
@@ -20,7 +20,7 @@ var libraryOwners = map[string][]string{
 	"cel.dev/cel-go/...":                {"rules/...", "bench/peers"},
 	"github.com/parquet-go/...":         {"cmd/risknet-export/..."},
 	"github.com/twmb/franz-go/...":      {"cmd/risknet-export/..."},
-	"github.com/xuri/excelize/...":      {"figures/workbook", "internal/tables"},
+	"github.com/xuri/excelize/...":      {"figures/workbook", "internal/testkit/tables"},
 }
 
 // A border forbids imports, also those through other packages of this repository.
