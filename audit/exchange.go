@@ -14,7 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/ledger"
 )
 

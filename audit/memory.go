@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )

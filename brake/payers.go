@@ -8,8 +8,8 @@ import (
 	"io"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/internal/hugepages"
-	"github.com/risknet/risknet/internal/prefetch"
+	"github.com/risknet/risknet/internal/sys/hugepages"
+	"github.com/risknet/risknet/internal/sys/prefetch"
 	"github.com/risknet/risknet/risk"
 )
 

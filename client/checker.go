@@ -23,10 +23,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/counted"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/tally"
-	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

@@ -16,9 +16,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/savednodes"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // Client calls the nodes of one network with one profile.

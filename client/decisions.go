@@ -19,8 +19,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // runJSONLoadTest runs a load test over HTTPS. Each caller has a connection of its own, which is open before the

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

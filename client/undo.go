@@ -14,9 +14,9 @@ import (
 	"google.golang.org/grpc/codes"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 )
 

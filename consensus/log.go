@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // logStore is raft's persistent storage: the log, the term and the vote.

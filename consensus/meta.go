@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 const (

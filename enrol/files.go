@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

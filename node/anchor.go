@@ -13,7 +13,7 @@ import (
 
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/alarmkind"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/risk"
 )
 

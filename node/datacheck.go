@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/alarmkind"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"log/slog"
 )
 

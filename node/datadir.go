@@ -9,8 +9,8 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/alarmkind"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/store"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/alarmkind"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"log/slog"

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/risk"

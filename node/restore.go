@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/backup"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/store"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/cores"
+	"github.com/risknet/risknet/internal/sys/cores"
 )
 
 // Badger has no callback during a compaction except its logger. It holds no lock when it logs these

@@ -11,7 +11,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/internal/cores"
+	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"

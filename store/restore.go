@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/cores"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/cores"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/internal/cores"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/cores"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/sst"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/internal/cores"
+	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/internal/trustedtime"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
 )
 

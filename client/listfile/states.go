@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // Values of a status column that say whether a row is on the blacklist. Words such as "closed" and

@@ -26,7 +26,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet-export/internal/export"
 	"github.com/risknet/risknet/cmd/risknet-export/internal/folder"
 	"github.com/risknet/risknet/cmd/risknet-export/internal/kafka"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // Exit codes.

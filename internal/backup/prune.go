@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // pruneMarker is an empty file that exists while old backups may be removed. A job that mirrors the

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/internal/desk/trail"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // backupPatterns are in the opposite order of writing, so a backup of a running desk has the trail of

@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/internal/desk/programs"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/webhook"
-	"github.com/risknet/risknet/internal/paths"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/paths"
 	"github.com/risknet/risknet/settings"
 )
 

@@ -30,9 +30,9 @@ import (
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/desk/webhook"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // The content of the desk's folder.

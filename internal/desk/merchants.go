@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/desk/merchants"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // merchantsInterval is how soon a changed table is read.

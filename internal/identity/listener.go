@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // HandshakeTimeout is how long a new connection may take to present its certificate. It does not

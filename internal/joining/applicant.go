@@ -16,9 +16,9 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // Applicant is the directory in which a request is made, and its answer is unpacked.

@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 

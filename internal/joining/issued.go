@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

@@ -10,9 +10,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node"
 )
 

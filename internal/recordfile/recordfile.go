@@ -25,7 +25,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 const (

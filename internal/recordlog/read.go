@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/risknet/risknet/internal/cores"
+	"github.com/risknet/risknet/internal/sys/cores"
 )
 
 // recordReadAhead is the read-ahead for a single record, in bytes. Most records are shorter.

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 )
 
 // Options are the settings of a log.

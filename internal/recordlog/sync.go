@@ -8,8 +8,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 const (

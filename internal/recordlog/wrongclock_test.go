@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 )
 
 const clockJump = 250 * 24 * time.Hour

@@ -12,9 +12,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/durable"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 )
 
 func TestClockThatIsAheadForgetsNoPayers(t *testing.T) {

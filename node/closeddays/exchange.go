@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/risk"
 )

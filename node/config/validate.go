@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/paths"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/paths"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // A gap is a log record that counts the answers that could not be stored during a period.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/internal/recordlog"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/internal/checklog"
 )
 

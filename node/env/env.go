@@ -18,10 +18,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/loop"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"

@@ -14,9 +14,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 )

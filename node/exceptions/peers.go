@@ -11,7 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"

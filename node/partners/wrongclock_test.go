@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 )
 
 // The node is the only one, so it is ready whatever its clock shows.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // Open connections survive a certificate change. If a CA rotation left out one node, nobody would

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 )
 
 func (node *testNode) putFor(t *testing.T, id, value string, d time.Duration) {

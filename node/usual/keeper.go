@@ -27,7 +27,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/importrun"
 	"github.com/risknet/risknet/node/shared"

@@ -15,8 +15,8 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/durable"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
 

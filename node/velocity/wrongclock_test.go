@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 )
 
 // restartAt is like restart, but sets the clock, and gives the counters a trusted time.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"

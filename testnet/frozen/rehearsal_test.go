@@ -18,7 +18,7 @@ import (
 
 	"github.com/risknet/risknet/ask"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/releases"
 	"github.com/risknet/risknet/risk"

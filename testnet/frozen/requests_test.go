@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/releases"
 )

@@ -4,8 +4,8 @@ import (
 	"math/bits"
 	"sync"
 
-	"github.com/risknet/risknet/internal/hugepages"
-	"github.com/risknet/risknet/internal/prefetch"
+	"github.com/risknet/risknet/internal/sys/hugepages"
+	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
 // attemptTable holds the newest attempts. All attempts of an order are in one set, where a new one replaces the

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/risknet/risknet/internal/hugepages"
+	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 

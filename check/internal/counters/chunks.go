@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/internal/hugepages"
+	"github.com/risknet/risknet/internal/sys/hugepages"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/internal/hugepages"
-	"github.com/risknet/risknet/internal/prefetch"
+	"github.com/risknet/risknet/internal/sys/hugepages"
+	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
 // paymentTable remembers which payments were already counted for which subjects, so that a payment

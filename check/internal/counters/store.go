@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/internal/hugepages"
+	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 

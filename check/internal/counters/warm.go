@@ -1,7 +1,7 @@
 package counters
 
 import (
-	"github.com/risknet/risknet/internal/prefetch"
+	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
 // The tables are far larger than the processor's cache. Each link of a chain is a cache miss, which takes longer

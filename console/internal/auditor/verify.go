@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // verifyView is the page where an auditor verifies the ledger and the data stored on each node. It

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/console/internal/holds"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/partner"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/figures/workbook"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // maxSelectableMonths is how many months the user can choose from. It roughly matches how far back

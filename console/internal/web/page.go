@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 var ErrPageNotFound = Errorf("path: there is no such page; choose one from the menu")

@@ -4,7 +4,7 @@ import (
 	"html/template"
 	"time"
 
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // dateLayouts holds two date layouts per language: one for the current year and one for other

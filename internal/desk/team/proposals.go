@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/desk/trail"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // maxWaiting limits the waiting proposals of one person.

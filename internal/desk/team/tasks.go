@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 const (

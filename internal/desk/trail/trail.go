@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // Step is how far an act has come.

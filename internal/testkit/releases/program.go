@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // buildTimeout is how long a test waits for another test's build. An empty build cache on a busy

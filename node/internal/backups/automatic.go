@@ -9,8 +9,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/backup"
-	"github.com/risknet/risknet/internal/cores"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/cores"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"
 )

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/internal/backup"
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // A restore unpacks the own data into the data directory, and the node merges them when it starts:

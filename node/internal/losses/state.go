@@ -23,7 +23,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // StateFile is the name of the file in the data directory that holds a state.

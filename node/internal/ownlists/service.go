@@ -12,9 +12,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/node/wire"

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"

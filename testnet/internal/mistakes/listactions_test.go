@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 

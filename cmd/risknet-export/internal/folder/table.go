@@ -10,7 +10,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 const (

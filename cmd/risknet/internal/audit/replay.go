@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // Dial creates a client from the --profile and --endpoint flags.

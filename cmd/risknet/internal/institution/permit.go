@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/usecase"
-	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

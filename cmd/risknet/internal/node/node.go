@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/hugepages"
+	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/node"
 )
 

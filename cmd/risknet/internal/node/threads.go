@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/risknet/risknet/internal/cores"
-	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/sys/cores"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // Go runs as many goroutines at a time as there are cores, and lets each run for 10 ms or more. So behind an import, a

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // reportEarlierOptions holds the flags of `risknet report earlier`. The hub

@@ -17,10 +17,10 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/suggest"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 const million = 1_000_000

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // storedState is the content of the file clock.json. Times are Unix milliseconds.
