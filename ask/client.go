@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/access/savednodes"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/savednodes"
 )
 
 // Config specifies the nodes to query and the client's credentials.

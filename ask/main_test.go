@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // packageDir is the source directory. The tests run in a temporary directory.

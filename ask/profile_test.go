@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 func yamlKeys(profile any) map[string]reflect.Kind {

@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/access/savednodes"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/savednodes"
 	"github.com/risknet/risknet/internal/sys/loop"
 )
 

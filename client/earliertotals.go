@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )

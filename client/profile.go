@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"

@@ -6,11 +6,11 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/ledger"
 )
 
-// This file re-exports the certificate and TLS code of internal/identity, so that programs outside
+// This file re-exports the certificate and TLS code of internal/access/identity, so that programs outside
 // this module can use it.
 
 // The roles that a certificate can grant. The hub is the institution that operates the

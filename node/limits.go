@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/alarmkind"
-	"github.com/risknet/risknet/internal/identity"
 )
 
 // maxReservedDescriptors limits the reserve. It is mainly for compactions, which open their new

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 // Clients keep a table of the methods that they may call on other institutions' nodes. The table
@@ -18,7 +18,7 @@ func TestClientMethodTableMatchesPermissions(t *testing.T) {
 		for _, role := range Roles {
 			// Extent returns the role's access scope. scopeAll admits callers from any institution.
 			if isOpen := row.Extent(role) == scopeAll; identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
-				t.Errorf("%s for role %s: the client's table should say %v; update internal/identity/openmethods.go", row.Door, role, isOpen)
+				t.Errorf("%s for role %s: the client's table should say %v; update internal/access/identity/openmethods.go", row.Door, role, isOpen)
 			}
 		}
 	}

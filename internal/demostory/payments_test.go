@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
 func TestADayIsRepeatableAndItsOrdersAreUnique(t *testing.T) {

@@ -24,13 +24,13 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/desk/merchants"
 	"github.com/risknet/risknet/internal/desk/programs"
 	"github.com/risknet/risknet/internal/desk/signin"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/desk/webhook"
-	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 )

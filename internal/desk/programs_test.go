@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/desk/desktest"
-	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"

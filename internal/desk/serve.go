@@ -17,10 +17,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/console"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/desk/signin"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
-	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/settings"
 )

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/benchload"
-	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"

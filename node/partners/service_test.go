@@ -13,7 +13,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/ledgertest"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/env"
 )
 

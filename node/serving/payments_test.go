@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 
 	"github.com/risknet/risknet/risk"
 )

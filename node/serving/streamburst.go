@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/wire"
 )
 

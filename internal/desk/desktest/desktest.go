@@ -19,8 +19,8 @@ import (
 	"github.com/oauth2-proxy/mockoidc"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/desk"
-	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"

@@ -19,7 +19,7 @@ var textSearchers = map[string]string{
 	"cmd/risknet/internal/root/usage.go":  "errors of cobra have no type",
 	"consensus/faults.go":                 "errors of crypto/tls have no type",
 	"internal/sys/durable/unavailable.go": "errors of badger have no type",
-	"internal/identity/tlskeys.go":        "an error of crypto/x509 has no type",
+	"internal/access/identity/tlskeys.go": "an error of crypto/x509 has no type",
 	"node/connect/jsonerror.go":           "errors of protojson have no type",
 	"node/limits.go":                      "errors of badger have no type",
 	"node/renewal/peerchecks.go":          "alerts of crypto/tls have no exported type",

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/keyfile"
+	"github.com/risknet/risknet/internal/access/keyfile"
 )
 
 func newKeyProtectCommand() *cobra.Command {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/internal/keyfile"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )

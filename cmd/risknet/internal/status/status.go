@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/keyfile"
+	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/node"
 )
 
