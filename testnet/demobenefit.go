@@ -10,9 +10,9 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/history"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/scorecard"
 	replaying "github.com/risknet/risknet/internal/simulation"
 	"github.com/risknet/risknet/replay"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/demostory"
+	"github.com/risknet/risknet/internal/sample/demostory"
 )
 
 // closePastDays submits the daily payment totals ("closes the days") since the start of last month,

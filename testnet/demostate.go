@@ -3,7 +3,7 @@ package testnet
 import (
 	"time"
 
-	"github.com/risknet/risknet/internal/demostory"
+	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -16,10 +16,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/offers"
-	"github.com/risknet/risknet/internal/demostory"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 

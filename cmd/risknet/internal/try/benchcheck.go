@@ -14,7 +14,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/benchload"
+	"github.com/risknet/risknet/internal/sample/benchload"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )
