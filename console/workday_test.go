@@ -14,8 +14,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/joining"
 	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )

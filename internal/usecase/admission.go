@@ -9,8 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/joining"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/risk"
 )
 

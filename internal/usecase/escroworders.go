@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ordertable"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase/ordertable"
 )
 
 // EscrowOrders adds a merchant's unsettled orders to its escrow. Orders that it has already stay as they are.

@@ -10,9 +10,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/ordertable"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/internal/usecase/ordertable"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/ordertable"
 	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/internal/usecase/ordertable"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/joining"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/risk"
 )
 

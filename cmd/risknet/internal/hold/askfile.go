@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ordertable"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/internal/usecase/ordertable"
 	"github.com/risknet/risknet/partner"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/risknet/risknet/internal/ordertable"
+	"github.com/risknet/risknet/internal/usecase/ordertable"
 
 	"github.com/spf13/cobra"
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
 )
 

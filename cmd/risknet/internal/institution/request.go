@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/joining"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase/joining"
 )
 
 type requestOptions struct {

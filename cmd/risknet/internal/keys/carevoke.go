@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/internal/usecase/joining"
 
 	"github.com/spf13/cobra"
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/joining"
+	"github.com/risknet/risknet/internal/usecase/joining"
 
 	"github.com/spf13/cobra"
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/joining"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/risk"
 )
 
