@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/internal/descriptors"
+	"github.com/risknet/risknet/node/internal/descriptors"
 	"github.com/risknet/risknet/node/system"
 )
 

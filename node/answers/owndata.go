@@ -8,9 +8,9 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // register declares the logs as kinds of own data, before they are opened. They are not copied, because

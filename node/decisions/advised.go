@@ -5,7 +5,7 @@ import (
 	"context"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // VisitAdvised calls visit for an institution's answers that are stricter than "allow", newest

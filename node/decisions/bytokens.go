@@ -9,9 +9,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/activity"
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // Once a day, the hub (the institution that administers the network) asks how many payments the

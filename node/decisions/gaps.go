@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // A gap is a log record that counts the answers that could not be stored during a period.

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // Options configures the logs.

@@ -12,9 +12,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // Archive searches the decisions stored on one node. A decision is the answer to a check, together

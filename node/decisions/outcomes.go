@@ -11,8 +11,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

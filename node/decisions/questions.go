@@ -8,7 +8,7 @@ import (
 	"math"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // The hub, which operates the network, can ask member institutions about their past payments, for

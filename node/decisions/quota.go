@@ -3,8 +3,8 @@ package decisions
 import (
 	"cmp"
 
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // answerQueueBytes is the most that the write queue of a log of answers grows to. It holds two seconds of

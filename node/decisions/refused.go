@@ -6,7 +6,7 @@ import (
 	"context"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -3,7 +3,7 @@ package decisions
 import (
 	"time"
 
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // Stats describes the size and age of the stored answers, and counts the missing ones.

@@ -7,7 +7,7 @@ import (
 	"math"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // Walk holds the parameters of [Archive.Walk], which reads one institution's stored answers in a

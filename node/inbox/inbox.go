@@ -47,9 +47,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/recordfile"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/recordfile"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
 )

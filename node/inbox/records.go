@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordfile"
+	"github.com/risknet/risknet/node/internal/recordfile"
 	"github.com/risknet/risknet/node/shared"
 )
 

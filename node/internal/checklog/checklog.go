@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )

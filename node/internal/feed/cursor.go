@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // cursor is a reader's place in each log. Readers store its text, so the form must stay readable: base64url of

@@ -10,11 +10,11 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/node/wire"
 )
 

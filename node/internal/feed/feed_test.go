@@ -15,10 +15,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 )
 

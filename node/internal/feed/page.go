@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // dropped is the cause of a gap that the recorder has counted.

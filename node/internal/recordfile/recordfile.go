@@ -10,7 +10,7 @@
 // truncated, or the file system may have left zeros at the end. Zeros look like empty records, so
 // Read does not return empty records.
 //
-// [recordlog]: github.com/risknet/risknet/internal/recordlog
+// [recordlog]: github.com/risknet/risknet/node/internal/recordlog
 package recordfile
 
 import (
