@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/simulation"
 )
 
 // Fields of a payment, and the columns where the Fraud Detection Handbook has them.

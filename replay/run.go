@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/risknet/risknet/internal/history"
-	"github.com/risknet/risknet/internal/simulation"
+	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/backtest/simulation"
 )
 
 // Payment is one labelled payment: its time At in Unix milliseconds, its Customer and Terminal, its Amount

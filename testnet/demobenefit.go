@@ -10,11 +10,11 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/backtest/history"
+	replaying "github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/scorecard"
-	replaying "github.com/risknet/risknet/internal/simulation"
 	"github.com/risknet/risknet/replay"
 	"github.com/risknet/risknet/risk"
 )

@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/hold"
 	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/testkit/tables"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"

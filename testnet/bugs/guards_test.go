@@ -166,9 +166,9 @@ var guards = map[string]bug{
 	// Weighing: how the reports about a subject are combined into advice. The origin of a report is
 	// the source of its information.
 	"weighing: a single origin leads to step_up at most": {"risk/weigh.go",
-		"case w.Origins < 2 || confidence < int(p.Hold):", "case confidence < int(p.Hold):", "internal/simulation", "TestTenThousand"},
+		"case w.Origins < 2 || confidence < int(p.Hold):", "case confidence < int(p.Hold):", "internal/backtest/simulation", "TestTenThousand"},
 	"weighing: each origin counts once": {"risk/weigh.go",
-		"if !slices.Contains(origins, v.origin) {", "if true {", "internal/simulation", "TestFiveCopies"},
+		"if !slices.Contains(origins, v.origin) {", "if true {", "internal/backtest/simulation", "TestFiveCopies"},
 	"weighing: a copied report adds no weight to an original": {"risk/weigh.go",
 		"if v.origin.Kind == OriginCopy && !onlyCopies {", "if v.origin.Kind == OriginCopy && !onlyCopies && false {", "risk", "TestWeightOfReports"},
 	"weighing: each institution counts once": {"risk/weigh.go",
@@ -182,13 +182,13 @@ var guards = map[string]bug{
 	"weighing: a date cannot be later than its report": {"risk/weigh.go",
 		"return max(0, min(at, s.Listing.ChangedAt))", "return max(0, min(at, 1<<60))", "risk", "TestImpossibleDates"},
 	"weighing: the advice about a protected subject is limited": {"check/weigh.go",
-		"p != nil && !authorityMayDeny {", "p != nil && !authorityMayDeny && false {", "internal/simulation", "TestThreeColluders"},
+		"p != nil && !authorityMayDeny {", "p != nil && !authorityMayDeny && false {", "internal/backtest/simulation", "TestThreeColluders"},
 	"weighing: a rule's advice is no stricter than the listing allows": {"rules/decide.go",
 		"cmp.Or(r.adviceLimit(f, listed), risk.Deny)", "risk.Deny", "check", "TestTranscripts"},
 	"weighing: a listing counts only for the purposes it was shared for": {"check/weigh.go",
 		" || detail.Body.Purposes&purpose == 0 {", " {", "check", "TestTranscripts"},
 	"weighing: the listings read for each reporter are limited": {"store/query.go",
-		"if count++; count > risk.MaxListingsPerReporter {", "if count++; count > 1<<30 {", "internal/simulation", "TestHeaping"},
+		"if count++; count > risk.MaxListingsPerReporter {", "if count++; count > 1<<30 {", "internal/backtest/simulation", "TestHeaping"},
 
 	// Audits of the ledger, dishonest nodes, and resource limits.
 	"a node cosigns only a checkpoint that matches its own ledger": {"node/checkpoint.go",

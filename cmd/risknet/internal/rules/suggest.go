@@ -17,9 +17,9 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/backtest/suggest"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/suggest"
 	"github.com/risknet/risknet/internal/sys/durable"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/problem"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/history"
+	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/i18n"
 )
 

@@ -1,0 +1,151 @@
+// Package suggest finds simple rules in an institution's own history. It searches the earlier payments,
+// with only the labels that were known by then, and replays what it has found on the later ones.
+package suggest
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+const (
+	// searchedShare is the part of the payments that is searched.
+	searchedShare = 0.6
+	// With fewer defrauded payers, a rule describes some persons and no kind of fraud.
+	minSearchedPayers = 20
+	minLaterPayers    = 10
+)
+
+// Options configure a search.
+type Options struct {
+	Budget float64       // the share of the good payments that the rules may stop
+	Delay  time.Duration // see [simulation.Options]
+	// Progress, if set, is called with a number of payments that grows with all the work.
+	Progress func(payments int)
+}
+
+// Result has the rules for three budgets, and what they do on the later payments.
+type Result struct {
+	LaterFrom int64 // the time of the first later payment, in Unix milliseconds
+	Searched  Counts
+	Later     Counts // all later payments
+	// Trials are for half the budget, the budget, and twice that.
+	Trials [3]Trial
+	// UnusedFacts are the own facts whose values no rule can read.
+	UnusedFacts []string
+}
+
+// Chosen returns the trial for the given budget.
+func (r *Result) Chosen() *Trial { return &r.Trials[1] }
+
+// Run searches the rules. Use [Result.Verify] to learn whether they hold.
+func Run(ctx context.Context, h *history.History, o Options) (*Result, error) {
+	s := &session{history: h, options: o}
+	s.laterFrom = h.Payments[int(searchedShare*float64(len(h.Payments)))].At
+	s.usualWait = s.findUsualWait()
+	result := &Result{LaterFrom: s.laterFrom}
+	for i := range h.Payments {
+		if p := &h.Payments[i]; p.At < s.laterFrom {
+			result.Searched.add(h, p, s.knownLabel(p))
+		} else {
+			result.Later.add(h, p, p.Label)
+		}
+	}
+	if err := result.requireFrauds(); err != nil {
+		return nil, err
+	}
+	features, unusedFacts := findFeatures(h)
+	table, err := s.collect(ctx, features, &result.Searched)
+	if err != nil {
+		return nil, err
+	}
+	candidates, err := table.search(ctx, 2*o.Budget)
+	if err != nil {
+		return nil, err
+	}
+	result.UnusedFacts = unusedFacts
+	for i, budget := range []float64{o.Budget / 2, o.Budget, 2 * o.Budget} {
+		if result.Trials[i], err = s.try(ctx, bestWithin(candidates, budget), budget); err != nil {
+			return nil, err
+		}
+	}
+	return result, nil
+}
+
+func (r *Result) requireFrauds() error {
+	switch {
+	case r.Searched.DefraudedPayers < minSearchedPayers:
+		return problem.Errorf("file: too few frauds: the earlier payments have %d defrauded payers who were known by then, and %d are needed; export a longer time",
+			r.Searched.DefraudedPayers, minSearchedPayers)
+	case r.Later.DefraudedPayers < minLaterPayers:
+		return problem.Errorf("file: too few frauds: the later payments have %d defrauded payers, and %d are needed to test a rule; export a longer time",
+			r.Later.DefraudedPayers, minLaterPayers)
+	case r.Searched.Good.Payments == 0 || r.Later.Good.Payments == 0:
+		return problem.Errorf("file: has no good payments among its earlier or its later ones; export all payments, not only the frauds")
+	}
+	return nil
+}
+
+// Rules hold if a fraud is at least minLift times as likely to match as a good payment, and if chance
+// gives that many defrauded payers less often than maxChance.
+const (
+	minLift    = 3
+	maxChance  = 0.001
+	maxOverrun = 2 // times the budget
+)
+
+// Verify returns an error unless the rules for the budget hold on the later payments.
+func (r *Result) Verify() error {
+	trial := r.Chosen()
+	if len(trial.Rules) == 0 {
+		return problem.Errorf("rules: no rule within the budget tells the earlier frauds from good payments; add more columns, or raise --may-stop")
+	}
+	goodShare := float64(trial.Together.Good.Payments) / float64(r.Later.Good.Payments)
+	fraudShare := float64(trial.Together.Frauds.Payments) / float64(r.Later.Frauds.Payments)
+	matchedShare := float64(trial.Together.Payments()) / float64(r.Later.Payments())
+	expected := matchedShare * float64(r.Later.Frauds.Payments)
+	switch {
+	case fraudShare < minLift*goodShare || chanceOfAtLeast(trial.Together.DefraudedPayers, expected) > maxChance:
+		return problem.Errorf("rules: they do not hold on the later payments, where they stop too few frauds to rule out chance; add more columns, or export a longer time")
+	case goodShare > maxOverrun*trial.Budget:
+		return problem.Errorf("rules: they do not hold on the later payments, where they stop more than twice the budget; export a time in which your business has not changed")
+	}
+	return nil
+}
+
+// chanceOfAtLeast bounds the chance of at least count events, if that many are expected (Chernoff's
+// bound for a Poisson distribution).
+func chanceOfAtLeast(count int, expected float64) float64 {
+	k := float64(count)
+	if k <= expected {
+		return 1
+	}
+	return math.Exp(k - expected + k*math.Log(expected/k))
+}
+
+// session is what the steps of one search share.
+type session struct {
+	history   *history.History
+	options   Options
+	laterFrom int64
+	usualWait int64 // in milliseconds
+	replays   int   // that are finished
+}
+
+// allReplays counts one for the facts, and one for each budget.
+const allReplays = 4
+
+// replay runs an own set as "risknet replay --own-rules" does.
+func (s *session) replay(ctx context.Context, ownRules []byte, answer func(*simulation.Answer) error) error {
+	o := simulation.Options{Institutions: 1, Delay: s.options.Delay, Life: simulation.DefaultLife, OwnRules: ownRules, Answer: answer}
+	if report := s.options.Progress; report != nil {
+		o.Progress = func(payments int) { report((s.replays*len(s.history.Payments) + payments) / allReplays) }
+	}
+	_, err := simulation.Run(ctx, s.history, o)
+	s.replays++
+	return err
+}
