@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/risknet/risknet/check/internal/counters"
-	"github.com/risknet/risknet/internal/counted"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

@@ -3,7 +3,7 @@ package check
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

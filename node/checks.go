@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/links"

@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/counted"
+	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"

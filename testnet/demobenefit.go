@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/internal/backtest/history"
 	replaying "github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/sample/demostory"
-	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/replay"
 	"github.com/risknet/risknet/risk"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/activity"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/node/internal/recordlog"

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/counted"
+	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/holds"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/activity"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/risk"
 )
 

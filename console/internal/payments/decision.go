@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/activity"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

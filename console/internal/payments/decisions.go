@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/activity"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )

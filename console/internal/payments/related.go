@@ -8,8 +8,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/activity"
 	"github.com/risknet/risknet/internal/desk/team"
+	"github.com/risknet/risknet/internal/payment/activity"
 )
 
 // ReadActivity asks the node. The error wraps [errors.ErrUnsupported] if the node cannot add payments up.

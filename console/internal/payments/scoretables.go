@@ -6,7 +6,7 @@ import (
 
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // scoreTable is one table of a scorecard. Its texts are translated.

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/activity"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/activity"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/usecase"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/scorecard"
 )
 
 // outcome is what a table of outcomes says about one transaction id.

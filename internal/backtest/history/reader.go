@@ -10,8 +10,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/scorecard"
 )
 
 // Options have what tables may not say themselves.

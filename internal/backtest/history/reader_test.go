@@ -12,7 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // input is what a user gives.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // Exports overlap, and have rows for retries, for phases, and for a later chargeback. Rows with one

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 )
 

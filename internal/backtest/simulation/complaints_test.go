@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 )
 

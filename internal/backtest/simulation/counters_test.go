@@ -10,7 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // counterRule is a rule on counters, with a plain model of it.

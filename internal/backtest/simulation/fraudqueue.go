@@ -6,7 +6,7 @@ import (
 	"iter"
 
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 )
 
 // checkedPayment is a payment with what its check has found.

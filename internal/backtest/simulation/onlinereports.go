@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sort"
 
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/blame"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 

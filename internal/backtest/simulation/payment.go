@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 

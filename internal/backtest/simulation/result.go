@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // Result is what a replay has found.

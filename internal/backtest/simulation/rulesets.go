@@ -7,8 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"

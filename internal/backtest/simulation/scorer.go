@@ -7,7 +7,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/backtest/history"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

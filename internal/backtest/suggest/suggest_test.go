@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/rules"
 )
 

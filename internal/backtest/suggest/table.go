@@ -9,7 +9,7 @@ import (
 
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // Of more payments than these, a sample is searched.

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/counted"
+	"github.com/risknet/risknet/internal/payment/counted"
 )
 
 // noteCountedRows says that the rows of a file count as payments, unless none of them can. flags holds the fields

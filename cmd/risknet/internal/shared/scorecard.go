@@ -10,7 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 // PrintScorecard prints what was stopped, the table by rule, and the comparison with an old system.

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/scorecard"
 )
 
 // answerFile gets its name only when it is complete. If it is nil, its methods do nothing.

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 type replayJSON struct {

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 func (out *replayJSON) print(w io.Writer) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 )
 
 var now = time.UnixMilli(1_790_000_000_000)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/scorecard"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payers"
+	"github.com/risknet/risknet/internal/payment/payers"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
