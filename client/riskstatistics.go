@@ -1,0 +1,254 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// CountPayments returns how many payments our nodes have checked since the given time, by hour and
+// advice.
+func (c *Client) CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error) {
+	in := &apiv1.CountPaymentsRequest{FromMs: max(0, since.UnixMilli())}
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CountPaymentsResponse, error) {
+		return apiv1.NewCountsClient(conn).CountPayments(ctx, in)
+	})
+	if status.Code(err) == codes.Unimplemented {
+		return nil, problem.Errorf("endpoint: the node is too old to count payments; upgrade it")
+	}
+	return out, err
+}
+
+// RiskNode is the part of [Client] that [RiskStatistics] needs.
+type RiskNode interface {
+	Profile() *Profile
+	Find(ctx context.Context, filter *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error) (next string, err error)
+	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (next string, err error)
+	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (next string, err error)
+	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
+}
+
+// countTimeout limits the time spent on each count. If it expires, the count so far is reported as
+// a lower bound.
+const countTimeout = 5 * time.Second
+
+type monthCounter struct {
+	stoppedByHour int64 // set if the hourly counts know more payments than the stored answers
+	node          RiskNode
+	reporter      string // empty means all institutions
+	from, to      int64
+	counts        []figures.RiskStatistic
+}
+
+// RiskStatistics returns a month's risk statistics. For a member, it counts that member's checks, listings
+// and complaints. For the hub and auditors, it counts the listings and complaints of all
+// institutions.
+func RiskStatistics(ctx context.Context, node RiskNode, month string) ([]figures.RiskStatistic, error) {
+	return riskStatistics(ctx, node, month, node.Profile().Role() == "member")
+}
+
+func riskStatistics(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.RiskStatistic, error) {
+	start, err := time.ParseInLocation("2006-01", month, time.Local)
+	if err != nil {
+		return nil, problem.Errorf("month: expected a year and month, such as 2026-12")
+	}
+	counter := &monthCounter{node: node, from: start.UnixMilli(), to: start.AddDate(0, 1, 0).UnixMilli()}
+	countFuncs := []func(context.Context) error{counter.countListings, counter.countComplaints}
+	if isMember {
+		counter.reporter = node.Profile().Reporter
+		if counter.reporter == "" {
+			return nil, nil // cannot filter without a reporter ID
+		}
+		countFuncs = append(
+			[]func(context.Context) error{counter.countChecks, counter.countStopped, counter.countFrauds}, countFuncs...,
+		)
+	}
+	for _, count := range countFuncs {
+		if err := count(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return counter.counts, nil
+}
+
+func (m *monthCounter) isInMonth(ms int64) bool { return ms >= m.from && ms < m.to }
+
+// runWithCountTimeout runs count with a timeout, and reports whether it timed out.
+func runWithCountTimeout(ctx context.Context, count func(context.Context) error) (timedOut bool, err error) {
+	limitedCtx, cancel := context.WithTimeout(ctx, countTimeout)
+	defer cancel()
+	err = count(limitedCtx)
+	if limitedCtx.Err() != nil && ctx.Err() == nil {
+		return true, nil
+	}
+	return false, err
+}
+
+func (m *monthCounter) countChecks(ctx context.Context) error {
+	hits, err := m.node.CountHits(ctx, &apiv1.CountHitsRequest{
+		FromMs:  m.from,
+		ToMs:    min(m.to, wallclock.Now().UnixMilli()),
+		Seconds: uint32(countTimeout / time.Second),
+	})
+	if err != nil {
+		return err
+	}
+	// The total includes the answers that were not stored (LeftOut). It is only a lower bound
+	// (Least) if the scan stopped early (Cut) or some data was missing.
+	coverage := hits.GetReach()
+	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
+	if checked, stopped := m.sumHours(ctx); checked > n {
+		n, m.stoppedByHour = checked, stopped
+	}
+	m.counts = append(m.counts, figures.RiskStatistic{
+		What:  figures.Checked,
+		Count: n,
+		Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0,
+	})
+	return nil
+}
+
+// sumHours adds up the hourly counts, which outlast the stored answers. It returns zeros for a node without them.
+func (m *monthCounter) sumHours(ctx context.Context) (checked, stopped int64) {
+	node, hasCounts := m.node.(interface {
+		CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error)
+	})
+	if !hasCounts {
+		return 0, 0
+	}
+	counts, _ := node.CountPayments(ctx, time.UnixMilli(m.from))
+	for _, hour := range counts.GetHours() {
+		if hour.AtMs < m.to {
+			checked += int64(hour.Payments())
+			stopped += int64(hour.Stopped() - hour.StepUp)
+		}
+	}
+	return checked, stopped
+}
+
+func (m *monthCounter) countStopped(ctx context.Context) error {
+	if m.stoppedByHour > 0 {
+		m.counts = append(m.counts, figures.RiskStatistic{What: figures.Stopped, Count: m.stoppedByHour})
+		return nil
+	}
+	return m.countDecisions(ctx, figures.Stopped, &apiv1.ListDecisionsRequest{Advice: risk.Limit.String()})
+}
+
+func (m *monthCounter) countFrauds(ctx context.Context) error {
+	return m.countDecisions(ctx, figures.Frauds, &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud"})
+}
+
+// countDecisions counts the distinct payments among the matching decisions.
+func (m *monthCounter) countDecisions(ctx context.Context, label string, filter *apiv1.ListDecisionsRequest) error {
+	// Different payments may share a transaction ID.
+	payments := map[string][]*apiv1.Decision{} // keyed by transaction ID
+	var count int64
+	var isIncomplete bool
+	filter.FromMs, filter.ToMs = m.from, m.to
+	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
+		_, err := m.node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
+			for _, d := range page.Decisions {
+				id := d.Payment.GetTransactionId()
+				if id == "" || token.IsMissingNumber(id) {
+					id = "decision " + d.Id
+				}
+				if !slices.ContainsFunc(payments[id], func(other *apiv1.Decision) bool { return !d.IsDifferentPayment(other) }) {
+					payments[id] = append(payments[id], &apiv1.Decision{Subjects: d.Subjects})
+					count++
+				}
+			}
+			isIncomplete = isIncomplete || len(page.Unreachable) > 0 || page.KeptFromMs > m.from
+			return nil
+		})
+		return err
+	})
+	m.counts = append(m.counts, figures.RiskStatistic{What: label, Count: count, Least: timedOut || isIncomplete})
+	return err
+}
+
+func (m *monthCounter) countListings(ctx context.Context) error {
+	var listed, ended, undone int64
+	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
+		_, err := m.node.Find(ctx, &apiv1.FindListingsRequest{
+			Reporter:       m.reporter,
+			ChangedSinceMs: m.from,
+			Ended:          true,
+		}, func(page *apiv1.FindListingsResponse) error {
+			for _, l := range page.Listings {
+				if m.isInMonth(l.ReportedAtMs) {
+					listed++
+				}
+				switch {
+				case l.EndedAtMs == 0 || !m.isInMonth(l.EndedAtMs):
+				case l.State == risk.Undone.String():
+					undone++
+				default:
+					ended++
+				}
+			}
+			return nil
+		})
+		return err
+	})
+	m.counts = append(m.counts,
+		figures.RiskStatistic{What: figures.Listed, Count: listed, Least: timedOut},
+		figures.RiskStatistic{What: figures.Lifted, Count: ended, Least: timedOut},
+	)
+	if undone > 0 {
+		m.counts = append(m.counts, figures.RiskStatistic{What: figures.Undone, Count: undone, Least: timedOut})
+	}
+	return err
+}
+
+// countComplaints counts the complaints opened in the month, and how many of them the reporter
+// answered on time. A request for documents counts as an answer.
+func (m *monthCounter) countComplaints(ctx context.Context) error {
+	states := []string{}
+	for s := risk.Open; s <= risk.Void; s++ {
+		states = append(states, s.String())
+	}
+	var opened, answered int64
+	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
+		_, err := m.node.Complaints(ctx, &apiv1.ListComplaintsRequest{
+			Reporter: m.reporter,
+			States:   states,
+		}, func(page *apiv1.ListComplaintsResponse) error {
+			holidays := &risk.Holidays{}
+			for _, p := range page.Closed { // periods in which offices are closed
+				holidays.Periods = append(holidays.Periods, risk.Holiday{From: p.FromMs, To: p.ToMs})
+			}
+			for _, c := range page.Complaints {
+				if len(c.Steps) == 0 || !m.isInMonth(c.Steps[0].AtMs) {
+					continue
+				}
+				opened++
+				due := holidays.AddDays(c.Steps[0].AtMs, risk.AnswerDays)
+				if slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
+					answered++
+				}
+			}
+			return nil
+		})
+		return err
+	})
+	m.counts = append(m.counts,
+		figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut},
+		figures.RiskStatistic{What: figures.AnsweredInTime, Count: answered, Least: timedOut},
+	)
+	return err
+}
+
+func isAnswer(act string) bool {
+	return slices.Contains([]string{risk.Concede.String(), risk.ConfirmListing.String(), risk.AskPapers.String()}, act)
+}
