@@ -1,0 +1,108 @@
+package payment
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/risknet/risknet/internal/payment/outcome"
+)
+
+// clockSkewMillis is how far the clock of a payment system may be behind the node's.
+const clockSkewMillis = 2 * secondMillis
+
+// Assignment says where a reported outcome belongs.
+type Assignment[S any] struct {
+	Payment *Payment[S]
+	// Checks lists the checks that store the outcome. A decline is not stored with a later retry.
+	Checks []*Check[S]
+	// IsStale means that the report repeats an outcome that was superseded, so it must change nothing.
+	IsStale bool
+}
+
+// Assign chooses the payment of a reported outcome. candidates holds at least one payment, and all of
+// them match the report. reported.AtMs is zero if the report has no time.
+//
+// An authorization result goes to the newest attempt before it. A finding goes to the approved attempt,
+// or else to the newest.
+func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
+	candidates = slices.SortedStableFunc(slices.Values(candidates), func(a, b *Payment[S]) int {
+		return cmp.Compare(a.Last().eventMs(), b.Last().eventMs())
+	})
+	var p *Payment[S]
+	var checks []*Check[S]
+	if reported.isAuthorization() && slices.ContainsFunc(candidates, (*Payment[S]).IsCounted) {
+		answered := answeredCheck(candidates, reported)
+		p = candidates[slices.IndexFunc(candidates, func(p *Payment[S]) bool { return slices.Contains(p.Checks, answered) })]
+		checks = slices.DeleteFunc(slices.Clone(p.Checks), func(c *Check[S]) bool {
+			return reported.Result == outcome.Declined && c.eventMs() > answered.eventMs()
+		})
+	} else {
+		p = best(candidates, func(p *Payment[S]) int { return p.fitOfFinding(reported) })
+		checks = p.Checks
+	}
+	return Assignment[S]{Payment: p, Checks: slices.Concat(checks, p.Others), IsStale: isStale(candidates, p, reported)}
+}
+
+// answeredCheck returns the last check before an authorization.
+func answeredCheck[S any](candidates []*Payment[S], reported Outcome) *Check[S] {
+	var checks []*Check[S]
+	for _, p := range candidates {
+		checks = append(checks, p.Checks...)
+	}
+	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.eventMs(), b.eventMs()) })
+	newest := checks[len(checks)-1]
+	if reported.AtMs == 0 {
+		return newest
+	}
+	if holder := lastIndex(checks, func(c *Check[S]) bool { return c.has(reported) }); holder >= 0 {
+		return checks[holder]
+	}
+	i := lastIndex(checks, func(c *Check[S]) bool { return c.eventMs() <= reported.latestMs() })
+	if i < 0 || checks[i] == newest { // a time before all checks is probably only a date
+		return newest
+	}
+	next := checks[i+1]
+	if checks[i].hasAuthorization() && !next.hasAuthorization() && next.eventMs()-reported.AtMs <= clockSkewMillis {
+		return next
+	}
+	return checks[i]
+}
+
+func lastIndex[T any](list []T, matches func(T) bool) int {
+	for i, item := range slices.Backward(list) {
+		if matches(item) {
+			return i
+		}
+	}
+	return -1
+}
+
+// fitOfFinding keeps the findings of one dispute together, even if the transaction id was used again since.
+func (p *Payment[S]) fitOfFinding(reported Outcome) int {
+	hasTime := reported.AtMs != 0
+	isRepeat := slices.Contains(p.Outcomes, reported)
+	existed := !hasTime || p.First().eventMs() <= reported.AtMs+RepeatWindowMillis // the time may be a date
+	isNewDispute := hasTime && p.hasResult(reported.Result)
+	continuesDispute := p.Finding().Result != outcome.None && !isNewDispute
+	clearsFraud := reported.Result == outcome.ConfirmedGood && p.IsFraud()
+	return rank(isRepeat, existed, clearsFraud, p.Authorization() == outcome.Approved, continuesDispute, p.IsCounted())
+}
+
+// isStale detects a redelivery. Without a time, it would look like the newest outcome.
+func isStale[S any](candidates []*Payment[S], p *Payment[S], reported Outcome) bool {
+	if reported.AtMs != 0 {
+		return false
+	}
+	switch reported.Result {
+	case outcome.Declined:
+		wasDeclined := func(other *Payment[S]) bool { return other.hasResult(outcome.Declined) }
+		return p.Authorization() == outcome.Approved && slices.ContainsFunc(candidates, wasDeclined)
+	case outcome.Approved:
+		isApproved := func(other *Payment[S]) bool { return other.Authorization() == outcome.Approved }
+		return p.Authorization() == outcome.Declined && slices.ContainsFunc(candidates, isApproved)
+	case outcome.ChargedBack:
+		return p.WasChargedBack() && p.Finding().Result == outcome.ConfirmedGood
+	default:
+		return false
+	}
+}

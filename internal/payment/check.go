@@ -1,0 +1,121 @@
+// Package payment defines a payment, its payer and its finding. A node stores checks and outcomes, and
+// [Group] folds them into payments by the rule in docs/hub/counters.md.
+//
+// Package stored converts a node's decisions. The velocity counters apply the same rule in their own
+// allocation-free code, which is tested against this package.
+package payment
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/risknet/risknet/internal/payment/counted"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	secondMillis = int64(1000)
+	minuteMillis = 60 * secondMillis
+
+	// RepeatWindowMillis is how long after a payment's first check another check can repeat it.
+	RepeatWindowMillis = 24 * 60 * minuteMillis
+)
+
+// Check is one risk check, with the outcomes that are stored for it.
+type Check[S any] struct {
+	// Source is the caller's own data, such as the stored decision.
+	Source S
+
+	TransactionID string // empty if it is missing or a placeholder
+	Currency      string // see [CurrencyCode]
+	Amount        int64  // in minor units
+	AtMs          int64  // when the node answered
+	TimeMs        int64  // the payment time in the request; may be zero
+	Parties       Parties
+	Outcomes      []Outcome // oldest first
+
+	Phase    risk.Phase
+	Purpose  risk.Purpose
+	IsRefund bool
+
+	Advice       risk.Advice
+	IsAboveLimit bool // the amount exceeds the limit of a matching rule
+	IsUnenforced bool // the advice was not binding
+}
+
+// Outcome is a result with its time.
+type Outcome struct {
+	Result outcome.Result
+	AtMs   int64
+}
+
+// CurrencyCode returns one code for all names of a currency, such as CNY for RMB.
+func CurrencyCode(name string) string {
+	code, _ := risk.Currencies.Canonical(name)
+	return cmp.Or(code, name)
+}
+
+// Stops reports whether advice stops a payment.
+func Stops(advice risk.Advice) bool { return advice > risk.Observe }
+
+// Refuses reports whether advice rules out a payment at the requested amount.
+func Refuses(advice risk.Advice, isAboveLimit bool) bool {
+	return advice == risk.Deny || advice == risk.Limit && isAboveLimit
+}
+
+// IsPayment reports whether the check is about a pending payment.
+func (c *Check[S]) IsPayment() bool {
+	return !c.IsRefund && counted.IsPayment(c.Phase, c.Purpose, c.Amount != 0 || c.TransactionID != "")
+}
+
+// IsRefused reports whether the check was denied, or was above a limit.
+func (c *Check[S]) IsRefused() bool { return Refuses(c.Advice, c.IsAboveLimit) }
+
+// PaidAtMs returns the payment time, or else the time of the check.
+func (c *Check[S]) PaidAtMs() int64 { return cmp.Or(c.TimeMs, c.AtMs) }
+
+// isBackdated reports whether the check looks like a row of a file of past payments. A stored decision
+// has no flag for that, so its payment time decides.
+func (c *Check[S]) isBackdated() bool { return c.AtMs-c.PaidAtMs() > minuteMillis }
+
+// eventMs returns the time with which the time of an outcome is compared.
+func (c *Check[S]) eventMs() int64 {
+	if c.isBackdated() {
+		return c.TimeMs
+	}
+	return c.AtMs
+}
+
+// isWithinDayOf compares the payment times if both checks have one, and otherwise accepts either time.
+func (c *Check[S]) isWithinDayOf(other *Check[S]) bool {
+	if distance(c.PaidAtMs(), other.PaidAtMs()) <= RepeatWindowMillis {
+		return true
+	}
+	return (c.TimeMs == 0 || other.TimeMs == 0) && distance(c.AtMs, other.AtMs) <= RepeatWindowMillis
+}
+
+func (c *Check[S]) has(o Outcome) bool { return slices.Contains(c.Outcomes, o) }
+
+func (c *Check[S]) hasAuthorization() bool {
+	return slices.ContainsFunc(c.Outcomes, Outcome.isAuthorization)
+}
+
+func (o Outcome) isAuthorization() bool { return o.Result.IsAuthorization() }
+
+// latestMs returns the latest moment at which the outcome can have happened. Many systems truncate
+// their times to seconds.
+func (o Outcome) latestMs() int64 {
+	if o.AtMs%secondMillis == 0 {
+		return o.AtMs + secondMillis - 1
+	}
+	return o.AtMs
+}
+
+// IsCopyOf reports whether two stored outcomes can come from one report. If the report had no time,
+// each node has stamped its own copy.
+func (o Outcome) IsCopyOf(other Outcome) bool {
+	return o.Result == other.Result && distance(o.AtMs, other.AtMs) < secondMillis
+}
+
+func distance(a, b int64) int64 { return max(a-b, b-a) }
