@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -14,13 +15,8 @@ import (
 // payment at a terminal has no device, so its identity check is valid for that payment only; see
 // [PaymentKeys].
 
-// payerKinds is the bit set of identifier kinds that identify a payer. Other kinds can change
-// between payments of the same person.
-const payerKinds = 1<<risk.KindMerchant | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAccount |
-	1<<risk.KindCard | 1<<risk.KindPhone | 1<<risk.KindEmail | 1<<risk.KindWallet
-
 // IsPayer reports whether the subject identifies the payer.
-func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payerKinds>>s.Kind&1 == 1 }
+func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payment.IdentifiesPayer(s.Kind) }
 
 // IsPayersDevice reports whether the subject is a device that does not belong to the payee.
 func (s *Subject) IsPayersDevice() bool { return s.Kind == risk.KindDevice && s.Role != risk.RolePayee }

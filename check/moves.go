@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"encoding/binary"
 	"math"
 	"math/bits"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -144,7 +144,7 @@ var foreignCountsNote = sync.OnceValue(func() *Note {
 
 // findCountedSubjects sets w.payment, and collects the subjects whose payments are counted.
 func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
-	currency := canonicalCurrency(q.Payment.Currency)
+	currency := payment.CurrencyCode(q.Payment.Currency)
 	w.payment = counters.Payment{
 		Now: w.now, At: w.now, Amount: q.Payment.Amount, Currency: counters.CurrencyOf(currency),
 		Windows: wants.Windows, ReadsToday: wants.Today, UTCOffsetMinutes: w.programs.utcOffsetMinutes,
@@ -200,12 +200,6 @@ func (w *workspace) paymentOf(s *countedSubject) *counters.Payment {
 		p.Key, p.WasCounted = 0, false
 	}
 	return p
-}
-
-// canonicalCurrency returns one code for all names of a currency, such as CNY for RMB.
-func canonicalCurrency(name string) string {
-	code, _ := risk.Currencies.Canonical(name)
-	return cmp.Or(code, name)
 }
 
 // isPayment reports whether a query counts as a payment.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/internal/payment"
 )
 
 // VelocityCounters tracks each subject's payment activity (指标): its usual amounts, and its
@@ -135,7 +136,7 @@ func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud b
 	if isFraud {
 		correction = Fraud
 	}
-	currency := counters.CurrencyOf(canonicalCurrency(p.Currency))
+	currency := counters.CurrencyOf(payment.CurrencyCode(p.Currency))
 	d.correctPayer(subject, counters.Payment{At: p.At, Amount: p.Amount, Currency: currency}, correction)
 }
 

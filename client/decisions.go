@@ -19,10 +19,11 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
+	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // Decision returns the stored record of an earlier check.
@@ -217,11 +218,10 @@ func (c *Client) ReportOutcomes(
 func OutcomesForPayment(
 	d *apiv1.Decision, withSameID []*apiv1.Decision, outcome *apiv1.PaymentOutcome,
 ) (outcomes []*apiv1.PaymentOutcome) {
-	number := d.Payment.GetTransactionId()
+	number := stored.TransactionID(d)
 	decisions := []*apiv1.Decision{d}
-	standsForPayment := !d.LookUp && !d.Payment.GetRefund()
-	if number != "" && !token.IsMissingNumber(number) && standsForPayment {
-		decisions = d.FilterSamePayment(withSameID)
+	if p := stored.PaymentOf(d, withSameID); p != nil && number != "" {
+		decisions = stored.Decisions(p.Checks, p.Others)
 		if len(decisions) == len(withSameID) {
 			outcome.TransactionId = number
 			return []*apiv1.PaymentOutcome{outcome}
@@ -336,7 +336,7 @@ func parsePaymentTime(text string) (from, to int64, err error) {
 }
 
 // PaymentResults lists the valid results: the two authorization results, then the later findings.
-var PaymentResults = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
+var PaymentResults = paymentoutcome.Names()
 
 func parseResult(text string) (string, error) {
 	result := listfile.ParsePaymentResult(text)

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/links"
@@ -146,15 +148,13 @@ func correctCounters(checker *check.Checker, d *apiv1.Decision, correction check
 
 // queryOfAnswer returns the check of a stored answer, and the advice with which it was counted.
 func queryOfAnswer(d *apiv1.Decision) (*check.Query, risk.Advice) {
-	p := d.Payment
+	c := stored.CheckOf(d, d)
 	q := &check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs)}
-	q.Payment = risk.Payment{TransactionID: p.GetTransactionId(), Time: p.GetTimeMs(), Amount: p.GetAmount(), Currency: p.GetCurrency()}
-	// The node has written these names itself. One that it cannot read has the effect of a missing one.
-	q.Payment.Phase, _ = risk.ParsePhase(p.GetPhase())
-	q.Payment.Purpose, _ = risk.ParsePurpose(p.GetPurpose())
-	advice, _ := risk.ParseAdvice(d.Answer.GetAdvice())
-	isExceeded := func(r *apiv1.Reason) bool { return r.LimitAmount != nil && p.GetAmount() > *r.LimitAmount }
-	if advice == risk.Limit && slices.ContainsFunc(d.Answer.Reasons, isExceeded) {
+	q.Payment = risk.Payment{
+		TransactionID: d.Payment.GetTransactionId(), Time: c.TimeMs, Amount: c.Amount, Currency: c.Currency, Phase: c.Phase, Purpose: c.Purpose,
+	}
+	advice := c.Advice
+	if c.IsRefused() {
 		advice = risk.Deny // it was counted as not paid
 	}
 	q.Subjects, _ = trials.AppendSubjects(nil, d)
@@ -178,14 +178,14 @@ func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame
 
 func stopsPayment(adviceName string) bool {
 	advice, err := risk.ParseAdvice(adviceName)
-	return err == nil && advice > risk.Observe
+	return err == nil && payment.Stops(advice)
 }
 
 func parseFinding(finding string) blame.Outcome {
-	switch finding {
-	case "confirmed_good":
+	switch outcome.Parse(finding) {
+	case outcome.ConfirmedGood:
 		return blame.OutcomeGood
-	case "confirmed_fraud":
+	case outcome.ConfirmedFraud:
 		return blame.OutcomeFraud
 	}
 	return blame.OutcomeUnknown

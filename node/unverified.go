@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -9,7 +8,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/payment/counted"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
@@ -29,40 +31,36 @@ type unverifiedPayments struct {
 func (u unverifiedPayments) RecordFailure(ctx context.Context, named *check.Query) error {
 	ctx, cancel := context.WithTimeout(ctx, unverifiedTimeout)
 	defer cancel()
-	found, err := u.stored.AnswersWithID(ctx, named.Institution, named.Payment.TransactionID)
+	found, isComplete, err := u.stored.SearchTransaction(ctx, named.Institution, named.Payment.TransactionID)
 	if err != nil {
 		return err
 	}
-	for _, d := range answersAwaitingIdentity(found, named) {
-		correctCounters(u.checker, d, check.Unverified)
+	if p := paymentAwaitingIdentity(found, named); p != nil {
+		for _, c := range p.Checks {
+			correctCounters(u.checker, c.Source, check.Unverified)
+		}
+		return nil
+	}
+	if !isComplete {
+		return rpcerror.Errorf(problem.NotNow, "transaction_id: the failure was recorded, but the amount may still count towards the payer's limit, because one of your nodes did not return its decisions; report the failure again later")
 	}
 	return nil
 }
 
-// answersAwaitingIdentity returns the answers about the named payment, if the last of them was step_up.
-func answersAwaitingIdentity(found []*apiv1.Decision, named *check.Query) []*apiv1.Decision {
-	parties := &apiv1.Decision{Subjects: checklog.SubjectsOf(named)}
-	found = slices.DeleteFunc(found, func(d *apiv1.Decision) bool {
-		isPayment := counted.IsPaymentByName(d.Payment.GetPhase(), d.Payment.GetPurpose(), true)
-		return !isPayment || d.IsDifferentPayment(parties) || !hasNamedAmount(d.Payment, &named.Payment)
-	})
-	if len(found) == 0 {
-		return nil
+// paymentAwaitingIdentity returns the newest of the named payments whose last advice was step_up, or nil.
+func paymentAwaitingIdentity(found []*apiv1.Decision, named *check.Query) *stored.Payment {
+	parties := stored.PartiesOf(checklog.SubjectsOf(named))
+	for _, p := range slices.Backward(stored.Group(found)) {
+		if p.Last().Advice == risk.StepUp && !p.Parties.Differ(parties) && hasNamedAmount(p, &named.Payment) {
+			return p
+		}
 	}
-	last := slices.MaxFunc(found, func(a, b *apiv1.Decision) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	if last.Answer != nil && last.Answer.Advice != risk.StepUp.String() { // v0.4.0 does not send its advice
-		return nil
-	}
-	// An id can return after a day, as another payment.
-	return slices.DeleteFunc(found, func(d *apiv1.Decision) bool { return last.AtMs-d.AtMs > (24 * time.Hour).Milliseconds() })
+	return nil
 }
 
 // hasNamedAmount reports whether a payment has the amount and the currency, as far as they were named.
-func hasNamedAmount(p *apiv1.Payment, named *risk.Payment) bool {
-	code := func(name string) string {
-		canonical, _ := risk.Currencies.Canonical(strings.ToUpper(name))
-		return cmp.Or(canonical, strings.ToUpper(name))
-	}
-	hasAmount := named.Amount == 0 || named.Amount == p.GetAmount()
-	return hasAmount && (named.Currency == "" || code(named.Currency) == code(p.GetCurrency()))
+func hasNamedAmount(p *stored.Payment, named *risk.Payment) bool {
+	hasAmount := slices.ContainsFunc(p.Checks, func(c *stored.Check) bool { return named.Amount == 0 || named.Amount == c.Amount })
+	currency := payment.CurrencyCode(strings.ToUpper(named.Currency))
+	return hasAmount && (currency == "" || strings.EqualFold(currency, p.First().Currency))
 }

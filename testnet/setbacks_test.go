@@ -88,6 +88,11 @@ func TestOutcomesCountOnceAtBothNodes(t *testing.T) {
 		{"n1 in 900, n2 in 900, n2 declined:0, n2 declined:1", "1 attempts, 0 paid, 2 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900 deny, n2 declined", "1 attempts, 0 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900, n2 approved, n2 in 900", "2 attempts, 1800 paid, 0 declined, 0 frauds, 0 refunded"},
+		{"n1 in 900, n1 approved, n2 in 900, n1 declined, n2 approved", "2 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"},
+		{"n1 pre 900, n1 declined, n2 pre 400, n1 approved, n1 charged_back", "2 attempts, 400 paid, 1 declined, 1 frauds, 0 refunded"},
+		{"n1 in 900, n1 declined, n2 in 900, n2 approved, n1 declined", "1 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"},
+		{"n1 in 900, n1 declined:0, n2 in 900, n2 declined:0", "1 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"},
+		{"n1 in 900, n2 charged_back, n1 confirmed_good, n2 charged_back", "1 attempts, 900 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900 step_up", "1 attempts, 900 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900 step_up, n2 failed 900", "1 attempts, 0 paid, 0 declined, 0 frauds, 0 refunded"},
 		{"n1 in 900 step_up, n1 failed:wallet 900", "1 attempts, 0 paid, 0 declined, 0 frauds, 0 refunded"},
@@ -139,10 +144,11 @@ func TestDeclineThatIsSentAgainIsNotThatOfTheRetry(t *testing.T) {
 	n := startCountingNetwork(t, setbackRules)
 	p := shopPayment{&habitPayment{habitNetwork: n, institution: "hub"}}
 	decline := []*apiv1.PaymentOutcome{{TransactionId: "T-0", Result: "declined", AtMs: time.Now().UnixMilli()}}
-	for range 2 {
-		p.step("n1 in 900")
+	for _, name := range []string{"n1", "n1", "n2"} {
+		p.step(name + " in 900")
 		_, err := n.clientAt("hub", "n1").ReportOutcomes(n.ctx, decline)
 		n.must(err)
+		p.awaitFeeds()
 	}
 	if got, want := p.counts("n1"), "1 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -11,8 +11,8 @@ import (
 // during a payment.
 var partyKinds = []string{"merchant", "person", "phone", "wallet", "account", "card", "terminal", "store", "company", "email", "agent", "mini_program"}
 
-// IsDifferentPayment reports whether two decisions with the same transaction id concern different
-// payments, meaning that the payer or the payee differs. Amounts are not compared.
+// IsDifferentPayment reports whether two decisions with the same transaction id have different customers
+// or payees. If not, they can still be separate attempts, such as two cards of one customer.
 func (x *Decision) IsDifferentPayment(other *Decision) bool {
 	for _, role := range []string{"payer", "payee", ""} {
 		for _, kind := range partyKinds {
@@ -28,7 +28,8 @@ func (x *Decision) IsDifferentPayment(other *Decision) bool {
 	return false
 }
 
-// AreOnePayment reports whether decisions with the same transaction id can all concern one payment.
+// AreOnePayment reports whether decisions with the same transaction id all have the same customer and
+// payee, so that an outcome need not name either.
 func AreOnePayment(decisions []*Decision) bool {
 	var distinct []*Decision // decisions whose subjects differ from each other
 	for _, d := range decisions {
@@ -46,6 +47,8 @@ func AreOnePayment(decisions []*Decision) bool {
 // FilterSamePayment returns the decisions that concern the same payment as x. All decisions must have the
 // same transaction id. If several payments share that id, decisions that cannot be attributed to
 // one of them are omitted.
+//
+// It does not separate the attempts of one customer. Use client.OutcomesForPayment to address one.
 func (x *Decision) FilterSamePayment(decisions []*Decision) (same []*Decision) {
 	if AreOnePayment(decisions) {
 		return decisions

@@ -40,7 +40,11 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 		p = best(candidates, func(p *Payment[S]) int { return p.fitOfFinding(reported) })
 		checks = p.Checks
 	}
-	return Assignment[S]{Payment: p, Checks: slices.Concat(checks, p.Others), IsStale: isStale(candidates, p, reported)}
+	if isStale(candidates, p, reported) {
+		original := candidates[lastIndex(candidates, func(p *Payment[S]) bool { return p.hasResult(reported.Result) })]
+		return Assignment[S]{Payment: original, Checks: original.AllChecks(), IsStale: true}
+	}
+	return Assignment[S]{Payment: p, Checks: slices.Concat(checks, p.Others)}
 }
 
 // answeredCheck returns the last check before an authorization.

@@ -75,6 +75,16 @@ func (c *Check[S]) IsRefused() bool { return Refuses(c.Advice, c.IsAboveLimit) }
 // PaidAtMs returns the payment time, or else the time of the check.
 func (c *Check[S]) PaidAtMs() int64 { return cmp.Or(c.TimeMs, c.AtMs) }
 
+// IsRowOf reports whether c, a row of a file of past payments, is about the payment of an earlier check.
+// A row without a time matches any time.
+func (c *Check[S]) IsRowOf(earlier *Check[S]) bool {
+	if c.TimeMs != 0 && distance(c.TimeMs, earlier.PaidAtMs()) >= RepeatWindowMillis {
+		return false
+	}
+	return c.TransactionID == earlier.TransactionID && c.Amount == earlier.Amount && c.Currency == earlier.Currency &&
+		!c.Parties.Differ(earlier.Parties)
+}
+
 // isBackdated reports whether the check looks like a row of a file of past payments. A stored decision
 // has no flag for that, so its payment time decides.
 func (c *Check[S]) isBackdated() bool { return c.AtMs-c.PaidAtMs() > minuteMillis }

@@ -38,6 +38,9 @@ type Payment[S any] struct {
 // payments without one.
 func (p *Payment[S]) IsCounted() bool { return len(p.Checks) > 0 }
 
+// AllChecks returns Checks and Others in a new slice.
+func (p *Payment[S]) AllChecks() []*Check[S] { return slices.Concat(p.Checks, p.Others) }
+
 // First returns the first check, which has the payment's transaction id, currency and time.
 func (p *Payment[S]) First() *Check[S] {
 	if p.IsCounted() {
@@ -121,6 +124,18 @@ func (p *Payment[S]) Finding() (finding Outcome) {
 
 // IsFraud reports whether the finding is a confirmed fraud or a chargeback.
 func (p *Payment[S]) IsFraud() bool { return p.Finding().Result.IsFraud() }
+
+// FraudSinceMs returns the time of the finding since which the payment has been a fraud, or zero.
+func (p *Payment[S]) FraudSinceMs() (since int64) {
+	for _, o := range p.Outcomes {
+		if o.Result.IsFraud() {
+			since = cmp.Or(since, o.AtMs)
+		} else if o.Result.IsFinding() {
+			since = 0
+		}
+	}
+	return since
+}
 
 // WasChargedBack reports whether the payment had a chargeback, whatever its finding is.
 func (p *Payment[S]) WasChargedBack() bool { return p.hasResult(outcome.ChargedBack) }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // EachStricterAnswer calls visit for each answer stricter than "allow" that the institution has
@@ -35,9 +36,8 @@ func (s *Service) HaveLaterAnswers(ctx context.Context, answers []*apiv1.Decisio
 		s.Log.Warn("cannot fetch the answers of the institution's other nodes", "error", err)
 	}
 	for i, d := range answers {
-		hasLater[i] = slices.ContainsFunc(otherAnswers.Of(i), func(other *apiv1.Decision) bool {
-			return (other.AtMs > d.AtMs || other.AtMs == d.AtMs && other.Id > d.Id) && !d.IsDifferentPayment(other)
-		})
+		p := stored.PaymentOf(d, otherAnswers.Of(i))
+		hasLater[i] = p != nil && slices.ContainsFunc(p.AllChecks(), func(c *stored.Check) bool { return c.Source.Id > d.Id })
 	}
 	return hasLater
 }

@@ -156,7 +156,10 @@ func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord,
 		if status.Code(err) == codes.Unimplemented {
 			return findPaymentsOneByOne(ctx, c, request)
 		}
-		return reply, err
+		if err != nil {
+			return nil, err
+		}
+		return reply, completeSummaries(ctx, c, reply, institution)
 	})
 	peerAnswers = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Faults: map[int]string{}, IsIncomplete: len(unreachable) > 0}
 	for _, response := range responses {
@@ -170,9 +173,9 @@ func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord,
 	return peerAnswers, unreachable, err
 }
 
-// addAnswersOfFindings adds the other nodes' answers for each finding that names an answer of this node
-// by its id. They show whether the payment is in the payer's habit already. A node that cannot be reached
-// is left out, because the finding can be recorded without it.
+// addAnswersOfFindings adds the other nodes' answers for each finding or decline that names an answer of this
+// node by its id. They show whether the payment was retried, or already has a finding. A node that cannot be
+// reached is left out, because the outcome can be recorded without it.
 func (s *Service) addAnswersOfFindings(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, otherAnswers *decisions.PeerAnswers) error {
 	if s.Archive == nil {
 		return nil
@@ -208,7 +211,7 @@ func (s *Service) addAnswersOfFindings(ctx context.Context, outcomes []*apiv1.Pa
 func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, request *apiv1.FindPaymentsRequest) (*apiv1.FindPaymentsResponse, error) {
 	response := &apiv1.FindPaymentsResponse{Found: make([]*apiv1.FoundPayments, len(request.TransactionIds))}
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(8)
+	group.SetLimit(maxParallelLookups)
 	for i, transactionID := range request.TransactionIds {
 		group.Go(func() error {
 			page, err := c.ListDecisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, ThisNode: true, Institution: request.Institution})

@@ -23,7 +23,9 @@
 //	earlier.go            finds the answers to a past payment, so that it counts once
 //	quota.go              the time and disk space of each log
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
-//	outcomes.go           records how payments ended
+//	outcomes.go, batch.go record how payments ended
+//	assignment.go         finds the payment of an outcome
+//	corrections.go        applies an outcome to the counters
 //	walk.go               reads all decisions in a time range, to try out rules
 //	refused.go            reads refused payments, to count their outcomes
 //	advised.go            reads answers stricter than allow, to re-check them after a rule change

@@ -1,12 +1,12 @@
 package decisions
 
 import (
-	"cmp"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/payment/counted"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
@@ -86,7 +86,7 @@ func (a *earlierAnswers) find(key uint64, s *earlierSearch) (isCrowded bool) {
 // earlierSearch collects the stored answers to one payment.
 type earlierSearch struct {
 	query *check.Query
-	asked *apiv1.Decision // the query's subjects; nil until a record needs them
+	asked *stored.Check // the query; nil until a record needs it
 
 	at       int64 // when the payment was counted; 0 until an answer is found
 	advice   risk.Advice
@@ -101,21 +101,23 @@ func (s *earlierSearch) add(checkedAt int64, record []byte) {
 	if d == nil || d.Institution != s.query.Institution {
 		return
 	}
-	paidAt := cmp.Or(d.Payment.GetTimeMs(), checkedAt)
-	if !s.hasSameFields(d.Payment, paidAt) {
-		return
-	}
 	if s.asked == nil {
-		s.asked = &apiv1.Decision{Subjects: checklog.SubjectsOf(s.query)}
+		p := &s.query.Payment
+		row := &apiv1.Decision{
+			Payment:  &apiv1.Payment{TransactionId: truncate(p.TransactionID), Amount: p.Amount, Currency: p.Currency, TimeMs: p.Time},
+			Subjects: checklog.SubjectsOf(s.query),
+		}
+		s.asked = stored.CheckOf(row, row)
 	}
-	if d.IsDifferentPayment(s.asked) {
+	d.AtMs = checkedAt
+	earlier := stored.CheckOf(d, d)
+	if !s.asked.IsRowOf(earlier) {
 		return
 	}
 	if s.at == 0 {
-		s.at = min(paidAt, checkedAt)
-		s.advice, _ = risk.ParseAdvice(d.Answer.GetAdvice()) // the node has written the name itself
+		s.at, s.advice = min(earlier.PaidAtMs(), checkedAt), earlier.Advice
 	}
-	for i, subject := range s.asked.Subjects {
+	for i, subject := range s.asked.Source.Subjects {
 		// A row may have more subjects than the live check, and those were not counted.
 		if isPresent, _ := d.MatchSubject(subject); isPresent || len(subject.Tokens) == 0 {
 			s.subjects |= 1 << i
@@ -138,20 +140,4 @@ func (s *earlierSearch) decode(record []byte) *apiv1.Decision {
 	}
 	d, _ := checklog.ReadDecision(record)
 	return d
-}
-
-// hasSameFields compares two payments as the counters compare repetitions. A row without a time matches any time.
-func (s *earlierSearch) hasSameFields(stored *apiv1.Payment, paidAt int64) bool {
-	p := &s.query.Payment
-	if p.Time != 0 && max(p.Time-paidAt, paidAt-p.Time) >= dayMillis {
-		return false
-	}
-	return stored.GetTransactionId() == truncate(p.TransactionID) && stored.GetAmount() == p.Amount &&
-		currencyCode(stored.GetCurrency()) == currencyCode(p.Currency)
-}
-
-// currencyCode returns one code for all names of a currency, such as CNY for RMB.
-func currencyCode(name string) string {
-	code, _ := risk.Currencies.Canonical(name)
-	return cmp.Or(code, name)
 }

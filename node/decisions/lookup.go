@@ -33,7 +33,7 @@ type Archive struct {
 	// OnFinding, if not nil, is called when a finding is reported. A finding is a later verdict on
 	// a payment, such as confirmed_fraud; approved and declined are not findings. The argument d is
 	// the payment's last answer. Its Outcomes do not include the new finding yet. OnFinding is not
-	// called if d already has a more recent finding.
+	// called if another finding takes precedence.
 	OnFinding func(d *apiv1.Decision, result string)
 	// OnPaymentFinding, if not nil, is called like OnFinding, but for the payment as a whole. last is the
 	// payment's last answer at any of the institution's nodes. oldResult is the latest finding of any

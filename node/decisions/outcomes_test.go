@@ -86,8 +86,12 @@ func TestReportIsIdempotent(t *testing.T) {
 	report("confirmed_good", 0)
 	report("confirmed_good", 0)
 	report("charged_back", 0)
-	if got := node.joinResults(t, id); got != "approved charged_back confirmed_good charged_back" {
+	if got := node.joinResults(t, id); got != "approved charged_back confirmed_good" {
 		t.Errorf("without times: %q", got)
+	}
+	report("charged_back", 11)
+	if got := node.joinResults(t, id); got != "approved charged_back confirmed_good charged_back" {
+		t.Errorf("a second chargeback with its time: %q", got)
 	}
 }
 

@@ -1,69 +1,114 @@
 package decisions
 
 import (
+	"cmp"
 	"context"
-	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/internal/recordlog"
+	"github.com/risknet/risknet/token"
 )
 
-// A node stores its answer to each payment check as an apiv1.Decision. Later, the institution
-// reports an outcome, which says how the payment ended.
+// This file reads the answers that an outcome may be about, for this node and for its siblings.
 
-// identifiesPayment reports whether an outcome is specific enough to be recorded while another node
-// is unreachable. For a fraud report, a transaction id alone is not enough: the unreachable node
-// may have checked a different payment with the same id, and the wrong payee could be blamed.
-func identifiesPayment(o *apiv1.PaymentOutcome) bool {
-	return o.DecisionId != "" || apiv1.IsAuthorizationResult(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
-}
-
-func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || o.PaidToMs != 0 }
-
-// FindAnswersOf returns the answers of the payment that outcome o refers to. It chooses among the
-// given answers, which must all have the outcome's transaction id. If several payments share that
-// id, the outcome must specify the payment's time or subjects.
-func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1.Decision, error) {
-	isContradicted := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.MatchSubject(s); return hasOtherSubject })
+// findNamedAnswer returns the answer that an outcome names by its decision id, with its outcomes.
+func (a *Archive) findNamedAnswer(ctx context.Context, gaps gapReader, decisionID, institution string) (*apiv1.Decision, error) {
+	id, err := ParseID(decisionID)
+	if err != nil {
+		return nil, err
 	}
-	hasSubject := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { isMatch, _ := d.MatchSubject(s); return isMatch })
-	}
-	candidates := filterAnswers(answers, func(d *apiv1.Decision) bool { return !isContradicted(d) })
+	d, err := a.findByID(ctx, id, institution)
 	switch {
-	case len(candidates) == 0:
-		return nil, problem.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)
-	case len(candidates) == len(answers) && apiv1.AreOnePayment(answers):
-		return answers, nil
+	case err != nil:
+		return nil, err
+	case d == nil:
+		return nil, a.notFoundError(ctx, gaps, id.Time(), i18n.Textf("decision_id: no stored answer has this id"))
+	case d.Payment.GetRefund():
+		return nil, problem.Errorf("decision_id: this answer is that of a refund, which takes no outcome; specify the payment's own answer or its transaction id")
+	case d.LookUp:
+		return nil, problem.Errorf("decision_id: this answer is that of a look-up, which is no payment; specify the payment's own answer or its transaction id")
 	}
-	selected := filterAnswers(candidates, hasSubject)
-	if hasPaymentTime(o) && (len(selected) == 0 || !apiv1.AreOnePayment(selected)) {
-		if len(selected) == 0 {
-			selected = candidates
-		}
-		if selected = filterAnswers(selected, newTimeFilter(o)); len(selected) == 0 {
-			return nil, problem.Errorf("paid_from_ms: no answer for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
-		}
-	}
-	if len(selected) == 0 || !apiv1.AreOnePayment(selected) {
-		return nil, problem.Errorf("transaction_id: several payments have the number %q, but their payers or payees differ; also specify the payer or payee (such as payee.merchant) or the payment time", o.TransactionId)
-	}
-	return selected, nil
+	return d, a.addOutcomes(ctx, d)
 }
 
-func filterAnswers(answers []*apiv1.Decision, matches func(*apiv1.Decision) bool) []*apiv1.Decision {
-	return slices.DeleteFunc(slices.Clone(answers), func(d *apiv1.Decision) bool { return !matches(d) })
+// TransactionOfFinding returns the transaction id of the answer that a finding or a decline names by its
+// decision id. It returns "" for other outcomes, and if this node does not have the answer.
+func (a *Archive) TransactionOfFinding(ctx context.Context, o *apiv1.PaymentOutcome, institution string) string {
+	id, err := ParseID(o.DecisionId)
+	if err != nil || outcome.Parse(o.Result) == outcome.Approved {
+		return ""
+	}
+	d, _ := a.findByID(ctx, id, institution) // recording the outcome reports the error
+	return d.GetPayment().GetTransactionId()
 }
 
-// newTimeFilter returns a predicate that reports whether a payment was made or checked between
-// o.PaidFromMs and o.PaidToMs.
-func newTimeFilter(o *apiv1.PaymentOutcome) func(*apiv1.Decision) bool {
-	isWithin := func(millis int64) bool { return millis >= o.PaidFromMs && (o.PaidToMs == 0 || millis < o.PaidToMs) }
-	return func(d *apiv1.Decision) bool {
-		paidAt := d.Payment.GetTimeMs()
-		return paidAt != 0 && isWithin(paidAt) || isWithin(d.AtMs)
+// findOtherAnswers returns this node's other answers with the transaction id of d.
+// It returns nil if the id identifies no payment, or if the answers cannot be read.
+func (a *Archive) findOtherAnswers(ctx context.Context, d *apiv1.Decision) []*apiv1.Decision {
+	transactionID := stored.TransactionID(d)
+	if transactionID == "" {
+		return nil
 	}
+	answers, err := a.findWithOutcomes(ctx, transactionID, d.Institution, d.Subjects)
+	if err != nil {
+		return nil
+	}
+	return filter(answers, func(other *apiv1.Decision) bool { return other.Id != d.Id })
+}
+
+// findWithOutcomes is like findByTransaction, but also fills in the outcomes. Many terminals can use one id, so
+// it skips the outcomes at other payees than the one in subjects.
+func (a *Archive) findWithOutcomes(ctx context.Context, transactionID, institution string, subjects []*apiv1.Subject) ([]*apiv1.Decision, error) {
+	answers, err := a.findByTransaction(ctx, transactionID, institution)
+	if err != nil {
+		return nil, err
+	}
+	named := &apiv1.PaymentOutcome{Subjects: subjects}
+	parties := stored.PartiesOf(subjects)
+	for _, d := range answers {
+		if contradicts(named, d) && parties.PayeesDiffer(stored.PartiesOf(d.Subjects)) {
+			continue
+		}
+		if err := a.addOutcomes(ctx, d); err != nil {
+			return nil, err
+		}
+	}
+	return answers, nil
+}
+
+// findByTransaction returns the answers with a transaction id from the last maxPaymentAgeMillis.
+func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string) ([]*apiv1.Decision, error) {
+	if token.IsMissingNumber(transactionID) {
+		return nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id of the answer instead", transactionID)
+	}
+	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: a.now() - maxPaymentAgeMillis}, institution)
+	if err != nil {
+		return nil, err
+	}
+	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
+	isComplete, err := s.findByKey(ctx, TransactionKey(f.transactionID), f.from, f.to)
+	if err == nil && !isComplete {
+		err = problem.Errorf("transaction_id: at least %d answers have the transaction id %q, so it does not identify a payment; specify the decision_id of the answer instead", maxRecordsPerKey, transactionID)
+	}
+	return s.found, err
+}
+
+// noPaymentError returns the error for a transaction id without answers, with possible reasons.
+func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
+	since := a.now() - maxPaymentAgeMillis
+	clauses := []i18n.Text{i18n.Textf("transaction_id: no answer about %q is kept", transactionID)}
+	if from := max(since, a.CompleteSince()); from > 0 {
+		clauses = append(clauses, i18n.Textf("stored answers go back to %s", apiv1.FormatMillis(from)))
+	}
+	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
+	if skipped > 0 {
+		clauses = append(clauses, i18n.Textf("%d \"allow\" answers were not stored, because this node was too busy", skipped))
+	}
+	return cmp.Or(err, newNotFoundError(clauses...))
 }
 
 // maxFoundAnswers is the maximum number of answers that FindPayments returns, so that they fit into
@@ -71,12 +116,12 @@ func newTimeFilter(o *apiv1.PaymentOutcome) func(*apiv1.Decision) bool {
 const maxFoundAnswers = 20_000
 
 // FindPayments returns this node's answers for the given transaction ids. Other nodes use them to
-// detect payments that share an id, and to find a payment's last advice and finding.
+// detect payments that share an id, and to find a payment's advice and outcomes.
 func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, institution string) ([]*apiv1.FoundPayments, error) {
 	results, answerCount := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
 	for i, transactionID := range transactionIDs {
 		results[i] = &apiv1.FoundPayments{}
-		answers, err := a.findWithOutcomes(ctx, transactionID, institution)
+		answers, err := a.findWithOutcomes(ctx, transactionID, institution, nil)
 		switch answerCount += len(answers); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -92,4 +137,20 @@ func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, ins
 		}
 	}
 	return results, nil
+}
+
+// summaryForPeer returns the fields of an answer that another node needs to record an outcome. The decision id
+// in its Answer tells that node that the summary has all outcomes.
+func summaryForPeer(d *apiv1.Decision) *apiv1.Decision {
+	answer := &apiv1.CheckResponse{DecisionId: d.Id, Advice: d.Answer.GetAdvice(), OtherInstitution: d.Answer.GetOtherInstitution()}
+	for _, r := range d.Answer.GetReasons() {
+		if r.LimitAmount != nil {
+			answer.Reasons = append(answer.Reasons, &apiv1.Reason{LimitAmount: r.LimitAmount})
+		}
+	}
+	summary := &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Institution: d.Institution, Node: d.Node, Payment: d.Payment, Subjects: d.Subjects, Answer: answer}
+	for _, o := range d.Outcomes {
+		summary.Outcomes = append(summary.Outcomes, &apiv1.PaymentOutcome{Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: o.PaidFromMs})
+	}
+	return summary
 }

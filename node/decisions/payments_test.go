@@ -19,12 +19,12 @@ func withSubjects(subjects ...*apiv1.Subject) func(*apiv1.Decision) {
 // A decision is a node's stored answer to the check of a payment.
 //
 // Three payments have the transaction id 42, which error messages call "the number". The second
-// payment was checked twice.
+// payer also tried another card.
 func TestReportWithAmbiguousTransactionID(t *testing.T) {
 	node := newTestNode(t, "n1")
 	first := node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1), newSubject("payer", "phone", 7)))
-	second := node.storeDecision(t, startTime+60_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 8)))
-	secondRetry := node.storeDecision(t, startTime+61_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 9)),
+	node.storeDecision(t, startTime+60_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 8)))
+	secondCard := node.storeDecision(t, startTime+61_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 9)),
 		func(d *apiv1.Decision) { d.Payment.Amount = 999 })
 	third := node.storeDecision(t, startTime+dayMillis, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 5)))
 	node.now = startTime + 2*dayMillis
@@ -37,7 +37,7 @@ func TestReportWithAmbiguousTransactionID(t *testing.T) {
 		"the payee of one payment":                {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 1)}}, []string{first}, ""},
 		"the payee without its role":              {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("", "merchant", 1)}}, []string{first}, ""},
 		"the payee of two payments":               {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2)}}, nil, "several payments have the number"},
-		"payee and payer":                         {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7)}}, []string{second, secondRetry}, ""},
+		"payee and payer":                         {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7)}}, []string{secondCard}, ""},
 		"the payee of two payments, and the time": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2)}, PaidFromMs: startTime + dayMillis}, []string{third}, ""},
 		"the time of one payment":                 {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + 1000}, []string{first}, ""},
 		"the time of two payments":                {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + dayMillis}, nil, "several payments have the number"},
@@ -75,16 +75,16 @@ func (node *testNode) outcomeCounts(t *testing.T) map[string]int {
 	return counts
 }
 
-func TestAnswersWithDifferentAmountsAreOnePayment(t *testing.T) {
+func TestDifferentAmountsOfOneCustomerAreNotAmbiguous(t *testing.T) {
 	node := newTestNode(t, "n1")
-	for i, amount := range []int64{9950, 5000, 0} {
-		node.storeDecision(t, startTime+int64(i), "acme", "T-1", "allow", withSubjects(newSubject("payee", "merchant", 1)), func(d *apiv1.Decision) { d.Payment.Amount = amount })
+	var newest string
+	for i, amount := range []int64{9950, 5000} {
+		newest = node.storeDecision(t, startTime+int64(i), "acme", "T-1", "allow", withSubjects(newSubject("payee", "merchant", 1)), func(d *apiv1.Decision) { d.Payment.Amount = amount })
 	}
-	node.storeDecision(t, startTime+3, "acme", "T-1", "allow", withSubjects(newSubject("payer", "ip", 4))) // a check before the payment
-	node.storeDecision(t, startTime+4, "acme", "T-1", "allow", withSubjects(newSubject("payer", "ip", 5)))
-	if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "charged_back"}); n != 5 || err != nil {
+	if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "charged_back"}); n != 1 || err != nil {
 		t.Error(n, err)
 	}
+	node.expectResults(t, newest, "charged_back")
 }
 
 func TestPlaceholderTransactionIDIsRefused(t *testing.T) {

@@ -1,0 +1,185 @@
+package decisions
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/internal/checklog"
+)
+
+// outcomeBatch records the outcomes of one request. The caller holds the archive's reportLock.
+type outcomeBatch struct {
+	archive     *Archive
+	institution string
+	gaps        gapReader
+	lacksPeer   bool // another node of the institution is unreachable
+	// forwarded holds, by decision id, the outcomes that other nodes will store after this batch.
+	forwarded map[string][]*apiv1.PaymentOutcome
+}
+
+// record records one valid outcome. peers holds the other nodes' answers with its transaction id.
+func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (result OutcomeResultWithPeers) {
+	if b.lacksPeer && !identifiesPayment(o) {
+		return result
+	}
+	local, assignments, err := b.findPayment(ctx, o, b.withForwarded(peers))
+	if err != nil {
+		result.Err = err
+		return result
+	}
+	for _, to := range assignments {
+		switch {
+		case b.lacksPeer && suggestsOtherAttempt(o, to.Payment):
+		case to.IsStale:
+			result.Decisions += uint32(len(to.Checks))
+		default:
+			r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), local: local}
+			result.Err = cmp.Or(result.Err, b.apply(r, &result))
+		}
+	}
+	return result
+}
+
+// withForwarded lets an outcome see the earlier outcomes of its batch.
+func (b *outcomeBatch) withForwarded(peers []*apiv1.Decision) []*apiv1.Decision {
+	peers = slices.Clone(peers)
+	for i, d := range peers {
+		if pending := b.forwarded[d.Id]; pending != nil {
+			peers[i] = proto.CloneOf(d)
+			peers[i].Outcomes = append(peers[i].Outcomes, pending...)
+			sortOutcomes(peers[i].Outcomes)
+		}
+	}
+	return peers
+}
+
+// findPayment also returns this node's answers with the payment's transaction id.
+func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (local []*apiv1.Decision, to []assignment, err error) {
+	a := b.archive
+	if o.DecisionId != "" {
+		d, err := a.findNamedAnswer(ctx, b.gaps, o.DecisionId, b.institution)
+		if err != nil {
+			return nil, nil, err
+		}
+		local = append(a.findOtherAnswers(ctx, d), d)
+		return local, []assignment{assignToDecision(o, d, slices.Concat(local, peers))}, ctx.Err()
+	}
+	if local, err = a.findWithOutcomes(ctx, o.TransactionId, b.institution, o.Subjects); err != nil {
+		return nil, nil, err
+	}
+	if len(local)+len(peers) == 0 {
+		return nil, nil, a.noPaymentError(ctx, b.gaps, o.TransactionId)
+	}
+	to, err = assign(o, slices.Concat(local, peers))
+	return local, to, err
+}
+
+// apply stores an outcome with this node's answers, lists the other answers in result, and updates the
+// counters.
+func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) error {
+	now := b.archive.now()
+	o := payment.Outcome{Result: r.result, AtMs: r.timeToStore(now)}
+	r.oldFinding, r.oldFraudSinceMs = r.Payment.Finding(), r.Payment.FraudSinceMs()
+	r.added = filter(r.Checks, r.isNewTo)
+	for _, c := range r.added {
+		record := &apiv1.PaymentOutcome{
+			DecisionId: c.Source.Id, TransactionId: c.Source.Payment.GetTransactionId(),
+			Result: r.reported.Result, AtMs: o.AtMs, Note: r.reported.Note, PaidFromMs: c.PaidAtMs(),
+		}
+		if !r.isLocal(c) {
+			b.forwarded[c.Source.Id] = append(b.forwarded[c.Source.Id], record)
+		} else if !b.store(record, now) {
+			return problem.Errorf("result: this node cannot store the result right now; check that its disk has free space, and report the result again")
+		}
+		r.Payment.AddOutcome(c, o)
+	}
+	for _, c := range r.Checks {
+		// A v0.5.0 node would apply a repeated decline to the retry, so it must not see one.
+		if !r.isLocal(c) && (r.isCurrent() || slices.Contains(r.added, c)) {
+			result.PeerAnswers = append(result.PeerAnswers, c.Source)
+		} else {
+			result.Decisions++
+		}
+		if isCounted(c) {
+			result.LastCheckAt = max(result.LastCheckAt, c.AtMs)
+		}
+	}
+	b.archive.updateCounters(r)
+	return nil
+}
+
+// store returns false if the outcome cannot be stored.
+func (b *outcomeBatch) store(o *apiv1.PaymentOutcome, now int64) bool {
+	id, err := ParseID(o.DecisionId)
+	if err != nil {
+		return false
+	}
+	record, err := checklog.EncodeOutcome(o, b.institution)
+	return err == nil && b.archive.logs.Outcomes.Append(now, [2]uint64{id.Key(), resultKey(o.Result)}, record)
+}
+
+// outcomeReport is a reported outcome with its payment. Storing it updates the payment and its checks.
+// Their decisions keep the earlier outcomes.
+type outcomeReport struct {
+	assignment
+	reported *apiv1.PaymentOutcome
+	result   outcome.Result
+	local    []*apiv1.Decision
+
+	added           []*stored.Check // the checks that lacked the outcome
+	oldFinding      payment.Outcome
+	oldFraudSinceMs int64
+}
+
+func (r *outcomeReport) isLocal(c *stored.Check) bool { return slices.Contains(r.local, c.Source) }
+
+// current returns the payment's authorization result or its finding, whichever the report is about.
+func (r *outcomeReport) current() outcome.Result {
+	if r.result.IsAuthorization() {
+		return r.Payment.Authorization()
+	}
+	return r.Payment.Finding().Result
+}
+
+func (r *outcomeReport) isCurrent() bool { return r.current() == r.result }
+
+// timeToStore places an outcome without a time after all its checks, even if another node's clock is ahead.
+// Otherwise an approval would split its payment.
+func (r *outcomeReport) timeToStore(now int64) int64 {
+	for _, c := range r.Payment.Checks {
+		if !r.isLocal(c) || !slices.Contains(r.Checks, c) {
+			now = max(now, c.AtMs+1)
+		}
+	}
+	return cmp.Or(r.reported.AtMs, now)
+}
+
+// isNewTo reports whether a check lacks the reported outcome.
+func (r *outcomeReport) isNewTo(c *stored.Check) bool {
+	o := r.reported
+	identifiesPaymentExactly := o.DecisionId != "" || len(o.Subjects) > 0 || hasPaymentTime(o)
+	for _, existing := range c.Source.Outcomes {
+		// Earlier releases may have attached an outcome to the wrong payment, so their outcomes do
+		// not count as duplicates. Those outcomes have no payment time (PaidFromMs is zero).
+		if identifiesPaymentExactly && existing.PaidFromMs == 0 || existing.Result != o.Result || existing.Note != o.Note {
+			continue
+		}
+		if existing.AtMs == o.AtMs || o.AtMs == 0 && r.stillHolds(c) {
+			return false
+		}
+	}
+	return true
+}
+
+// stillHolds reports whether the check has the reported result, and no other check has superseded it.
+func (r *outcomeReport) stillHolds(c *stored.Check) bool {
+	return c.Source.HasOutcome(r.reported.Result) && (r.isCurrent() || r.current() == outcome.None || r.result == outcome.ChargedBack)
+}
