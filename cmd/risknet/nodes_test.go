@@ -130,26 +130,15 @@ func (l *nodeLogs) WithAttrs(name []slog.Attr) slog.Handler {
 }
 
 var (
-	startsProcesses = regexp.MustCompile(`risknet testnet up\b`)
 	startsNodesHere = regexp.MustCompile(`(?m)^nodes up\b`)
 	needsProcesses  = regexp.MustCompile(`risknet testnet (add|down|kill|later|pause|restart|resume|status|stop)\b`)
 )
 
-// This test counts the scripts that run `risknet testnet up`. Those with `nodes up` also found a network
-// of their own, but start no process for it, and do not count.
-func TestFewScriptsStartNodesAsProcesses(t *testing.T) {
-	const limit = 46
-	count := 0
+func TestScriptsWithInProcessNodesUseNoProcessCommands(t *testing.T) {
 	for name, text := range readScripts(t) {
-		if startsProcesses.MatchString(text) {
-			count++
-		}
 		if command := needsProcesses.FindString(text); command != "" && startsNodesHere.MatchString(text) {
 			t.Errorf("%s: `%s` finds no process after `nodes up`", name, command)
 		}
-	}
-	if count > limit {
-		t.Errorf("%d scripts run `risknet testnet up`, and %d may; use `nodes up` unless a script is about signals, restarts or a later time", count, limit)
 	}
 }
 

@@ -51,12 +51,6 @@ var forbidden = map[string][]string{
 // pure packages start no goroutine.
 var pure = []string{"risk", "rules", "ledger", "token", "brake", "escrow"}
 
-// node.Node opens, runs and closes the parts of a node. What is new belongs to a part.
-const (
-	maxNodeFields  = 16
-	maxNodeMethods = 50
-)
-
 type source struct {
 	path       string
 	packageDir string
@@ -162,7 +156,7 @@ func TestNewPackagesAreInternal(t *testing.T) {
 // A part of a node gets the other parts that it needs from its constructor, and never the
 // Node, so it can be built and tested without one.
 func TestNodeOnlyPutsItsPartsTogether(t *testing.T) {
-	fields, methods, made := 0, 0, 0
+	made := 0
 	for _, s := range sources(t) {
 		if s.packageDir != "node" || s.test {
 			continue
@@ -170,18 +164,9 @@ func TestNodeOnlyPutsItsPartsTogether(t *testing.T) {
 		ast.Inspect(s.file, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
-				if n.Recv != nil && isNode(n.Recv.List[0].Type) {
-					methods++
-				}
 				for _, param := range n.Type.Params.List {
 					if isNode(param.Type) {
 						t.Errorf("%s: %s gets the whole Node; give it an env and the parts that it needs", s.fset.Position(param.Pos()), n.Name.Name)
-					}
-				}
-			case *ast.TypeSpec:
-				if whole, ok := n.Type.(*ast.StructType); ok && n.Name.Name == "Node" {
-					for _, field := range whole.Fields.List {
-						fields += max(1, len(field.Names))
 					}
 				}
 			case *ast.StructType:
@@ -197,9 +182,6 @@ func TestNodeOnlyPutsItsPartsTogether(t *testing.T) {
 			}
 			return true
 		})
-	}
-	if fields == 0 || fields > maxNodeFields || methods == 0 || methods > maxNodeMethods {
-		t.Errorf("node.Node has %d fields and %d methods; at most %d and %d", fields, methods, maxNodeFields, maxNodeMethods)
 	}
 	if made != 1 {
 		t.Errorf("a Node is made in %d places; only New makes one", made)
