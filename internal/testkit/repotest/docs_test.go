@@ -66,12 +66,16 @@ func declaredNames(t *testing.T) map[string]bool {
 	return names
 }
 
-// The files and functions that the engineering docs mention must exist. DESIGN.md also uses
-// backquotes for words that are not Go names, so only its paths, calls, tests and qualified names
+// The files and functions that the engineering docs mention must exist. The design pages also use
+// backquotes for words that are not Go names, so only their paths, calls, tests and qualified names
 // are checked.
 func TestFilesAndNamesInDocsExist(t *testing.T) {
 	names := declaredNames(t)
-	for _, page := range []string{"DESIGN.md", "docs/changing.md"} {
+	topics, err := filepath.Glob("docs/design/*.md")
+	if err != nil || len(topics) == 0 {
+		t.Fatalf("found no pages in docs/design (error: %v)", err)
+	}
+	for _, page := range append([]string{"DESIGN.md", "docs/changing.md"}, topics...) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -92,7 +96,7 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 			}
 			hasPackage := parts[1] != "" && names[parts[1]] && strings.ToLower(parts[2]) != parts[2]
 			isTest := strings.HasPrefix(word, "Test") || strings.HasPrefix(word, "Fuzz")
-			if page == "DESIGN.md" && parts[3] == "" && !hasPackage && !isTest {
+			if page != "docs/changing.md" && parts[3] == "" && !hasPackage && !isTest {
 				continue
 			}
 			if !names[strings.TrimSuffix(word, "()")] {
@@ -100,7 +104,7 @@ func TestFilesAndNamesInDocsExist(t *testing.T) {
 			}
 			checked++
 		}
-		if checked < 50 {
+		if checked < 50 && !slices.Contains(topics, page) {
 			t.Errorf("%s: only %d names were found; the patterns are broken", page, checked)
 		}
 	}
