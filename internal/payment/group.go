@@ -140,7 +140,7 @@ func (p *Payment[S]) fit(c *Check[S]) int {
 	if p.Parties.Differ(c.Parties) {
 		return 0
 	}
-	hasAmount := c.Amount == first.Amount || c.Amount == p.secondAmount
+	hasAmount := p.HasAmount(c.Amount)
 	isNear := c.isWithinDayOf(first)
 	switch {
 	case c.IsPayment():

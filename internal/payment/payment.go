@@ -58,6 +58,12 @@ func (p *Payment[S]) Last() *Check[S] {
 	return p.Others[len(p.Others)-1]
 }
 
+// HasAmount reports whether a check with this amount can repeat the payment. A refused change of the amount
+// does not count.
+func (p *Payment[S]) HasAmount(amount int64) bool {
+	return amount == p.First().Amount || amount == p.secondAmount
+}
+
 // Payer returns the identifier that represents the payer. Use a [PayerSet] to count payers.
 func (p *Payment[S]) Payer() Identifier { return p.Parties.Payer() }
 

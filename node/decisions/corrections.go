@@ -40,8 +40,12 @@ func (a *Archive) reportAuthorization(r *outcomeReport) {
 	if a.OnAuthorization == nil || !r.isCurrent() {
 		return
 	}
-	for _, c := range filter(r.Payment.AllChecks(), r.isLocal) { // each may name other subjects
-		a.OnAuthorization(c.Source, r.reported.Result)
+	for _, c := range r.Payment.Checks { // each may name other subjects
+		if r.isLocal(c) && r.Payment.HasAmount(c.Amount) {
+			d := proto.CloneOf(c.Source)
+			d.AtMs = r.Payment.First().AtMs
+			a.OnAuthorization(d, r.reported.Result)
+		}
 	}
 }
 

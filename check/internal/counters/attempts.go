@@ -262,18 +262,28 @@ func (m *match) isOpenAttemptOf(c *Check, ending Ending) bool {
 	return a != nil && a.at() <= c.Now && (a.hasAmount(c.Amount) || ending == Rejection || ending == Unverified)
 }
 
+// matchStored finds the attempt of a stored answer: the one that began at c.Now, or else an open one.
+func (s *attemptSet) matchStored(c *Check, ending Ending, now int64) match {
+	c.IsLater = true
+	all := s.match(c, now)
+	if all.repeated != nil && all.repeated.at() == c.Now {
+		return all
+	}
+	c.IsLater = false
+	if open := s.match(c, now); open.isOpenAttemptOf(c, ending) {
+		return open
+	}
+	c.IsLater = true
+	return all
+}
+
 // End is like Identify for a stored answer, whose time is c.Now, and notes how its attempt has ended. It returns
-// false if the ending does not apply. That is so for an approved payment whose id was used again, because an
-// outcome reaches all answers with that id, and a refusal of the later attempt must not free the earlier one.
+// false if the ending does not apply. That is so for an approved payment whose id was used again, because a v0.5.0
+// sibling forwards an outcome to all answers with that id, and a later attempt's decline must not free it.
 func (s *Store) End(c *Check, ending Ending, now int64) (amounts Amounts, applies bool) {
 	set := s.attempts.lock(c.Order)
 	defer set.unlock()
-	c.IsLater = false
-	m := set.match(c, now)
-	if !m.isOpenAttemptOf(c, ending) {
-		c.IsLater = true
-		m = set.match(c, now)
-	}
+	m := set.matchStored(c, ending, now)
 	amounts = m.identify(c)
 	a := m.repeated
 	if a == nil || ending == NoEnding {
