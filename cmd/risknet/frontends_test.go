@@ -196,7 +196,8 @@ func fillInForm(t *testing.T, b *desktest.Browser, root string, job frontEndJob)
 	return tried.HTML, &page
 }
 
-func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) string {
+// startConsole returns a browser that has opened the console, and the address of the start page.
+func startConsole(site *desktest.Site, institution string) (*desktest.Browser, string) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	site.Must(err)
 	c := console.New(site.Client(institution), listener.Addr().String(), filepath.Dir(site.Network.Plan.Profiles[institution]))
@@ -211,6 +212,11 @@ func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) 
 	link := c.Link("")
 	browser.Get(link)
 	root, _, _ := strings.Cut(link, "open/")
+	return browser, root
+}
+
+func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) string {
+	browser, root := startConsole(site, institution)
 	return func(job frontEndJob) string {
 		trial, sent := fillInForm(site.T, browser, root, job)
 		if sent != nil {

@@ -167,7 +167,7 @@ func (s *Site) Issue(institution, name string, hosts ...string) (certificate, ke
 // HTTP returns a client that trusts the desk. It keeps no connections, so it outlives a restart.
 func (s *Site) HTTP(certificates ...tls.Certificate) *http.Client {
 	config := &tls.Config{RootCAs: x509.NewCertPool(), Certificates: certificates}
-	config.RootCAs.AppendCertsFromPEM(s.authority.CertificatePEM())
+	config.RootCAs.AppendCertsFromPEM(s.Read(filepath.Join(s.Network.Plan.Dir, "ca.pem")))
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}, Timeout: time.Minute}
 }
 

@@ -1,0 +1,80 @@
+//go:build upgrade
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/releases"
+)
+
+// The summaries of a v0.5.0 sibling omit the authorization results that separate the attempts of an order.
+func TestOutcomesReachOnePaymentAtAnOlderSibling(t *testing.T) {
+	t.Parallel()
+	const upgraded, old = 1, 2
+	oldProgram, newProgram := releases.Before(11).Program(t), releases.CurrentProgram(t)
+	n := startReleasedNetwork(t, oldProgram, "--institutions", "hub,member-1,member-1")
+	rules := fmt.Sprintf("utc_offset: \"%+03d:00\"\n%s", 12-time.Now().UTC().Hour(), dailyLimit)
+	if err := os.WriteFile(filepath.Join(n.dir, "own.yaml"), []byte(rules), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n.wantResult(oldProgram, "member-1", "", "rules", "publish", "--here", "own.yaml", "--no-trial", "--yes")
+	n.upgradeNode(upgraded, newProgram)
+
+	checkAt := func(node int, id, amount string) []string {
+		return []string{
+			"check", "--endpoint", n.nodes[node].API, "--subject", "payer.phone=13906030001", "--subject", "payee.merchant=0102/7103",
+			"--transaction-id", id, "--amount", amount, "--currency", "CNY", "-o", "json",
+		}
+	}
+	wantLeft := func(amount string) {
+		t.Helper()
+		for _, node := range []int{upgraded, old} {
+			await.Condition(t, n.nodes[node].Name+" offers "+amount, func() bool {
+				out, _ := n.run(oldProgram, "member-1", checkAt(node, "too-much", "200000")...) // limit has an exit code
+				return strings.Contains(out, `"limit_amount":`+amount+",") && !strings.Contains(out, "too few payments")
+			})
+		}
+	}
+	pay := func(node int, id, amount, card string) {
+		t.Helper()
+		n.wantResult(oldProgram, "member-1", "", append(checkAt(node, id, amount), "--subject", "payer.card="+card)...)
+	}
+	report := func(id string, results ...string) {
+		t.Helper()
+		for _, result := range results {
+			await.Condition(t, "both nodes take "+result, func() bool {
+				_, err := n.run(oldProgram, "member-1", "decision", "outcome", result, "--transaction", id, "--endpoint", n.nodes[upgraded].API)
+				return err == nil
+			})
+		}
+	}
+	const firstCard, secondCard = "6222021234567894", "6222020000000015"
+	wantLeft("100000")
+
+	pay(old, "two-cards", "30000", firstCard)
+	report("two-cards", "approved")
+	wantLeft("70000")
+	pay(upgraded, "two-cards", "30000", secondCard)
+	wantLeft("40000")
+	report("two-cards", "declined", "charged_back")
+	wantLeft("70000")
+	for card, isCharged := range map[string]bool{firstCard: true, secondCard: false} {
+		out, err := n.run(newProgram, "member-1", "decision", "list", "--outcome", "charged_back", "--subject", "payer.card="+card, "-o", "json")
+		if err != nil || strings.Contains(out, "two-cards") != isCharged {
+			t.Errorf("card %s: the chargeback is on the wrong card: %v\n%s", card, err, out)
+		}
+	}
+
+	pay(old, "retry", "20000", firstCard)
+	report("retry", "declined")
+	pay(old, "retry", "20000", firstCard)
+	report("retry", "approved", "declined")
+	wantLeft("50000")
+}
