@@ -20,7 +20,7 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 		7: {"set_products", "permits", "close_days"},
 		8: {"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"},
 		9: {"end_import", "strike_errors"},
-		// Protocol 10 has no command yet. It lets the hub's rules read declines, frauds and refunds.
+		// Protocol 10 has no command. It lets the hub's rules read declines, frauds and refunds.
 	}
 	got := map[uint32][]string{}
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
@@ -36,8 +36,8 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 	}
 }
 
-// New commands, operations, refusals and outcomes belong to protocol 10, because nodes of the released
-// protocols would refuse or misread them. Add to this test what protocol 10 brings.
+// New commands, operations, refusals and outcomes belong to protocol 11, because nodes of the released
+// protocols would refuse or misread them. Add to this test what protocol 11 brings.
 func TestReleasedProtocolsDoNotChange(t *testing.T) {
 	for name, c := range map[string]struct{ got, want int }{
 		"refusals":                     {int(refusalCount), 22},
@@ -45,16 +45,16 @@ func TestReleasedProtocolsDoNotChange(t *testing.T) {
 		"reasons for ending a listing": {len(liftNames), 4},
 	} {
 		if c.got != c.want {
-			t.Errorf("there are %d %s, but protocol 9 has %d; make sure that it never records a new one", c.got, name, c.want)
+			t.Errorf("there are %d %s, but protocol 10 has %d; make sure that it never records a new one", c.got, name, c.want)
 		}
 	}
 	for kind := CommandKind(42); kind < commandKindCount; kind++ {
-		if kind.Protocol() < 10 {
+		if kind.Protocol() < 11 {
 			t.Errorf("command %s is accepted under protocol %d, whose nodes do not know it", kind, kind.Protocol())
 		}
 	}
 	for op := ItemOp(10); op < itemOpCount; op++ {
-		if op.Protocol() < 10 {
+		if op.Protocol() < 11 {
 			t.Errorf("operation %d is accepted under protocol %d, whose nodes do not know it", op, op.Protocol())
 		}
 	}
