@@ -347,6 +347,7 @@ var specialValues = map[string]any{
 	"response_codes.delay_settlement": "A5", "response_codes.hold_funds": "A6", "response_codes.deny": "A7",
 	"probes": "127.0.0.1:1", "people.listen": "127.0.0.1:2", "programs.listen": "127.0.0.1:3",
 	"people.url": "https://desk.example", "people.oidc.issuer": "https://provider.example",
+	"merchants.code": "0102", "webhook.body": `{"text": "{{text}}"}`, "webhook.language": "zh-CN",
 	"programs.allow": []map[string]any{{"name": "cases", "daily_limit": 1}},
 }
 

@@ -99,8 +99,8 @@ var changes = map[string]struct{ before, after, want string }{
 	"a function wraps another":         {"{ return list }", "{ return moved.Pick(list, fits) }", ""},
 }
 
-func TestWhatBreaksProgramsIsNoticedAndNothingElse(t *testing.T) {
-	before := read(t, "testdata/shop.go")
+// compilerFactory returns a constructor for compilers that know the imports of testdata/shop.go.
+func compilerFactory(t *testing.T) func() *compiler {
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestWhatBreaksProgramsIsNoticedAndNothingElse(t *testing.T) {
 	build.Default.GOROOT = strings.TrimSpace(string(root)) // a test that is built with -trimpath does not know it
 	fset := token.NewFileSet()
 	standard := importer.ForCompiler(fset, "gc", nil)
-	start := func() *compiler {
+	return func() *compiler {
 		c := &compiler{fset: fset, standard: standard, ours: map[string]*types.Package{}}
 		for path, text := range map[string]string{"/goods": goods, "/internal/depth": depth} {
 			if _, err := c.compile(shop+path, text); err != nil {
@@ -117,12 +117,20 @@ func TestWhatBreaksProgramsIsNoticedAndNothingElse(t *testing.T) {
 		}
 		return c
 	}
+}
+
+func TestWhatBreaksProgramsIsNoticedAndNothingElse(t *testing.T) {
+	before := read(t, "testdata/shop.go")
+	start := compilerFactory(t)
 	old, err := start().compile(shop, before)
 	if err != nil {
 		t.Fatal(err)
 	}
 	program, err := freeze(shop, "v1.0", []*source{old})
 	if err != nil {
+		t.Fatal(err)
+	}
+	if program, err = subtract(program); err != nil {
 		t.Fatal(err)
 	}
 	if bytes.Contains(program, []byte("internal/")) {

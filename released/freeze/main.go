@@ -4,6 +4,8 @@
 //	git worktree add ../old v1.2.0
 //	go run ./released/freeze -name v1.2.0 -tree ../old
 //
+// Go names that an earlier release has frozen are left out, as in Go's own api/go1.N.txt files.
+//
 // It needs Maven, a JDK and Python, to inspect the libraries. The same source gives the same bytes
 // under the same version of Go. The command appends their checksums to released/SHA256SUMS, and
 // refuses a release that is frozen already.
@@ -59,13 +61,23 @@ func run(name, tree string) error {
 	if err != nil {
 		return err
 	}
+	earlier, err := readFrozenPrograms("released")
+	if err != nil {
+		return err
+	}
+	if text, err = subtract(text, earlier...); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(filepath.Join(folder, "v1"), 0o755); err != nil {
 		return err
 	}
 	if err := protos(tree, folder); err != nil {
 		return err
 	}
-	if err := lists(tree, folder); err != nil {
+	if err := lists(tree, folder, "./cmd/risknet"); err != nil {
+		return err
+	}
+	if err := lists(tree, folder, "./cmd/risknet-export", "-tags=guides"); err != nil {
 		return err
 	}
 	if err := writeLists(folder, otherLists); err != nil {
@@ -102,12 +114,10 @@ func copyProtos(tree, folder, dir string) error {
 	return nil
 }
 
-// lister is the test that compares commands, flags, keys and names with those of
-// each release. The one of today also writes them down, for a tree that need not
-// have it.
-const lister = "cmd/risknet/released_test.go"
-
-func lists(tree, folder string) error {
+// lists runs a command's TestFreeze, which writes its flags, keys and other names. It overlays today's
+// test file, because the release's tree may lack it.
+func lists(tree, folder, command string, testFlags ...string) error {
+	lister := filepath.Join(command, "released_test.go")
 	ours, err := filepath.Abs(lister)
 	if err != nil {
 		return err
@@ -121,7 +131,8 @@ func lists(tree, folder string) error {
 		return err
 	}
 	defer os.Remove(file)
-	test := exec.Command("go", "test", "-count=1", "-overlay", file, "-run", "^TestFreeze$", "./cmd/risknet")
+	test := exec.Command("go", "test", "-count=1", "-vet=off", "-overlay", file, "-run", "^TestFreeze$", command)
+	test.Args = append(test.Args, testFlags...)
 	test.Dir, test.Env = tree, append(os.Environ(), "RISKNET_FREEZE="+folder)
 	if out, err := test.CombinedOutput(); err != nil {
 		return fmt.Errorf("listing commands and keys in %s: %w\n%s", tree, err, out)
