@@ -22,6 +22,8 @@ type DeskRecording struct {
 	Proposals map[string]string `json:"proposals"`
 	// Calls are requests of the program that change nothing any more, with the desk's answers.
 	Calls []DeskCall `json:"calls"`
+	// Task is the path of a task with notes. It is empty for releases before v0.5.0.
+	Task string `json:"task,omitempty"`
 }
 
 // DeskCall is a request of a program and its answer, both in JSON.
@@ -73,6 +75,7 @@ func freezeDesk(ctx context.Context, program, outDir string) (err error) {
 		return s.err
 	}
 	defer func() { err = errors.Join(err, s.stopNetwork()) }()
+	s.readProtocol()
 	recording, err := s.runDesk()
 	if err != nil {
 		return err
@@ -105,6 +108,9 @@ func (s *fixtureBuilder) runDesk() (*DeskRecording, error) {
 	recording.Calls, err = s.reportAsProgram(addresses[1])
 	if err == nil {
 		recording.Proposals, err = s.makeProposals(addresses[0], provider)
+	}
+	if err == nil && s.firstProtocol >= namedListsProtocol {
+		recording.Task, err = s.handOverTask(addresses[0], provider)
 	}
 	return recording, errors.Join(err, desk.Process.Signal(syscall.SIGTERM), desk.Wait())
 }

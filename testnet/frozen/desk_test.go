@@ -19,6 +19,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/desk"
+	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/testkit/await"
 )
@@ -40,6 +41,7 @@ func TestOpenReleasedDesk(t *testing.T) {
 			d.start()
 			d.wantKnownReports()
 			d.wantDailyLimitUsed()
+			d.continueTask()
 			d.decideProposals()
 			d.wantContinuedTrail()
 		})
@@ -51,6 +53,7 @@ func TestOpenReleasedDesk(t *testing.T) {
 			d.start()
 			d.wantKnownReports()
 			d.wantDailyLimitUsed()
+			d.continueTask()
 			d.wantContinuedTrail()
 		})
 	}
@@ -189,6 +192,34 @@ func (d *openedDesk) wantDailyLimitUsed() {
 	newReport := `{"key":"new","subjects":[{"kind":"merchant","value":"0102/NEW"}],"code":12}`
 	if answer, err := d.program().call("Report", newReport); answer.status != http.StatusTooManyRequests {
 		d.t.Errorf("a report above the daily limit was not refused as such: %v", err)
+	}
+}
+
+// continueTask adds a note to the release's task, which must keep its owner and its earlier notes.
+func (d *openedDesk) continueTask() {
+	d.t.Helper()
+	if d.Task == "" {
+		return
+	}
+	const newNote = "the lease has arrived"
+	owner, err := signIn(await.Context(d.t), d.dir, d.config.People.Listen, d.provider, "otto", "officers")
+	d.must(err)
+	shown, err := owner.post(d.Task+"/note", url.Values{"note": {newNote}})
+	d.must(err)
+	for _, note := range []string{giversNote, ownersNote, newNote} {
+		if !strings.Contains(shown.body, note) {
+			d.t.Errorf("the task's page lacks the note %q", note)
+		}
+	}
+	tasks, err := team.OpenTasks(filepath.Join(d.config.Data, "tasks"), d.network.now)
+	d.must(err)
+	task := tasks.Get(strings.TrimPrefix(d.Task, "inbox/"))
+	var authors []string
+	for _, note := range task.Notes {
+		authors = append(authors, note.Author.Name)
+	}
+	if task.Owner.ID != "id-of-otto" || task.Giver.ID != "id-of-olga" || !slices.Equal(authors, []string{"olga", "otto", "otto"}) {
+		d.t.Errorf("got the task %+v, want one that olga gave to otto, with her note and his two", task)
 	}
 }
 

@@ -2,8 +2,9 @@
 // it with every later version. Making this recording is called freezing the release. To freeze a
 // release, run:
 //
-//	.ci/build-release COMMIT risknet-released
-//	go run ./testnet/frozen -program risknet-released -release NAME
+//	git worktree add ../old NAME
+//	go -C ../old build -o bin/ ./cmd/risknet ./cmd/risknet-export
+//	go run ./testnet/frozen -program ../old/bin/risknet -release NAME
 //
 // The command starts a one-node network with the released program and exercises as many features as
 // possible. It needs v0.4.0 or later, because it runs the desk. A second institution's node joins
@@ -20,11 +21,12 @@
 //	*-raft.tar.gz      their folder "raft", from v0.4.0 on
 //	backup.gz          a backup of the node, with its own data from v0.4.0 on
 //	backups.tar.gz     a folder of backups, from v0.4.0 on
+//	export-*.json      risknet-export's position before the shutdown and after the SIGKILL, from v0.5.0 on
 //
-// The command then runs the release's desk in a second network, with an officer, an approver and a
+// The command then runs the release's desk in a second network, with two officers, an approver and a
 // program:
 //
-//	desk.json           the trail's last hash, the proposals, and the program's requests with their answers
+//	desk.json           the trail's last hash, the proposals, a task, and the program's requests with their answers
 //	desk.tar.gz         the desk's settings and folder, and its network
 //	desk-backup.tar.gz  a backup of the desk
 //

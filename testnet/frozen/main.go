@@ -14,7 +14,7 @@ import (
 )
 
 func main() {
-	program := flag.String("program", "", "path to the released `program` (required)")
+	program := flag.String("program", "", "path to the released `program`, with its risknet-export next to it (required)")
 	release := flag.String("release", "", "`version` of the release, such as v1.2.0 (required)")
 	outDir := flag.String("out", frozensums.DataDir, "`directory` in which to store the frozen release")
 	flag.Parse()
@@ -117,6 +117,9 @@ func (s *fixtureBuilder) save(outDir string) error {
 	if err != nil {
 		return err
 	}
+	if s.firstProtocol >= namedListsProtocol {
+		s.exportBeforeStop(outDir)
+	}
 	release.Now, release.LastAlert = time.Now().UnixMilli(), lastAlert(facts)
 	if err := writeLines(filepath.Join(outDir, factsFile), facts); err != nil {
 		return err
@@ -130,6 +133,9 @@ func (s *fixtureBuilder) save(outDir string) error {
 	s.pack(filepath.Join(outDir, backupFolderFile), backupFolder)
 	release.Acknowledged = s.killDuringReports()
 	s.packNode(filepath.Join(outDir, killedFile))
+	if s.firstProtocol >= namedListsProtocol {
+		s.exportAfterKill(outDir)
+	}
 	if s.err != nil {
 		return s.err
 	}

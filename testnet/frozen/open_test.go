@@ -39,6 +39,10 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasOwnData() {
 				wantRecorded(t, r.facts, protocol9Facts)
 			}
+			if r.hasProtocol10Data() {
+				wantRecorded(t, r.facts, protocol10Facts)
+				n.resumeExport(t, r) // before any check adds to the feed
+			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
@@ -51,6 +55,9 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasOwnData() {
 				n.continueCounting(t)
 				n.undoOwnList(t)
+			}
+			if r.hasProtocol10Data() {
+				n.continueAttempts(t)
 			}
 		})
 		if i < len(releases)-tier.Count(1, len(releases)) {
@@ -67,6 +74,9 @@ func TestOpenReleasedData(t *testing.T) {
 			n.wantFacts(t, withoutTypes(r.facts, factHead, "institution")) // later reports changed the counts in these facts
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
+			if r.hasProtocol10Data() {
+				n.continueAttempts(t)
+			}
 		})
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
@@ -74,6 +84,9 @@ func TestOpenReleasedData(t *testing.T) {
 			n.wantRestoredFacts(t, r)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
+			if r.hasProtocol10Data() {
+				n.continueAttempts(t)
+			}
 		})
 		if r.hasOwnData() {
 			t.Run(entry.Name()+"/folder of backups", func(t *testing.T) {

@@ -26,6 +26,9 @@ const (
 	backupFile       = "backup.gz"
 	backupFolderFile = "backups.tar.gz"
 
+	stoppedExportFile = "export-stopped.json"
+	killedExportFile  = "export-killed.json"
+
 	deskFile        = "desk.json"
 	deskNetworkFile = "desk.tar.gz"
 	deskBackupFile  = "desk-backup.tar.gz"

@@ -36,7 +36,10 @@ func (s *fixtureBuilder) hubRules() string {
 	if s.firstProtocol < ownDataProtocol {
 		return rules
 	}
-	return rules + limitRule
+	if s.firstProtocol < namedListsProtocol {
+		return rules + limitRule
+	}
+	return rules + limitRule + outcomesRule
 }
 
 // otherSpellings are reported in one spelling, and found in another by their plain token.

@@ -134,7 +134,7 @@ func (n *openedRelease) undoOwnList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	index := slices.IndexFunc(lists, func(list *apiv1.OwnList) bool { return len(list.Replaces) > 0 })
+	index := slices.IndexFunc(lists, func(list *apiv1.OwnList) bool { return list.Advice == "deny" && len(list.Replaces) > 0 })
 	if index < 0 {
 		t.Fatalf("no own list has replaced another: %v", lists)
 	}

@@ -91,6 +91,9 @@ func (s *fixtureBuilder) runAll() {
 		s.useProtocol9()
 		s.makeOwnData()
 	}
+	if s.firstProtocol >= namedListsProtocol {
+		s.useProtocol10()
+	}
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()
 	s.run("auditor", "", "audit", "prove", "--leaf", "9", "--since", s.networkPath("profiles", savedCheckpoint), "--out", s.networkPath("profiles", savedProof))
@@ -108,6 +111,9 @@ func (s *fixtureBuilder) configure() {
 	s.err = errors.Join(s.err, yaml.Unmarshal([]byte(nonDefaultSettings), &changes))
 	if s.firstProtocol >= ownDataProtocol {
 		s.err = errors.Join(s.err, yaml.Unmarshal([]byte(protocol9Settings), &changes))
+	}
+	if s.firstProtocol >= namedListsProtocol {
+		changes["feed_readers"] = []string{hubAppProfile}
 	}
 	s.editYAML(s.networkPath("profiles", "hub.yaml"), "", func(hub map[string]any) { changes["reporter"] = hub["reporter"] })
 	configPath := s.networkPath("nodes", "n1", "node.yaml")

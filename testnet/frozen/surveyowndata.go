@@ -27,11 +27,14 @@ func (s *surveyor) readOwnData(localClient *client.Client) {
 	s.readOwnRules(localClient)
 	s.readOwnLists(localClient)
 	s.readRecordedChecks(localClient)
-	s.readCounters(localClient)
+	s.readCounters(localClient, countedPayer)
 	for _, spelling := range otherSpellings {
 		s.readAdvice(localClient, spelling.kind, spelling.checked)
 	}
 	s.readAdvice(localClient, "card", cardWithoutLuhnDigit)
+	if network.GetProtocol() >= namedListsProtocol {
+		s.readProtocol10(localClient)
+	}
 }
 
 // readOwnRules records each publication with its set, and the answer to a payment that a rule stops.
@@ -113,18 +116,29 @@ func (s *surveyor) findChecks(localClient *client.Client, filter *apiv1.ListDeci
 // shortWindows is the number of windows below 24 hours. They may pass while a test runs.
 const shortWindows = 3
 
-// readCounters records the velocity of countedPayer.
-func (s *surveyor) readCounters(localClient *client.Client) {
-	decision, err := s.lookupPayer(localClient, countedPayer, "HKD")
-	s.addError(err)
-	longWindows := func(values []int64) []int64 { return values[min(shortWindows, len(values)):] }
-	for _, facts := range decision.GetFacts() {
-		if facts.About != "payer" {
-			continue
-		}
-		s.addFact(factCounters+" "+countedPayer, map[string]any{
-			"count": longWindows(facts.Count), "amount": longWindows(facts.Amount), "parties": longWindows(facts.Parties),
-		})
-		s.addFact(factPaidToday+" "+countedPayer, map[string]any{"count": facts.PaidCountToday, "amount": facts.PaidAmountToday})
+// readCounters records the velocity of a payer.
+func (s *surveyor) readCounters(localClient *client.Client, payer string) {
+	facts := s.payerFacts(localClient, payer)
+	if facts == nil {
+		return
 	}
+	longWindows := func(values []int64) []int64 { return values[min(shortWindows, len(values)):] }
+	s.addFact(factCounters+" "+payer, map[string]any{
+		"count": longWindows(facts.Count), "amount": longWindows(facts.Amount), "parties": longWindows(facts.Parties),
+		"declined": longWindows(facts.DeclinedCount), "frauds": longWindows(facts.FraudCount),
+		"refunds": longWindows(facts.RefundCount), "refunded": longWindows(facts.RefundAmount),
+	})
+	s.addFact(factPaidToday+" "+payer, map[string]any{"count": facts.PaidCountToday, "amount": facts.PaidAmountToday})
+}
+
+// payerFacts returns a payer's counters in HKD, or nil if there are none.
+func (s *surveyor) payerFacts(localClient *client.Client, payer string) *apiv1.Facts {
+	decision, err := s.lookupPayer(localClient, payer, "HKD")
+	s.addError(err)
+	for _, facts := range decision.GetFacts() {
+		if facts.About == "payer" {
+			return facts
+		}
+	}
+	return nil
 }

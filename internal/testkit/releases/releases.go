@@ -20,6 +20,7 @@ var All = []Release{
 	{"v0.2.0", "e40fe86b", 7},
 	{"v0.3.0", "5d24b7dd", 8},
 	{"v0.4.0", "867b47ad", 9},
+	{"v0.5.0", "0658fde04", 10},
 }
 
 // Newest returns the last release.
