@@ -23,6 +23,7 @@ type fsmAdapter struct {
 	// superseded is set when an image has replaced the state. Raft may then delete the whole log,
 	// because each entry is either covered by the image or conflicts with it.
 	superseded atomic.Bool
+	stopped    atomic.Bool // see stopApplying
 
 	counts imageCounts
 
@@ -78,11 +79,31 @@ func entryOf(l *raft.Log) Entry {
 // Apply implements raft.FSM. In practice, raft calls ApplyBatch instead.
 func (d *fsmAdapter) Apply(l *raft.Log) any { return d.ApplyBatch([]*raft.Log{l})[0] }
 
-// apply passes entries to the machine. After a failure, it rejects all later entries, because they
-// depend on the entry that failed.
-func (d *fsmAdapter) apply(entries []Entry) ([]any, error) {
+// errNotApplied must not wrap ErrStopped, which would tell a proposer that nothing was proposed.
+var errNotApplied = errors.New("the server stopped before it applied the entry")
+
+// stopApplying rejects all further entries. It may run on any goroutine, and must precede raft's
+// Shutdown. During Shutdown, raft drops or delivers each batch at random, so a later batch or a
+// snapshot could advance the state past entries that it never received. Rejected entries stay in the
+// log and are applied after the next start.
+func (d *fsmAdapter) stopApplying() { d.stopped.Store(true) }
+
+// rejection returns the reason why entries are no longer applied, or nil.
+func (d *fsmAdapter) rejection() error {
 	if err := d.firstErr.Load(); err != nil {
-		return nil, *err
+		return *err
+	}
+	if d.stopped.Load() {
+		return errNotApplied
+	}
+	return nil
+}
+
+// apply passes entries to the machine. After a failure or a stop, it rejects all later entries,
+// because they may depend on an entry that was not applied.
+func (d *fsmAdapter) apply(entries []Entry) ([]any, error) {
+	if err := d.rejection(); err != nil {
+		return nil, err
 	}
 	last := entries[len(entries)-1].Index
 	results, err := d.machine.ApplyBatch(entries)

@@ -99,7 +99,7 @@ func (r *Replica) passBarrier(now *reign) {
 	for {
 		term := r.raft.CurrentTerm()
 		err := r.raft.Barrier(0).Error()
-		if err == nil && r.raft.CurrentTerm() == term && r.fsm.firstErr.Load() == nil {
+		if err == nil && r.raft.CurrentTerm() == term && r.fsm.rejection() == nil {
 			now.term = term
 			close(now.ready)
 			r.tick()

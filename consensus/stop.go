@@ -86,6 +86,7 @@ func (r *Replica) stop() error {
 
 	r.handOverOnStop()
 	r.awaitAnswers()
+	r.fsm.stopApplying()
 	down := r.raft.Shutdown()
 	err := r.trans.Close() // first, so that no goroutine of raft waits for a peer
 	closed := make(chan error, 1)
