@@ -62,10 +62,10 @@ var errIncomplete = errors.New("the last frame is incomplete")
 // interrupted and never acknowledged, but corruption of the last frame looks the same.
 func readFrame(r *bufio.Reader, remaining int64) (*apiv1.ExceptionsPart, int64, error) {
 	var header [frameHeaderSize]byte
-	if _, err := io.ReadFull(r, header[:]); errors.Is(err, io.EOF) {
-		return nil, 0, io.EOF
-	} else if err != nil {
+	if _, err := io.ReadFull(r, header[:]); errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, 0, errIncomplete
+	} else if err != nil {
+		return nil, 0, err // io.EOF, or a read error that intact frames may follow
 	}
 	size := int64(binary.LittleEndian.Uint32(header[:]))
 	switch {
@@ -110,6 +110,9 @@ func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (droppedB
 		part, size, err := readFrame(r, info.Size()-f.size)
 		if errors.Is(err, io.EOF) || errors.Is(err, errIncomplete) {
 			return info.Size() - f.size, nil
+		}
+		if durable.IsReadError(err) {
+			return 0, err
 		}
 		if err == nil {
 			err = visit(part)

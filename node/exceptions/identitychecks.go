@@ -2,6 +2,7 @@ package exceptions
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
@@ -34,13 +36,18 @@ type IdentityChecks struct {
 }
 
 // NewIdentityChecks loads the identity checks from the node's data directory. A damaged file is not
-// fatal, since payers merely have to verify their identity again.
+// fatal, since payers merely have to verify their identity again. A read error is fatal, because the
+// file may be intact.
 func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*IdentityChecks, error) {
 	checks := &IdentityChecks{replicatedSet: newReplicatedSet(e, checker, "identitychecks.log"), payers: payers}
 	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
 	checks.copyStep.Run = checks.fetch
 	deletionTime := checks.DeletionTime()
-	if _, _, err := checks.loadFile(deletionTime); err != nil {
+	_, _, err := checks.loadFile(deletionTime)
+	if durable.IsReadError(err) {
+		return nil, fmt.Errorf("identity checks: %w", err)
+	}
+	if err != nil {
 		checks.Log.Warn("cannot read the identity checks; payers will have to verify their identity again", "error", err)
 		if err := checks.file.rewrite(checks.snapshotParts(checks.set, deletionTime)); err != nil {
 			return nil, err

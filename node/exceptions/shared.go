@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
@@ -59,6 +60,9 @@ func (s *replicatedSet) loadFile(deletionTime int64) (scopes scopeSet, droppedBy
 		scopes = scopes.union(partScopes)
 		return err
 	})
+	if durable.IsReadError(err) {
+		err = durable.WithReadAdvice(err)
+	}
 	return scopes, droppedBytes, err
 }
 
