@@ -115,13 +115,20 @@ func mergeInto(toDir, fromDir string, savedAt int64, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, from.closeFiles()) }()
+	if from.loadErr != nil { // the merged log would replace the unread records
+		return durable.WithReadAdvice(from.loadErr)
+	}
 	from.maintain()
 	if from.StatsSince(math.MinInt64).Records > 0 {
 		if err := appendMissing(toDir, from); err != nil {
 			return err
 		}
 	}
-	return from.historyAfterRestore(toDir, savedAt).save(toDir)
+	merged, err := from.historyAfterRestore(toDir, savedAt)
+	if err != nil {
+		return err
+	}
+	return merged.save(toDir)
 }
 
 // appendMissing appends to the log in a directory the records that only another log has.
@@ -187,6 +194,9 @@ func (l *Log) eachRecordOf(s *segment, fromMillis int64, visit func(record) erro
 		if err := visit(rec); err != nil {
 			return err
 		}
+	}
+	if r.err != nil {
+		return durable.WithReadAdvice(r.err)
 	}
 	return nil
 }

@@ -263,7 +263,7 @@ func TestBadSectorsLoseOnlyTheirRecords(t *testing.T) {
 	}
 	disk := &failingReader{data: data, failStart: 100 << 10, failEnd: 108 << 10}
 	found := new(Options).readSegment(disk, 1, int64(len(data)))
-	if found.records < 970 || found.records > 991 || !found.failed || disk.failures > 3 {
+	if found.records < 970 || found.records > 991 || found.readErr == nil || disk.failures > 3 {
 		t.Errorf("%d of 999 records are read, with %d failures", found.records, disk.failures)
 	}
 }

@@ -2,8 +2,6 @@ package recordlog
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -78,8 +76,8 @@ type run struct {
 // loadHistory returns an empty history if the file is missing or damaged. Every cursor then counts as set back.
 func loadHistory(dir string) (history, error) {
 	data, err := os.ReadFile(filepath.Join(dir, historyFile))
-	if durable.IsUnavailable(err) && !errors.Is(err, fs.ErrNotExist) {
-		return history{}, err
+	if durable.IsReadError(err) {
+		return history{}, durable.WithReadAdvice(err)
 	}
 	var h history
 	if json.Unmarshal(data, &h) != nil {
@@ -215,9 +213,12 @@ func (l *Log) SavedHistory() ([]byte, error) {
 }
 
 // historyAfterRestore returns the history after the backup in a directory was merged into the log.
-func (l *Log) historyAfterRestore(dir string, savedAt int64) history {
+func (l *Log) historyAfterRestore(dir string, savedAt int64) (history, error) {
 	var backup run
-	data, _ := os.ReadFile(filepath.Join(dir, SavedHistoryFile))
+	data, err := os.ReadFile(filepath.Join(dir, SavedHistoryFile))
+	if durable.IsReadError(err) {
+		return history{}, err
+	}
 	_ = json.Unmarshal(data, &backup) // the backup of an earlier release counts as complete
 	backup.EndedAt = savedAt
 	resumedAt := max(l.history.recordedSince(savedAt, l.opts.Now().UnixMilli()), l.CompleteSince())
@@ -228,7 +229,7 @@ func (l *Log) historyAfterRestore(dir string, savedAt int64) history {
 	for i := range merged.Runs {
 		merged.Runs[i].ID = 0
 	}
-	return merged
+	return merged, nil
 }
 
 // runsAfter returns the runs that have begun since a cursor was made. isKnown is false if the cursor's position

@@ -38,6 +38,9 @@ type segmentFlags struct {
 	damaged atomic.Bool // the damage has been reported
 	removed atomic.Bool // the log removed the file, so its absence is not an error
 	digests digestCache // only a Finder uses it
+	// partialIndex is an index that was built despite read errors. It is never saved, so that the next
+	// start finds the skipped records if they are readable again.
+	partialIndex atomic.Pointer[index]
 }
 
 func (l *Log) path(number uint32, suffix string) string {
@@ -72,6 +75,7 @@ func (l *Log) load() error {
 			err = l.openNewest()
 		}
 		if err != nil {
+			l.loadErr = err
 			l.reportUnreadable(number, err)
 		}
 		delete(indexes, number)
@@ -140,11 +144,15 @@ func (l *Log) addSealed(number uint32) error {
 		l.reportDamage(s.segmentFlags, number, err)
 	}
 	if err != nil {
-		x, err := l.reindex(s)
+		content, err := l.reindex(s)
 		if err != nil {
 			return err
 		}
-		s.summary, s.indexBytes = x.summary, x.fileBytes()
+		s.summary, s.indexBytes = content.summary, content.fileBytes()
+		if content.readErr != nil {
+			l.loadErr = content.readErr
+			s.newest = max(s.newest, info.ModTime().UnixMilli()) // the skipped records may expire later
+		}
 	}
 	if s.records == 0 {
 		// No record is readable, but that may be temporary, so keep the file. Its modification time
@@ -163,12 +171,22 @@ func (l *Log) openNewest() error {
 		l.number++
 		return err
 	}
+	return l.resumeSegment(file)
+}
+
+// resumeSegment reads the newest segment, and takes ownership of its file.
+func (l *Log) resumeSegment(file *os.File) error {
 	info, err := file.Stat()
 	if err != nil {
 		l.number++
 		return errors.Join(err, file.Close())
 	}
 	content := l.opts.readSegment(file, l.number, info.Size())
+	if content.readErr != nil {
+		// The unreadable part may hold records, so treat the segment as sealed instead of truncating it.
+		l.number++
+		return errors.Join(file.Close(), l.addSealed(l.number-1))
+	}
 	l.file, l.index, l.size, l.needsTruncate = file, content.index, content.end, content.end < info.Size()
 	l.firstRecordAt = time.UnixMilli(l.index.oldest)
 	if info.Size() < segmentHeaderBytes {
@@ -178,22 +196,15 @@ func (l *Log) openNewest() error {
 	if content.lost > 0 {
 		l.reportDamage(l.segmentFlags, l.number, lostBytesError(content.lost))
 	}
-	if content.failed && l.needsTruncate {
-		// The end of the file is unreadable and may hold records, so seal the segment instead of
-		// truncating it.
-		l.needsTruncate = false
-		l.size = info.Size()
-		l.seal()
-	}
 	return nil
 }
 
 // segmentContent is the result of reading a whole segment.
 type segmentContent struct {
 	index
-	end    int64 // end of the last intact record
-	lost   int64 // damaged bytes before end
-	failed bool  // a read error occurred
+	end     int64 // end of the last intact record
+	lost    int64 // damaged bytes before end
+	readErr error // the last read error
 }
 
 // readSegment reads a whole segment and builds its index.
@@ -204,7 +215,7 @@ func (o *Options) readSegment(file io.ReaderAt, number uint32, size int64) segme
 	for {
 		rec, ok := r.next(s.end)
 		if !ok {
-			s.failed = r.unreadableBytes > 0
+			s.readErr = r.err
 			return s
 		}
 		keys = o.appendKeys(keys[:0], rec.keys, rec.data)
@@ -215,7 +226,7 @@ func (o *Options) readSegment(file io.ReaderAt, number uint32, size int64) segme
 }
 
 // reindex rebuilds the index of a sealed segment.
-func (l *Log) reindex(s *segment) (*index, error) {
+func (l *Log) reindex(s *segment) (*segmentContent, error) {
 	file, err := os.Open(l.path(s.number, recordsSuffix))
 	if err != nil {
 		return nil, err
@@ -225,6 +236,10 @@ func (l *Log) reindex(s *segment) (*index, error) {
 	if lost := content.lost + s.size - content.end; lost > 0 {
 		l.reportDamage(s.segmentFlags, s.number, lostBytesError(lost))
 	}
+	if content.readErr != nil {
+		s.partialIndex.Store(&content.index)
+		return &content, nil
+	}
 	if l.opts.CheckDiskSpace == nil || l.opts.CheckDiskSpace() == nil {
 		// If this fails, the next read rebuilds the index.
 		_ = l.writeIndex(s.number, s.size, &content.index)
@@ -232,7 +247,7 @@ func (l *Log) reindex(s *segment) (*index, error) {
 	if _, err := os.Stat(file.Name()); errors.Is(err, fs.ErrNotExist) {
 		_ = os.Remove(l.path(s.number, indexSuffix)) // the segment was removed meanwhile
 	}
-	return &content.index, nil
+	return &content, nil
 }
 
 // reportDamage logs an alarm about a damaged segment, once per segment.

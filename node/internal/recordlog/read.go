@@ -180,11 +180,14 @@ func (l *Log) withIndex(s *segment, fn func(segmentIndex) error) error {
 	if l.withIndexFile(s, callFn) == nil {
 		return nil // a concurrent read has rebuilt the index
 	}
-	x, err := l.reindex(s)
+	if partial := s.partialIndex.Load(); partial != nil {
+		return fn(partial)
+	}
+	content, err := l.reindex(s)
 	if err != nil {
 		return err
 	}
-	return fn(x)
+	return fn(&content.index)
 }
 
 func (l *Log) withIndexFile(s *segment, fn func(*indexFile) error) error {

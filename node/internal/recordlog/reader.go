@@ -20,6 +20,7 @@ type reader struct {
 	data            []byte
 	begin           int64 // offset of data in the segment
 	unreadableBytes int   // bytes skipped after the last read error; 0 if there was none
+	err             error // the last read error
 }
 
 // record is an intact record and its byte range in the segment.
@@ -82,6 +83,7 @@ func (r *reader) read(start int64, n int) {
 			return
 		}
 		if err != nil {
+			r.err = err
 			r.unreadableBytes = min(max(4096, 2*r.unreadableBytes), 1<<30)
 			skip := min(r.unreadableBytes, len(rest))
 			clear(rest[:skip])

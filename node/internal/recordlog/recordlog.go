@@ -96,6 +96,7 @@ type Log struct {
 	closed        bool
 
 	history history // does not change after Open
+	loadErr error   // why a segment could not be read in full during Open
 	// syncMu is held during a sync, and is taken before writeMu. It guards the field below.
 	syncMu         sync.Mutex
 	isHistorySaved bool
