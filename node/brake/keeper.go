@@ -81,7 +81,9 @@ func New(e *env.Env, records *shared.Store, checker *check.Checker, state State,
 	if err := k.openRecords(records); err != nil {
 		return nil, err
 	}
-	k.payers.open(e)
+	if err := k.payers.open(e); err != nil {
+		return nil, err
+	}
 	k.payers.register(e)
 	return k, nil
 }

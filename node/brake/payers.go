@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/risknet/risknet/brake"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -168,14 +170,19 @@ func (p *payers) forget(now time.Time) {
 	}
 }
 
-// open loads the payers from their file. If the file is missing or unreadable, the table starts
-// empty.
-func (p *payers) open(e *env.Env) {
+// open loads the payers from their file. If the file is missing or damaged, the table starts
+// empty. A read error is returned, because the next save would replace a file that may be intact.
+func (p *payers) open(e *env.Env) error {
 	p.path, p.log, p.savedAt, p.nextDayToClear = filepath.Join(e.Config.Data, "payers"), e.Log, e.Now().Add(firstSaveDelay-saveInterval), e.Now().UnixMilli()/dayMillis
 	p.known.Store(brake.NewPayers(maxPayers))
-	if err := p.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err := p.read()
+	if durable.IsReadError(err) {
+		return fmt.Errorf("known payers: %w", durable.WithReadAdvice(err))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.log.Warn("the brake starts without known payers, because their file cannot be read", "file", p.path, "error", err)
 	}
+	return nil
 }
 
 // read decodes the file. It contains the rule set hash, nextDayToClear, the known payers, a flag

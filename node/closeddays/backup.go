@@ -1,20 +1,19 @@
 package closeddays
 
 import (
-	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
 
 // snapshot describes all versions of all days for a backup. Each month of each institution is a stream, so
 // that a backup folder stores a past month only once.
 func (f *dayFiles) snapshot() (snapshot owndata.Snapshot, err error) {
-	paths, err := fs.Glob(os.DirFS(f.dir()), "*/????-??-??.????")
+	paths, err := durable.GlobDir(f.dir(), "*/????-??-??.????")
 	if err != nil {
 		return snapshot, err
 	}
@@ -29,9 +28,12 @@ func (f *dayFiles) snapshot() (snapshot owndata.Snapshot, err error) {
 	for _, month := range slices.Sorted(maps.Keys(months)) {
 		snapshot.Streams = append(snapshot.Streams, owndata.Messages(month, func(add func(owndata.Message) error) error {
 			for _, file := range months[month] {
-				day := f.read(file)
+				day, err := f.load(file)
+				if err != nil {
+					return err
+				}
 				if day == nil {
-					continue // read has logged it
+					continue // load has logged it
 				}
 				if err := add(day); err != nil {
 					return err

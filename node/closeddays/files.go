@@ -15,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -51,7 +52,11 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	file := dayFile{day.Date, folderName(day.Institution), fmt.Sprintf("%s.%04d", day.Date, day.Version)}
-	if stored := f.read(file); stored != nil && stored.ClosedAtMs >= day.ClosedAtMs {
+	stored, err := f.load(file)
+	if err != nil {
+		return false, env.InternalError(err)
+	}
+	if stored != nil && stored.ClosedAtMs >= day.ClosedAtMs {
 		return false, nil
 	}
 	if len(day.Sealed) == 0 { // Sealed is the encrypted content
@@ -82,19 +87,29 @@ func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) erro
 	defer f.mu.Unlock()
 	for _, d := range days {
 		file := dayFile{d.Date, folderName(institution), fmt.Sprintf("%s.%04d", d.Date, d.Version)}
-		if stored := f.read(file); stored != nil && !d.Again && stored.ClosedAtMs != d.ClosedAtMs {
+		stored, err := f.load(file)
+		if err != nil {
+			return env.InternalError(err)
+		}
+		if stored != nil && !d.Again && stored.ClosedAtMs != d.ClosedAtMs {
 			return rpcerror.Errorf(problem.Exists, "date: a colleague has just closed %s, so your figures were not stored; close the day again to compare your figures with your colleague's", d.Date)
 		}
 	}
 	return nil
 }
 
-// read returns a day, or nil if its file is missing or damaged. A damaged day is eventually resent
-// by another node.
+// read is like load, but also returns nil after a read error. Do not use it to decide on a write.
 func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
+	day, _ := f.load(file) // load has logged the error
+	return day
+}
+
+// load returns a day, or nil if its file is missing or damaged. A damaged day is eventually resent
+// by another node.
+func (f *dayFiles) load(file dayFile) (*apiv1.ClosedDay, error) {
 	data, err := os.ReadFile(filepath.Join(f.dir(), file.folder, file.name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return nil, nil
 	}
 	day := &apiv1.ClosedDay{}
 	if err == nil {
@@ -105,9 +120,12 @@ func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
 	}
 	if err != nil {
 		f.Log.Warn("cannot read a closed day", "file", file.folder+"/"+file.name, "error", err)
-		return nil
+		if durable.IsReadError(err) {
+			return nil, fmt.Errorf("figures: %w", durable.WithReadAdvice(err))
+		}
+		return nil, nil
 	}
-	return day
+	return day, nil
 }
 
 // latestVersions returns the latest version of each day in [from, to], sorted by date. An empty

@@ -16,7 +16,7 @@
 // The files therefore take a few times the size of one full copy, and an idle node writes nothing.
 // A new file is started at least once a month, so that subjects which expired from memory
 // ([check.IdleMillis]) also disappear from disk. While the node's clock may be wrong, the older files
-// are kept.
+// are kept. A file that could not be read is kept for at least 30 days after its last write.
 //
 // A subject is identified by 8 bytes of its token, a keyed hash of its identifier. The identifier
 // cannot be recovered without the network's key. Tokens are stable across restarts, but change when

@@ -36,10 +36,15 @@ func (l *Log) Load(ctx context.Context) {
 				if ctx.Err() != nil {
 					return // the next start reads the files again
 				}
-				if data := b.read(f.file, buffer); data == nil || restorer.Add(data, b.writtenAt) != nil {
+				if data := b.read(f.reader, buffer); data == nil || restorer.Add(data, b.writtenAt) != nil {
 					skipped.damaged += b.pageCount()
 				}
 			}
+		}
+	}
+	for _, f := range files {
+		if f.reader.err != nil {
+			l.keepUnreadFile(f.number, f.reader.err)
 		}
 	}
 	restorer.Done()
@@ -51,7 +56,9 @@ func (l *Log) Load(ctx context.Context) {
 
 // olderFile is an open file from an earlier process.
 type olderFile struct {
+	number uint32
 	file   *os.File
+	reader *checkedReader
 	blocks []block
 }
 
@@ -60,13 +67,16 @@ func (l *Log) openOlderFiles(skipped *skippedPages) (files []olderFile, totalByt
 		file, err := os.Open(l.path(number))
 		if err != nil {
 			skipped.damaged++
+			l.keepUnreadFile(number, err)
 			continue
 		}
 		size := int64(0)
-		if info, err := file.Stat(); err == nil {
+		info, err := file.Stat()
+		if err == nil {
 			size = info.Size()
 		}
-		files = append(files, olderFile{file, findBlocks(file, size, l.opts.Origin, number, skipped)})
+		reader := &checkedReader{ReaderAt: file, err: err}
+		files = append(files, olderFile{number, file, reader, findBlocks(reader, size, l.opts.Origin, number, skipped)})
 		totalBytes += size
 	}
 	l.olderBytes = totalBytes

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,6 +79,8 @@ type Log struct {
 	// mu lets a backup save and list the files while Run is running. It guards the following fields.
 	mu       sync.Mutex
 	restorer *check.Restorer // nil once loading is complete
+
+	keepUntil map[uint32]time.Time // by file number; see keepUnreadFile
 
 	olderFiles   []uint32 // file numbers, oldest first
 	olderBytes   int64    // total size of the older files
@@ -237,7 +240,10 @@ func (l *Log) rotateIfDue(groups int) error {
 		// The current file now holds all counters. If we crash here, the next start reads the older
 		// files again. That is harmless, because the current file supersedes all their records.
 		fault.Point("node: velocity is in one file")
-		for _, number := range l.olderFiles {
+		for _, number := range slices.AppendSeq(slices.Clone(l.olderFiles), maps.Keys(l.keepUntil)) {
+			if l.opts.Now().Before(l.keepUntil[number]) {
+				continue
+			}
 			if err := os.Remove(l.path(number)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
 			}

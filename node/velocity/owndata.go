@@ -63,7 +63,7 @@ func closeAll(files []*os.File) {
 // blockInFile is a block, and the file that holds it.
 type blockInFile struct {
 	block
-	file *os.File
+	file *checkedReader
 }
 
 // restore replaces the log's files with one that has their blocks and those in savedDir, ordered by time.
@@ -112,13 +112,17 @@ func (l *Log) blocksToRestore(file *os.File, number uint32, isSaved bool) (block
 		return nil, err
 	}
 	origin, header := l.opts.Origin, make([]byte, headerSize)
-	if _, err := file.ReadAt(header, 0); err == nil && isSaved {
+	reader := &checkedReader{ReaderAt: file}
+	if _, err := reader.ReadAt(header, 0); err == nil && isSaved {
 		if first, ok, _ := parseHeader(header); ok {
 			origin = first.origin
 		}
 	}
-	for _, b := range findBlocks(file, info.Size(), origin, number, &skippedPages{}) {
-		blocks = append(blocks, blockInFile{b, file})
+	for _, b := range findBlocks(reader, info.Size(), origin, number, &skippedPages{}) {
+		blocks = append(blocks, blockInFile{b, reader})
+	}
+	if reader.err != nil {
+		return nil, durable.WithReadAdvice(reader.err)
 	}
 	return blocks, nil
 }
@@ -134,7 +138,15 @@ func (l *Log) writeMerged(number uint32, blocks []blockInFile) error {
 	isWritten := map[block]bool{}
 	for _, b := range blocks {
 		content := block{writtenAt: b.writtenAt, length: b.length, checksum: b.checksum}
-		if isWritten[content] || b.read(b.file, buffer[headerSize:]) == nil {
+		if isWritten[content] {
+			continue
+		}
+		data := b.read(b.file, buffer[headerSize:])
+		if b.file.err != nil {
+			err = durable.WithReadAdvice(b.file.err)
+			break
+		}
+		if data == nil {
 			continue
 		}
 		isWritten[content] = true

@@ -3,9 +3,11 @@ package losses
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
@@ -20,14 +22,18 @@ type anchoredControls struct {
 	Versions map[string]uint64 `json:"versions"`
 }
 
-// readAnchor returns nil if the anchor does not say.
-func readAnchor(dir string) *anchoredControls {
+// readAnchor returns nil if the file is missing or damaged. It returns a read error, because the
+// file may be the only evidence of a loss, and would be overwritten.
+func readAnchor(dir string) (*anchoredControls, error) {
 	data, err := os.ReadFile(filepath.Join(dir, AnchorFile))
+	if durable.IsReadError(err) {
+		return nil, fmt.Errorf("anchor: %w", durable.WithReadAdvice(err))
+	}
 	anchored := &anchoredControls{}
 	if err != nil || json.Unmarshal(data, anchored) != nil || anchored.Versions == nil {
-		return nil
+		return nil, nil
 	}
-	return anchored
+	return anchored, nil
 }
 
 // kindsAheadOf returns the kinds of which the node once had a later version.

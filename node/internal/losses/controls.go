@@ -33,8 +33,7 @@ func (k *Keeper) controlsState() controlsState {
 }
 
 // findLostControls compares the loaded controls with the anchor. Call it before a backup is merged.
-func (k *Keeper) findLostControls() {
-	anchored := readAnchor(k.Config.Anchor)
+func (k *Keeper) findLostControls(anchored *anchoredControls) {
 	var behind []string
 	if anchored != nil && (anchored.HasAny || k.deps.HasControls()) {
 		behind = anchored.kindsAheadOf(k.OwnData.ControlVersions())

@@ -133,7 +133,11 @@ func (k *Keeper) Start(deps Dependencies) error {
 	if err != nil {
 		return err
 	}
-	k.findLostControls()
+	anchored, err := readAnchor(k.Config.Anchor)
+	if err != nil {
+		return err
+	}
+	k.findLostControls(anchored)
 	k.update(func(s *state) {
 		if s.IsUndecided && !slices.Contains(s.OwnServers, deps.OwnServer) {
 			s.OwnServers = append(s.OwnServers, deps.OwnServer)
