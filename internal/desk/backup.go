@@ -55,7 +55,10 @@ func writeArchive(out io.Writer, data fs.FS) error {
 	compressed := gzip.NewWriter(out)
 	archive := tar.NewWriter(compressed)
 	for _, pattern := range backupPatterns {
-		names, _ := fs.Glob(data, pattern) // the patterns are well formed
+		names, err := durable.Glob(data, pattern)
+		if err != nil {
+			return err
+		}
 		for _, name := range names {
 			if err := addFile(archive, data, name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err

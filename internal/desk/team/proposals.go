@@ -3,7 +3,6 @@ package team
 import (
 	"crypto/rand"
 	"encoding/json"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -36,7 +35,7 @@ func OpenProposals(dir string, t *trail.Trail, now func() time.Time) (*Proposals
 		return nil, err
 	}
 	s := &Proposals{dir: dir, trail: t, now: now, byID: map[string]Proposal{}}
-	names, err := fs.Glob(os.DirFS(dir), "*.json")
+	names, err := durable.GlobDir(dir, "*.json")
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		if err := s.load(path); err != nil {

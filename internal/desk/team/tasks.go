@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -55,7 +54,7 @@ func OpenTasks(dir string, now func() time.Time) (*Tasks, error) {
 		return nil, err
 	}
 	s := &Tasks{dir: dir, now: now, byID: map[string]Task{}}
-	names, err := fs.Glob(os.DirFS(dir), "*.json")
+	names, err := durable.GlobDir(dir, "*.json")
 	for _, name := range names {
 		var task Task
 		path := filepath.Join(dir, name)

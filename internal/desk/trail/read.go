@@ -8,11 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 const extension = ".jsonl"
@@ -23,7 +23,7 @@ func hashOf(line []byte) string {
 }
 
 func fileNames(dir string) ([]string, error) {
-	return fs.Glob(os.DirFS(dir), "????-??-??"+extension)
+	return durable.GlobDir(dir, "????-??-??"+extension)
 }
 
 // Chain is the part of a trail that has been verified. It can begin at any line, so old files can be
