@@ -81,7 +81,10 @@ func (w *Welcome) Join(ctx context.Context) error {
 // service's.
 func (w *Welcome) writeCertificate(dir string, certificate *x509.Certificate) error {
 	path, public := filepath.Join(dir, "tls.pem"), durable.Replacement{Mode: 0o644}
-	text, _ := os.ReadFile(path)
+	text, err := os.ReadFile(path)
+	if durable.IsReadError(err) {
+		return err
+	}
 	if old, _ := parseCertificates(text); len(old) > 0 && old[0].NotAfter.After(certificate.NotAfter) {
 		return nil
 	}
