@@ -1,7 +1,9 @@
 package store
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -93,6 +95,10 @@ func readManifest(dir string, options badger.Options) (badger.Manifest, error) {
 		return badger.Manifest{}, err
 	}
 	defer f.Close()
+	// Badger reports a read error in the header as a wrong magic number, so read the header first.
+	if _, err := f.ReadAt(make([]byte, 8), 0); err != nil && !errors.Is(err, io.EOF) {
+		return badger.Manifest{}, damagedUnlessUnavailable(err)
+	}
 	manifest, _, err := badger.ReplayManifestFile(f, 0, options)
 	if err != nil {
 		return badger.Manifest{}, fmt.Errorf("%w: %s: %w; %s", ErrDamaged, f.Name(), err, damageRemedy)

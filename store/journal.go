@@ -15,6 +15,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/sys/durable"
 )
 
 // Journal has the alerts that a node has sent to its institution, and a note about each payment whose listings
@@ -92,10 +93,15 @@ const (
 
 // OpenJournal opens the journal in a directory, or creates an empty one. If the journal is damaged,
 // OpenJournal logs an alarm and starts a new one, because the network does not depend on its data.
+// After a read error, it fails and keeps the files.
 func OpenJournal(dir string, o JournalOptions) (*Journal, error) {
 	j, err := openJournal(dir, o)
 	if errors.Is(err, ErrDamaged) {
 		reason := strings.TrimSuffix(err.Error(), "; "+damageRemedy) // the remedy is for the state
+		if durable.IsReadError(err) {
+			// Do not wrap ErrDamaged, which would make the caller discard data that may be intact.
+			return nil, fmt.Errorf("journal: %s; check the disk, then retry; if the journal stays unreadable, move %s away to start with an empty one", strings.TrimPrefix(reason, ErrDamaged.Error()+": "), dir)
+		}
 		o.Logger.Error("alarm", "error", alarmkind.JournalLost.Errorf("the journal begins anew, what it held is lost: %s", reason))
 		if err := os.RemoveAll(dir); err != nil {
 			return nil, err

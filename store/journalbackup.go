@@ -232,7 +232,11 @@ func decodeJournalChunk(data []byte) (map[uint64][]byte, error) {
 // saved yields the records of the chunks whose names have a prefix, by rising numbers.
 func (m *journalMerge) saved(name string) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
-		files, _ := fs.Glob(os.DirFS(m.savedDir), name+"-*") // the pattern is well-formed
+		files, err := durable.GlobDir(m.savedDir, name+"-*")
+		if err != nil {
+			m.err = err
+			return
+		}
 		for _, file := range files {
 			data, err := os.ReadFile(filepath.Join(m.savedDir, file))
 			var values map[uint64][]byte
