@@ -172,7 +172,7 @@ func (c *Config) raftConfig(logger *raftLogger, notify chan<- bool) *raft.Config
 	rc.CommitTimeout = c.CommitTimeout
 	rc.MaxAppendEntries = maxAppendEntries
 	rc.BatchApplyCh = true
-	rc.ShutdownOnRemove = false
+	rc.ShutdownOnRemove = false                        // it would also bypass fsmAdapter.stopApplying
 	rc.TrailingLogs = min(c.TrailingLogs, minTrailing) // logRetention retains additional entries
 	rc.SnapshotThreshold = c.SnapshotThreshold
 	rc.SnapshotInterval = c.SnapshotInterval
@@ -300,8 +300,8 @@ func (r *Replica) startRaft(machine Machine, logger *raftLogger, notify chan<- b
 	}()
 	snapshots := newImages(machine, &r.fsm.counts, r.retention.imagePins, r.termIfLeader, r.stopping)
 	snapshots.hasEntry = r.hasEntry
-	r.raft, err = raft.NewRaft(r.cfg.raftConfig(logger, notify), r.fsm, guardedLog{r.disk, r.fsm, r.retention, r.proposals},
-		r.terms, snapshots, r.trans)
+	fsm, log := withSimulatedLatency(r.cfg.Dir, r.fsm, guardedLog{r.disk, r.fsm, r.retention, r.proposals})
+	r.raft, err = raft.NewRaft(r.cfg.raftConfig(logger, notify), fsm, log, r.terms, snapshots, r.trans)
 	if err == nil {
 		servers := r.Servers
 		r.trans.servers.Store(&servers)

@@ -35,6 +35,8 @@ func (w *World) applyEvent(e Event) error {
 		return w.part(rest[:i], rest[i+1:])
 	case "publish", "lift":
 		return w.runCommand(verb, rest[0])
+	case "burst":
+		return w.burst(rest[0])
 	case "expect":
 		return w.expect(rest)
 	default:
@@ -56,6 +58,8 @@ func (w *World) machineEvent(verb string, rest []string) error {
 		return m.halt()
 	case verb == "restart" && m.currentProcess == nil:
 		w.restart(m)
+	case verb == "interrupt" && m.currentProcess == nil:
+		return w.interruptReplay(m)
 	case verb == "backup" && m.currentProcess != nil:
 		return m.backup()
 	case verb == "rollback" && m.currentProcess == nil:

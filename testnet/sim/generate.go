@@ -12,7 +12,7 @@ import (
 // Kinds are the faults that a seed may be about; mixed takes any of the others,
 // several at a time.
 var Kinds = []string{"mixed", "crash", "unsynced", "all-unsynced", "rolling", "pause", "cut", "one-way", "partition", "slow", "delay",
-	"lose", "break", "repeat", "skew", "late"}
+	"lose", "break", "repeat", "skew", "late", "interrupt"}
 
 // Short and Long are how much time a seed takes: seeds below FirstLong are short.
 const (
@@ -118,6 +118,8 @@ func (g *generator) fault(kind string) {
 			g.say("restart n%d", i+1)
 			g.at += g.between(1, 10)
 		}
+	case "interrupt":
+		g.interrupt()
 	case "pause":
 		g.say("pause %s", g.node())
 	case "cut":
@@ -146,6 +148,16 @@ func (g *generator) crash(how string) {
 	if g.IntN(2) == 0 {
 		g.at += g.between(1, 30)
 		g.say("restart it")
+	}
+}
+
+// interrupt leaves a node with a long log to replay, and then stops it during several replays.
+func (g *generator) interrupt() {
+	g.say("burst %d", 100+g.IntN(60))
+	g.say("crash %s unsynced", g.node())
+	for range 3 {
+		g.say("interrupt it")
+		g.at += g.between(5, 10)
 	}
 }
 

@@ -30,6 +30,7 @@ import (
 //	at 10s crash n3 unsynced      the power fails: what was not synced is lost
 //	at 20s restart n3
 //	at 20s stop n3                as an operator stops it; restart starts it
+//	at 20s interrupt n3           it is down; it starts on a slow disk, and is stopped while it replays its log
 //	at 10s backup n3              its data directory as it stands, but not its anchor
 //	at 20s rollback n3            the machine is down; the last backup takes its data's place
 //	at 10s pause n3               clock and network stand still
@@ -37,6 +38,7 @@ import (
 //	at 10s skew n2 +20s           its clock is off by so much from now on
 //	at 30s heal                   links are perfect, nodes go on and run, clocks are right
 //	at 40s publish A              by the hub; lift A lifts it
+//	at 40s burst 100              the hub lists that many new subjects, one command each
 //	at 50s expect healthy         within 30 s: all run and are ready, one leads, none is behind
 //	at 50s expect leader          within 30 s, some node leads; expect no leader
 //	at 50s expect n2 stale        at once; or ready
@@ -64,7 +66,8 @@ func (e Event) String() string { return fmt.Sprintf("at %s %s", e.At, strings.Jo
 
 // verbs are what a sentence may begin with, and how many words it has at least.
 var verbs = map[string]int{"cut": 2, "isolate": 2, "partition": 4, "slow": 3, "delay": 3, "late": 4, "lose": 3, "break": 3, "repeat": 3,
-	"crash": 2, "restart": 2, "stop": 2, "backup": 2, "rollback": 2, "pause": 2, "resume": 2, "skew": 3, "heal": 1, "publish": 2, "lift": 2, "expect": 2}
+	"crash": 2, "restart": 2, "stop": 2, "backup": 2, "rollback": 2, "pause": 2, "resume": 2, "skew": 3, "heal": 1, "publish": 2, "lift": 2, "expect": 2,
+	"interrupt": 2, "burst": 2}
 
 // Parse reads a scenario.
 func Parse(name, text string) (*Scenario, error) {
