@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 	"syscall"
 )
 
@@ -17,7 +16,7 @@ func IsReadError(err error) bool {
 		return false
 	}
 	_, isPathError := errors.AsType[*fs.PathError](err)
-	return isPathError || IsUnavailable(err) || strings.Contains(err.Error(), syscall.EIO.Error())
+	return isPathError || IsUnavailable(err) || isCausedBy(err, syscall.EIO)
 }
 
 // WithReadAdvice adds instructions for the operator to a read error.

@@ -22,8 +22,10 @@ func IsUnavailable(err error) bool {
 	if err == nil {
 		return false
 	}
-	isCause := func(cause syscall.Errno) bool {
-		return errors.Is(err, cause) || strings.Contains(err.Error(), cause.Error())
-	}
+	isCause := func(cause syscall.Errno) bool { return isCausedBy(err, cause) }
 	return errors.Is(err, fs.ErrPermission) || slices.ContainsFunc(unavailable, isCause)
+}
+
+func isCausedBy(err error, cause syscall.Errno) bool {
+	return errors.Is(err, cause) || strings.Contains(err.Error(), cause.Error())
 }
