@@ -4,19 +4,21 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment/blame"
+	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // reportedPlace is a terminal or shop that is listed because stolen cards were used there.
 type reportedPlace struct {
 	subject  *apiv1.Subject
-	payments []blame.StoppedPayment
+	payments []*stored.Payment
 }
 
 // cleanPlaceDays is how far back [Client.CleanPlaces] reads decisions. Under the built-in policy,
@@ -35,7 +37,7 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 	if err != nil {
 		return nil, err
 	}
-	places, err := c.reportedPlaces(ctx, now, undisputedAfter)
+	places, err := c.reportedPlaces(ctx, now)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +54,7 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 		for _, l := range listings {
 			lastFraudMs = max(lastFraudMs, cmp.Or(max(l.OccurredFromMs, l.OccurredToMs), l.SourceDateMs, l.ReportedAtMs))
 		}
-		if !blame.IsClean(place.payments, lastFraudMs) {
+		if !blame.IsClean(stoppedPayments(place.payments, now, undisputedAfter), lastFraudMs) {
 			continue
 		}
 		for _, l := range listings {
@@ -72,74 +74,64 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 // estimateDisputeDelay estimates how long disputes take to arrive. An older payment counts as
 // undisputed. The result is zero if too few frauds are known.
 func (c *Client) estimateDisputeDelay(ctx context.Context, now time.Time) (time.Duration, error) {
-	var delays []time.Duration
-	request := &apiv1.ListDecisionsRequest{
-		Outcome: "confirmed_fraud",
-		FromMs:  now.AddDate(0, 0, -disputeSampleDays).UnixMilli(),
-		ToMs:    now.UnixMilli(),
-	}
-	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		for _, d := range page.Decisions {
-			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-payers.PaidAt(d)))*time.Millisecond)
-		}
-		return nil
+	search := payers.Search{Node: c}
+	checks, err := search.FraudChecks(ctx, &apiv1.ListDecisionsRequest{
+		FromMs: now.AddDate(0, 0, -disputeSampleDays).UnixMilli(),
+		ToMs:   now.UnixMilli(),
 	})
+	if err != nil {
+		return 0, err
+	}
+	var delays []time.Duration
+	for _, p := range payers.ConfirmedFrauds(stored.GroupAll(checks)) {
+		delays = append(delays, time.Duration(max(0, p.Finding().AtMs-p.First().PaidAtMs()))*time.Millisecond)
+	}
 	delay, _ := blame.DiscoveryDelay(delays)
-	return delay, err
+	return delay, nil
 }
 
-// reportedPlaces returns the places whose listings stopped payments, most recent first. It reads
+// reportedPlaces returns the places whose listings stopped payments, most recent first. It scans
 // only decisions with the advice step_up or stricter, which are rare.
-func (c *Client) reportedPlaces(
-	ctx context.Context, now time.Time, undisputedAfter time.Duration,
-) (places []*reportedPlace, err error) {
-	placesByKey := map[string]*reportedPlace{}
+func (c *Client) reportedPlaces(ctx context.Context, now time.Time) (places []*reportedPlace, err error) {
 	request := &apiv1.ListDecisionsRequest{
 		Advice: risk.StepUp.String(),
 		FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(),
 		ToMs:   now.UnixMilli(),
 	}
-	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) (err error) {
+	var stops []*apiv1.Decision
+	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			subject := placeToBlame(d)
-			if subject == nil {
-				continue
+			if placeToBlame(d) != nil {
+				stops = append(stops, d)
 			}
-			key := subject.Kind + string(subject.Tokens[0].Token)
-			if placesByKey[key] == nil {
-				placesByKey[key] = &reportedPlace{subject: subject}
-				places = append(places, placesByKey[key])
-			}
-			p := stoppedPayment(d, now, undisputedAfter)
-			if p.Outcome == blame.OutcomeUnknown && p.HasUsualAmount { // the amount is usual for the payer
-				if p.Outcome, err = c.outcomeFromIdentityCheck(ctx, d); err != nil {
-					return err
-				}
-			}
-			placesByKey[key].payments = append(placesByKey[key].payments, p)
 		}
 		return nil
 	})
-	return places, err
+	if err != nil {
+		return nil, err
+	}
+	search := payers.Search{Node: c}
+	payments, err := search.PaymentsOf(ctx, stops)
+	if err != nil {
+		return nil, err
+	}
+	placesByKey := map[string]*reportedPlace{}
+	for _, p := range slices.Backward(payments) {
+		subject := placeToBlame(checksFromListing(p)[0])
+		key := subject.Kind + string(subject.Tokens[0].Token)
+		if placesByKey[key] == nil {
+			placesByKey[key] = &reportedPlace{subject: subject}
+			places = append(places, placesByKey[key])
+		}
+		placesByKey[key].payments = append(placesByKey[key].payments, p)
+	}
+	return places, nil
 }
 
-// outcomeFromIdentityCheck infers the outcome of a stopped payment. It returns OutcomeGood if the payer
-// passed an identity check within a day.
-func (c *Client) outcomeFromIdentityCheck(
-	ctx context.Context, decision *apiv1.Decision,
-) (outcome blame.Outcome, err error) {
-	request := &apiv1.ListDecisionsRequest{TransactionId: decision.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
-		FromMs: decision.AtMs, ToMs: decision.AtMs + (24 * time.Hour).Milliseconds()}
-	if token.IsMissingNumber(request.TransactionId) || request.TransactionId == "" {
-		return blame.OutcomeUnknown, nil
-	}
-	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payers.Of(decision), d) }) {
-			outcome = blame.OutcomeGood
-		}
-		return nil
-	})
-	return outcome, err
+// checksFromListing returns the checks of p, starting with the first that found a listed place. One must exist.
+func checksFromListing(p *stored.Payment) []*apiv1.Decision {
+	checks := stored.Decisions(p.Checks, p.Others)
+	return checks[slices.IndexFunc(checks, func(d *apiv1.Decision) bool { return placeToBlame(d) != nil }):]
 }
 
 // placeToBlame returns the decision's subject that is listed for stolen-card fraud, or nil.
@@ -156,28 +148,50 @@ func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 	return nil
 }
 
-// stoppedPayment converts a decision to a [blame.StoppedPayment]. An approved payment counts as
-// good once it has gone undisputed for undisputedAfter. If undisputedAfter is zero, a payment
-// counts as good only if it was confirmed as good.
-func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Duration) blame.StoppedPayment {
-	p := blame.StoppedPayment{At: payers.PaidAt(d)}
-	if payer := payers.Of(d); payer != nil {
-		p.Payer = payer.Kind + string(payer.Tokens[0].Token)
+// stoppedPayments converts the payments at a listed place for [blame.IsClean].
+func stoppedPayments(payments []*stored.Payment, now time.Time, undisputedAfter time.Duration) (stopped []blame.StoppedPayment) {
+	sales := make([]payers.Sale, len(payments))
+	for i, p := range payments {
+		sales[i] = payers.Sale{Parties: p.Parties, IsFraud: p.IsFraud()}
 	}
-	for _, f := range d.Facts {
-		if f.About == risk.RolePayer.String() {
-			p.HasUsualAmount = p.Payer != "" && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, d.Payment.GetAmount())
+	for i, payer := range payers.Identify(sales) {
+		p := payments[i]
+		stopped = append(stopped, blame.StoppedPayment{
+			At:             p.First().PaidAtMs(),
+			Payer:          strconv.Itoa(payer),
+			HasUsualAmount: hasUsualAmount(p),
+			Outcome:        outcomeOfStop(p, now, undisputedAfter),
+		})
+	}
+	return stopped
+}
+
+// hasUsualAmount uses the first check that read the payer's habit, because later ones may include the payment.
+func hasUsualAmount(p *stored.Payment) bool {
+	for _, d := range stored.Decisions(p.Checks, p.Others) {
+		for _, f := range d.Facts {
+			if f.About == risk.RolePayer.String() && f.HabitPayments > 0 {
+				return p.Payer().Kind != 0 && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, p.Amount)
+			}
 		}
 	}
-	switch finding := d.LastFinding().GetResult(); {
-	case finding == "confirmed_good":
-		p.Outcome = blame.OutcomeGood
-	case finding != "":
-		p.Outcome = blame.OutcomeFraud
-	case undisputedAfter > 0 &&
-		d.Authorization().GetResult() == "approved" &&
-		!now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
-		p.Outcome = blame.OutcomeGood
+	return false
+}
+
+// outcomeOfStop judges a stopped payment. Without a finding, it is good if the payer passed an identity
+// check, or if it was approved and has gone undisputed for undisputedAfter. Zero means that no wait is enough.
+func outcomeOfStop(p *stored.Payment, now time.Time, undisputedAfter time.Duration) blame.Outcome {
+	age := now.Sub(time.UnixMilli(p.First().PaidAtMs()))
+	isUndisputed := undisputedAfter > 0 && age >= undisputedAfter && p.Authorization() == paymentoutcome.Approved
+	switch {
+	case p.IsFraud():
+		return blame.OutcomeFraud
+	case p.Finding().Result == paymentoutcome.ConfirmedGood, isUndisputed, slices.ContainsFunc(checksFromListing(p), usedIdentityCheck):
+		return blame.OutcomeGood
 	}
-	return p
+	return blame.OutcomeUnknown
+}
+
+func usedIdentityCheck(d *apiv1.Decision) bool {
+	return slices.ContainsFunc(d.Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonIdentity })
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +9,11 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
+	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -31,20 +33,20 @@ func (f *FraudFinder) handleCardPresent(
 	field subjectField,
 	subject token.Subject,
 	value string,
-	decisions []*apiv1.Decision,
+	p *stored.Payment,
 	fraud *Fraud,
 ) (handled bool, err error) {
-	if !isCardPresent(decisions[0]) {
+	if !isCardPresent(p) {
 		return false, nil
 	}
 	if field.role == risk.RolePayer.String() && !f.UserFields["role"] {
 		fraud.leaveOut(i18n.Textf(skippedVictim))
 		return true, nil
 	}
-	if !isPlace(field, decisions[0]) {
+	if !isPlace(field, p) {
 		return false, nil
 	}
-	if reason := f.localSkipReason(field, subject, decisions); reason != "" {
+	if reason := f.localSkipReason(field, subject, p); reason != "" {
 		fraud.leaveOut(i18n.Textf(reason))
 		return true, nil
 	}
@@ -62,7 +64,7 @@ func (f *FraudFinder) handleCardPresent(
 			return true, err
 		}
 	}
-	finding, err := f.blamer.findBlame(ctx, field, f.keys.ring.ExactTokens(subject), listings)
+	finding, err := f.blamer.findBlame(ctx, f.fraudsAt(field, subject), listings)
 	if err != nil || finding == nil {
 		return false, err
 	}
@@ -91,11 +93,24 @@ func (f *FraudFinder) isOursAndInForce(l *apiv1.Listing) bool {
 	return l.Reporter == f.Reporter.String() && InForce(l, wallclock.Now())
 }
 
+// fraudsAt returns the confirmed frauds at a payee.
+func (f *FraudFinder) fraudsAt(field subjectField, payee token.Subject) (found []*stored.Payment) {
+	identifiers := stored.PartiesOf([]*apiv1.Subject{f.hashField(field, payee)})
+	for _, frauds := range f.frauds {
+		for _, p := range frauds {
+			if involvesAny(p, identifiers) {
+				found = append(found, p)
+			}
+		}
+	}
+	return found
+}
+
 // countPayers searches once for all frauds at a payee. It returns nil if a node cannot be reached.
 func (f *FraudFinder) countPayers(ctx context.Context, payee token.Subject, field, value string) (*blame.Payers, error) {
 	key := f.keys.ring.ListSubject(payee).Token
 	if _, isKnown := f.payers[key]; !isKnown {
-		switch count, err := payers.Count(ctx, f.Client, field, value); {
+		switch count, err := payers.Count(ctx, f.Client, field, value, f.fraudsAt(subjectFields[field], payee)...); {
 		case errors.Is(err, payers.ErrUnreachable):
 			f.payers[key] = nil
 		case err != nil:
@@ -162,7 +177,7 @@ func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, 
 // evidence comes from the decisions and outcomes recorded by our nodes.
 type blamer struct {
 	client       *Client
-	frauds       map[string][]*apiv1.Decision // by transaction id
+	frauds       map[string][]*stored.Payment // by transaction id
 	reporter     string
 	caseLifetime int64 // see [blame.CaseLifetime]
 
@@ -170,9 +185,9 @@ type blamer struct {
 	histories   map[string]*payerHistory
 }
 
-// payerHistory holds a payer's decisions within [blame.Window] of a fraud.
+// payerHistory holds a payer's payments within [blame.Window] of a fraud.
 type payerHistory struct {
-	unusual      []*apiv1.Decision // payments with unusual amounts that were not confirmed as good
+	unusual      []*stored.Payment // payments with unusual amounts that were not confirmed as good
 	isIncomplete bool
 }
 
@@ -192,42 +207,36 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 }
 
 // isCardPresent reports whether a payment was made at a terminal or in a shop.
-func isCardPresent(payment *apiv1.Decision) bool {
-	return payment.Payment.GetChannel() == "pos" || slices.ContainsFunc(payment.Subjects, func(s *apiv1.Subject) bool {
-		return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
+func isCardPresent(p *stored.Payment) bool {
+	return slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), func(d *apiv1.Decision) bool {
+		return d.Payment.GetChannel() == "pos" || slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
+			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
+		})
 	})
 }
 
 // isPlace reports whether field identifies the terminal or shop of a payment. An online merchant is
 // not a place, because it may be the fraudster itself.
-func isPlace(field subjectField, payment *apiv1.Decision) bool {
+func isPlace(field subjectField, p *stored.Payment) bool {
 	switch field.kind {
 	case risk.KindTerminal, risk.KindStore:
 		return field.role != risk.RolePayer.String()
 	case risk.KindMerchant:
-		return field.role != risk.RolePayer.String() && isCardPresent(payment)
+		return field.role != risk.RolePayer.String() && isCardPresent(p)
 	}
 	return false
 }
 
-// findBlame decides how to report a place, given its tokens and existing listings. It returns nil
+// findBlame decides how to report a place, given its frauds and existing listings. It returns nil
 // if no fraud happened there.
-func (b *blamer) findBlame(
-	ctx context.Context, field subjectField, tokens []risk.TokenLookup, listings []*apiv1.Listing,
-) (*blame.Finding, error) {
+func (b *blamer) findBlame(ctx context.Context, payments []*stored.Payment, listings []*apiv1.Listing) (*blame.Finding, error) {
 	var frauds []blame.Fraud
-	for _, decisions := range b.frauds {
-		for i, d := range decisions {
-			if !hasSubject(d, field, tokens) ||
-				slices.ContainsFunc(decisions[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
-				continue // a different place, or a duplicate decision
-			}
-			fraud, err := b.describeFraud(ctx, d)
-			if err != nil {
-				return nil, err
-			}
-			frauds = append(frauds, *fraud)
+	for _, p := range payments {
+		fraud, err := b.describeFraud(ctx, p)
+		if err != nil {
+			return nil, err
 		}
+		frauds = append(frauds, *fraud)
 	}
 	if len(frauds) == 0 {
 		return nil, nil
@@ -240,13 +249,13 @@ func (b *blamer) findBlame(
 }
 
 // describeFraud collects the recorded facts about a fraud and its payer.
-func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.Fraud, error) {
-	fraud := &blame.Fraud{At: payers.PaidAt(d)}
+func (b *blamer) describeFraud(ctx context.Context, p *stored.Payment) (*blame.Fraud, error) {
+	fraud := &blame.Fraud{At: p.First().PaidAtMs()}
 	var err error
-	if fraud.HasUnusualAmount, err = b.isUnusual(ctx, d); err != nil || fraud.HasUnusualAmount {
+	if fraud.HasUnusualAmount, err = b.isUnusual(ctx, p); err != nil || fraud.HasUnusualAmount {
 		return fraud, err
 	}
-	payer := payers.Of(d)
+	payer := stored.Subject(p, p.Payer())
 	if payer == nil {
 		fraud.HasIncompleteHistory = true // the payer's history is unknown
 		return fraud, nil
@@ -256,16 +265,17 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 		return nil, err
 	}
 	fraud.HasIncompleteHistory = history.isIncomplete
-	addIfElsewhere := func(other *apiv1.Decision) {
-		if samePayer(payer, other) && !samePayee(d, other) {
-			fraud.OtherFrauds = append(fraud.OtherFrauds, payers.PaidAt(other))
+	identifiers := stored.PartiesOf([]*apiv1.Subject{payer})
+	addIfElsewhere := func(other *stored.Payment) {
+		if isPaidBy(other, identifiers) && !samePayee(p, other) {
+			fraud.OtherFrauds = append(fraud.OtherFrauds, other.First().PaidAtMs())
 		}
 	}
 	for _, other := range history.unusual {
 		addIfElsewhere(other)
 	}
-	for _, decisions := range b.frauds {
-		for _, other := range decisions {
+	for _, frauds := range b.frauds {
+		for _, other := range frauds {
 			addIfElsewhere(other)
 		}
 	}
@@ -286,33 +296,47 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 		FromMs:  from,
 		ToMs:    paidAtMs + blame.Window,
 	}
+	var checks []*apiv1.Decision
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		// Decisions from before KeptFromMs may have been deleted.
 		history.isIncomplete = history.isIncomplete || max(page.KeptFromMs, page.SearchedFromMs) > from || len(page.Unreachable) > 0
-		for _, d := range page.Decisions {
-			isUnusual, err := b.isUnusual(ctx, d)
-			if err != nil {
-				return err
-			}
-			if isUnusual && d.LastFinding().GetResult() != "confirmed_good" {
-				history.unusual = append(history.unusual, d)
-			}
-		}
+		checks = append(checks, page.Decisions...)
 		return nil
 	})
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range stored.GroupAll(checks) {
+		isUnusual, err := b.isUnusual(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		if isUnusual && p.Finding().Result != paymentoutcome.ConfirmedGood {
+			history.unusual = append(history.unusual, p)
+		}
+	}
 	b.histories[key] = history
-	return history, err
+	return history, nil
 }
 
-// isUnusual reports whether the amount of a payment was unusual for its payer.
-func (b *blamer) isUnusual(ctx context.Context, d *apiv1.Decision) (bool, error) {
+// isUnusual reports whether any check found the amount of a payment unusual for its payer.
+func (b *blamer) isUnusual(ctx context.Context, p *stored.Payment) (bool, error) {
+	for _, d := range stored.Decisions(p.Checks, p.Others) {
+		if isUnusual, err := b.isUnusualCheck(ctx, d); err != nil || isUnusual {
+			return isUnusual, err
+		}
+	}
+	return false, nil
+}
+
+func (b *blamer) isUnusualCheck(ctx context.Context, d *apiv1.Decision) (bool, error) {
 	for _, facts := range d.Facts {
 		if facts.About == risk.RolePayer.String() && blame.UnusualAmount(facts.HabitPayments, facts.Excess) {
 			return true, nil
 		}
 	}
 	for _, r := range d.Answer.GetReasons() {
-		if advice, err := risk.ParseAdvice(r.Advice); err != nil || advice <= risk.Observe || r.Rule == "" {
+		if advice, err := risk.ParseAdvice(r.Advice); err != nil || !payment.Stops(advice) || r.Rule == "" {
 			continue
 		}
 		amountRules, err := b.amountRulesOf(ctx, d.Answer.RulesVersion)
@@ -345,33 +369,19 @@ func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, e
 	return b.amountRules[version], nil
 }
 
-func samePayer(payer *apiv1.Subject, d *apiv1.Decision) bool {
-	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
-		return s.Role == payer.Role && s.Kind == payer.Kind && haveCommonToken(s, payer)
+// isPaidBy reports whether payer, which is one identifier under several keys, identifies the payer of p.
+func isPaidBy(p *stored.Payment, payer payment.Parties) bool {
+	kind := payer[0].Kind
+	return involvesAny(p, payer) && (payment.IdentifiesPayer(kind) || p.Payer().Kind == kind)
+}
+
+// samePayee also holds for two terminals of one merchant.
+func samePayee(a, b *stored.Payment) bool {
+	return slices.ContainsFunc(a.Parties, func(id payment.Identifier) bool {
+		return id.Role == risk.RolePayee && slices.Contains(b.Parties, id)
 	})
 }
 
-func samePayee(a, b *apiv1.Decision) bool {
-	return slices.ContainsFunc(a.Subjects, func(s *apiv1.Subject) bool {
-		return s.Role == risk.RolePayee.String() && slices.ContainsFunc(b.Subjects, func(other *apiv1.Subject) bool {
-			return other.Role == s.Role && other.Kind == s.Kind && haveCommonToken(s, other)
-		})
-	})
-}
-
-func haveCommonToken(a, b *apiv1.Subject) bool {
-	return slices.ContainsFunc(a.Tokens, func(t *apiv1.AskedToken) bool {
-		return slices.ContainsFunc(b.Tokens, func(other *apiv1.AskedToken) bool { return bytes.Equal(t.Token, other.Token) })
-	})
-}
-
-// hasSubject reports whether d has a subject that matches field and one of the tokens.
-func hasSubject(d *apiv1.Decision, field subjectField, tokens []risk.TokenLookup) bool {
-	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
-		return s.Kind == field.kind.String() &&
-			(field.role == "" || s.Role == field.role) &&
-			slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {
-				return slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return bytes.Equal(a.Token[:], t.Token) })
-			})
-	})
+func involvesAny(p *stored.Payment, identifiers payment.Parties) bool {
+	return slices.ContainsFunc(identifiers, func(id payment.Identifier) bool { return slices.Contains(p.Parties, id) })
 }

@@ -1,9 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/token"
 )
 
@@ -11,12 +14,12 @@ import (
 type fraudRow struct {
 	Row
 	number   string
-	subjects *apiv1.Decision // the row's identifiers, in a form that IsDifferentPayment accepts
+	parties  payment.Parties
+	reported payment.Parties // the identifiers in the columns of [FraudFinder.Subjects]
 }
 
-// hashSubjects returns a Decision that contains only the hashed identifiers of a row.
-func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
-	d := &apiv1.Decision{}
+func (f *FraudFinder) newFraudRow(columns []Column, row Row, number string) *fraudRow {
+	var all, reported []*apiv1.Subject
 	for i, column := range columns {
 		field, ok := subjectFields[column.Field]
 		if !ok || row.Cells[i] == "" {
@@ -26,16 +29,22 @@ func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 		if err != nil {
 			continue
 		}
-		hashedSubject := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
-		for _, lookup := range f.keys.ring.ExactTokens(subject) {
-			hashedSubject.Tokens = append(hashedSubject.Tokens, &apiv1.AskedToken{
-				Epoch: uint32(lookup.Epoch),
-				Token: lookup.Token[:],
-			})
+		hashed := f.hashField(field, subject)
+		all = append(all, hashed)
+		if slices.Contains(f.Subjects, column.Field) {
+			reported = append(reported, hashed)
 		}
-		d.Subjects = append(d.Subjects, hashedSubject)
 	}
-	return d
+	return &fraudRow{Row: row, number: number, parties: stored.PartiesOf(all), reported: stored.PartiesOf(reported)}
+}
+
+// hashField returns the tokens of an identifier under all open keys.
+func (f *FraudFinder) hashField(field subjectField, s token.Subject) *apiv1.Subject {
+	hashed := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
+	for _, lookup := range f.keys.ring.ExactTokens(s) {
+		hashed.Tokens = append(hashed.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
+	}
+	return hashed
 }
 
 // Reasons to skip a row even though its transaction number matches a fraud.
@@ -48,52 +57,74 @@ const (
 
 // fraudMatcher matches file rows to confirmed frauds for a single transaction number.
 type fraudMatcher struct {
-	all         []*apiv1.Decision // empty if it is unclear which payment is the fraud
-	unambiguous []*apiv1.Decision // frauds whose matching rows all belong to one payment
+	all         []*stored.Payment // empty if it is unclear which payment is the fraud
+	unambiguous []*stored.Payment // frauds whose matching rows do not conflict
 	hasRow      bool              // at least one row matches one of the frauds
 }
 
-func newFraudMatcher(frauds []*apiv1.Decision, rows []*fraudRow) *fraudMatcher {
-	if !apiv1.AreOnePayment(frauds) {
+func newFraudMatcher(frauds []*stored.Payment, rows []*fraudRow) *fraudMatcher {
+	if containsPair(frauds, func(a, b *stored.Payment) bool { return a.Parties.Differ(b.Parties) }) {
 		// If several payments shared a transaction number, older nodes marked all of them as fraud.
 		// Such records have no payment time. Drop them, because they may belong to a different
 		// payment.
-		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.LastFinding().GetPaidFromMs() != 0 })
+		frauds = slices.DeleteFunc(slices.Clone(frauds), findingLacksPaymentTime)
 	}
 	m := &fraudMatcher{all: frauds}
-	for _, d := range frauds {
-		var matchingRows []*apiv1.Decision
+	for _, p := range frauds {
+		var matching []*fraudRow
 		for _, row := range rows {
-			if !d.IsDifferentPayment(row.subjects) {
-				matchingRows = append(matchingRows, row.subjects)
+			isRepeat := func(other *fraudRow) bool { return slices.Equal(row.parties, other.parties) }
+			if row.matches(p) && !slices.ContainsFunc(matching, isRepeat) {
+				matching = append(matching, row)
 			}
 		}
-		m.hasRow = m.hasRow || len(matchingRows) > 0
-		if apiv1.AreOnePayment(matchingRows) {
-			m.unambiguous = append(m.unambiguous, d)
+		m.hasRow = m.hasRow || len(matching) > 0
+		if !containsPair(matching, (*fraudRow).conflictsWith) {
+			m.unambiguous = append(m.unambiguous, p)
 		}
 	}
 	return m
 }
 
-// matchRow returns the frauds that match a row, or the reason to skip it.
-func (m *fraudMatcher) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipReason string) {
-	matches := func(d *apiv1.Decision) bool { return !d.IsDifferentPayment(row.subjects) }
+// matchRow returns the fraud that matches a row, or the reason to skip it.
+func (m *fraudMatcher) matchRow(row *fraudRow) (fraud *stored.Payment, skipReason string) {
 	switch {
 	case len(m.all) == 0:
 		return nil, skippedSeveralPayments
-	case !slices.ContainsFunc(m.all, matches) && m.hasRow:
-		return nil, skippedOtherPayment
 	case !m.hasRow:
 		return nil, skippedNoMatch
+	case !slices.ContainsFunc(m.all, row.matches):
+		return nil, skippedOtherPayment
 	}
-	frauds = filterDecisions(m.unambiguous, matches)
+	frauds := slices.DeleteFunc(slices.Clone(m.unambiguous), func(p *stored.Payment) bool { return !row.matches(p) })
 	if len(frauds) == 0 {
 		return nil, skippedUnclear
 	}
-	return frauds, ""
+	return lastConfirmed(frauds), ""
 }
 
-func filterDecisions(decisions []*apiv1.Decision, matches func(*apiv1.Decision) bool) []*apiv1.Decision {
-	return slices.DeleteFunc(slices.Clone(decisions), func(d *apiv1.Decision) bool { return !matches(d) })
+func (r *fraudRow) matches(p *stored.Payment) bool { return !p.Parties.Differ(r.parties) }
+
+// conflictsWith reports whether two rows are different payments that would lead to different reports.
+func (r *fraudRow) conflictsWith(other *fraudRow) bool {
+	return r.parties.Differ(other.parties) && !slices.Equal(r.reported, other.reported)
+}
+
+func findingLacksPaymentTime(p *stored.Payment) bool {
+	return !slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), func(d *apiv1.Decision) bool {
+		return d.LastFinding().GetPaidFromMs() != 0
+	})
+}
+
+func lastConfirmed(frauds []*stored.Payment) *stored.Payment {
+	return slices.MaxFunc(frauds, func(a, b *stored.Payment) int { return cmp.Compare(a.Finding().AtMs, b.Finding().AtMs) })
+}
+
+func containsPair[T any](list []T, matches func(a, b T) bool) bool {
+	for i, a := range list {
+		if slices.ContainsFunc(list[:i], func(b T) bool { return matches(a, b) }) {
+			return true
+		}
+	}
+	return false
 }

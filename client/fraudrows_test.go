@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // decisionAbout returns a decision with the given subjects, written as ROLE.KIND=LETTER:
@@ -15,6 +16,31 @@ func decisionAbout(subjects ...string) *apiv1.Decision {
 		d.Subjects = append(d.Subjects, &apiv1.Subject{Role: field.role, Kind: field.kind.String(), Tokens: []*apiv1.AskedToken{{Epoch: 1, Token: []byte(s[len(s)-1:])}}})
 	}
 	return d
+}
+
+// rowOf returns a row with the subjects of d, of which the first is reported.
+func rowOf(d *apiv1.Decision) *fraudRow {
+	return &fraudRow{number: "42", parties: stored.PartiesOf(d.Subjects), reported: stored.PartiesOf(d.Subjects[:1])}
+}
+
+func TestMatchRowWithTwoCardsOnOneOrder(t *testing.T) {
+	const shop, phone, cardA, cardB = "payee.merchant=M", "payer.phone=P", "payer.card=A", "payer.card=B"
+	for name, c := range map[string]struct {
+		fraud, a, b        *apiv1.Decision
+		skippedA, skippedB string
+	}{
+		"card B paid":                     {decisionAbout(cardB, phone), decisionAbout(cardA, phone), decisionAbout(cardB, phone), skippedOtherPayment, ""},
+		"an unknown card is not reported": {decisionAbout(phone), decisionAbout(cardA, phone), decisionAbout(cardB, phone), skippedUnclear, skippedUnclear},
+		"the common merchant is reported": {decisionAbout(shop), decisionAbout(shop, cardA), decisionAbout(shop, cardB), "", ""},
+	} {
+		rows := []*fraudRow{rowOf(c.a), rowOf(c.b)}
+		matcher := newFraudMatcher(stored.GroupAll([]*apiv1.Decision{c.fraud}), rows)
+		_, skippedA := matcher.matchRow(rows[0])
+		_, skippedB := matcher.matchRow(rows[1])
+		if skippedA != c.skippedA || skippedB != c.skippedB {
+			t.Errorf("%s: got skip reasons %q for A and %q for B", name, skippedA, skippedB)
+		}
+	}
 }
 
 // The file has two payments, A and B, with the same transaction number.
@@ -34,8 +60,8 @@ func TestMatchRowWithSharedTransactionNumber(t *testing.T) {
 		"only the fraud of B has a payment time":                  {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=A")), decisionAbout("payee.merchant=B")}, skippedOtherPayment, ""},
 		"an earlier release recorded the fraud only for B":        {[]*apiv1.Decision{withoutTime(decisionAbout("payee.merchant=B"))}, skippedOtherPayment, ""},
 	} {
-		rows := []*fraudRow{{number: "42", subjects: a}, {number: "42", subjects: b}}
-		matcher := newFraudMatcher(c.frauds, rows)
+		rows := []*fraudRow{rowOf(a), rowOf(b)}
+		matcher := newFraudMatcher(stored.GroupAll(c.frauds), rows)
 		_, skippedA := matcher.matchRow(rows[0])
 		_, skippedB := matcher.matchRow(rows[1])
 		if skippedA != c.skippedA || skippedB != c.skippedB {

@@ -1,15 +1,20 @@
-// Package payers counts the payers of a terminal, store or merchant in an institution's stored answers,
-// and those among them who had a fraud.
+// Package payers finds the confirmed frauds in an institution's stored decisions. It counts the payers of a
+// terminal, store or merchant, and those among them who had a fraud.
 package payers
 
 import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/counted"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -31,40 +36,43 @@ var ErrUnreachable = errors.New("a node of the institution cannot be reached")
 
 var errCertain = errors.New("further payers change nothing")
 
-// Count counts the payers of [blame.Period]. The field is KIND or ROLE.KIND.
-func Count(ctx context.Context, node Node, field, value string) (blame.Payers, error) {
+// Count counts the payers of [blame.Period]. The field is KIND or ROLE.KIND. knownFrauds may list frauds at
+// the payee, because a search misses a finding that is stored with a check that does not name the payee.
+// After an error, the result covers the checks that were read.
+func Count(ctx context.Context, node Node, field, value string, knownFrauds ...*stored.Payment) (blame.Payers, error) {
 	payee, err := node.DecisionSubject(ctx, field, value)
 	if err != nil {
 		return blame.Payers{}, err
 	}
-	var frauds []*apiv1.Decision
-	err = search(ctx, node, &apiv1.ListDecisionsRequest{Subject: payee, Outcome: "confirmed_fraud"}, func(d *apiv1.Decision) error {
-		frauds = append(frauds, d)
-		return nil
-	})
+	c := &counter{search: Search{Node: node}, isAdded: map[string]bool{}}
+	frauds, err := c.search.FraudChecks(ctx, &apiv1.ListDecisionsRequest{Subject: payee})
 	if err != nil {
 		return blame.Payers{}, err
 	}
-	from, to := periodOf(frauds, wallclock.Now().UnixMilli())
-	seen := payerSet{keys: map[string]bool{}}
-	add := func(d *apiv1.Decision) {
-		if at := PaidAt(d); from < at && at <= to {
-			seen.add(d)
-		}
+	c.add(frauds)
+	for _, p := range knownFrauds {
+		c.add(stored.Decisions(p.Checks, p.Others))
 	}
-	for _, d := range frauds {
-		add(d)
-	}
-	count := blame.Payers{Defrauded: seen.count, All: seen.count}
+	from, to := c.period(wallclock.Now().UnixMilli())
+	nextCount := manyPayers
 	// The search has no end, because a file of past payments can be checked at any later time.
-	err = search(ctx, node, &apiv1.ListDecisionsRequest{Subject: payee, FromMs: from - day}, func(d *apiv1.Decision) error {
-		add(d)
-		count.All = seen.count
-		if count.All >= manyPayers && count.AreTooMany() {
+	err = c.search.visitPages(ctx, &apiv1.ListDecisionsRequest{Subject: payee, FromMs: from - day}, func(page []*apiv1.Decision) error {
+		if len(c.search.Unreachable) > 0 {
+			return ErrUnreachable
+		}
+		c.add(slices.DeleteFunc(page, func(d *apiv1.Decision) bool {
+			return stored.CheckOf(d, d).PaidAtMs() > to+payment.RepeatWindowMillis
+		}))
+		if len(c.checks) < nextCount {
+			return nil
+		}
+		nextCount = len(c.checks) * 3 / 2 // a count after each page would take quadratic time
+		if count := c.count(from, to); count.All >= manyPayers && count.AreTooMany() {
 			return errCertain
 		}
 		return nil
 	})
+	count := c.count(from, to)
 	if count.AreMore = errors.Is(err, errCertain); count.AreMore {
 		return count, nil
 	}
@@ -90,11 +98,40 @@ func CountForPerson(ctx context.Context, node Node, kind risk.Kind, value string
 	return count, count.All > 0
 }
 
-func periodOf(frauds []*apiv1.Decision, now int64) (from, to int64) {
+// counter collects the checks at one payee.
+type counter struct {
+	search  Search
+	checks  []*payment.Check[decisionID]
+	isAdded map[decisionID]bool
+}
+
+type decisionID = string
+
+func (c *counter) add(decisions []*apiv1.Decision) {
+	for _, d := range decisions {
+		if !c.isAdded[d.Id] {
+			c.isAdded[d.Id] = true
+			c.checks = append(c.checks, stored.CheckOf(d, d.Id))
+		}
+	}
+}
+
+// payments returns the payments that make a payer.
+func (c *counter) payments() []*payment.Payment[decisionID] {
+	// The ids give the order within a millisecond.
+	slices.SortFunc(c.checks, func(a, b *payment.Check[decisionID]) int { return cmp.Compare(a.Source, b.Source) })
+	return slices.DeleteFunc(payment.GroupAll(c.checks), func(p *payment.Payment[decisionID]) bool {
+		// Stopped payments are kept longer than allowed ones, and would make the share look larger.
+		return p.Last().AtMs < c.search.allowedFromMs || !makesPayer(p)
+	})
+}
+
+// period must be called while c holds only frauds.
+func (c *counter) period(now int64) (from, to int64) {
 	newestFraud := int64(0)
-	for _, d := range frauds {
-		newestFraud = max(newestFraud, PaidAt(d))
-		now = max(now, d.AtMs) // the node's clock may be ahead
+	for _, p := range c.payments() {
+		newestFraud = max(newestFraud, p.First().PaidAtMs())
+		now = max(now, p.Last().AtMs) // the node's clock may be ahead
 	}
 	from, to = blame.Period(cmp.Or(newestFraud, now), now)
 	if to == now {
@@ -103,50 +140,32 @@ func periodOf(frauds []*apiv1.Decision, now int64) (from, to int64) {
 	return from, to
 }
 
-// search visits the answers about payments that make a payer.
-func search(ctx context.Context, node Node, request *apiv1.ListDecisionsRequest, visit func(*apiv1.Decision) error) error {
-	_, err := node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		if len(page.Unreachable) > 0 {
-			return ErrUnreachable
+func (c *counter) count(from, to int64) blame.Payers {
+	var sales []Sale
+	for _, p := range c.payments() {
+		if at := p.First().PaidAtMs(); from < at && at <= to {
+			sales = append(sales, Sale{Parties: p.Parties, IsFraud: p.Finding().Result == outcome.ConfirmedFraud})
 		}
-		for _, d := range page.Decisions {
-			// Stopped payments are kept longer than allowed ones, and would make the share look larger.
-			if d.AtMs < page.AllowedFromMs || !makesPayer(d) {
-				continue
-			}
-			if err := visit(d); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	return err
+	}
+	return Tally(sales)
 }
 
-func makesPayer(d *apiv1.Decision) bool {
-	authorization := d.Authorization().GetResult()
-	isDenied := d.Answer.GetAdvice() == risk.Deny.String() && !d.Answer.GetUnenforced()
-	if authorization == "declined" || authorization == "" && isDenied {
+func makesPayer(p *payment.Payment[decisionID]) bool {
+	isPayment := p.IsCounted() || slices.ContainsFunc(p.Others, isCompletedPayment)
+	if !isPayment || !p.IsPaid() {
 		return false
 	}
-	if p := d.Payment; p.GetAmount() == 0 && p.GetCurrency() == "" { // the amount is unknown
-		return p.GetTransactionId() != ""
+	if first := p.First(); p.Amount == 0 && first.Currency == "" { // the amount is unknown
+		return first.TransactionID != ""
 	}
-	return !blame.IsTiny(d.Payment.GetAmount())
+	return !blame.IsTiny(p.Amount)
+}
+
+// isCompletedPayment reports whether only its phase keeps a check from being a payment. Some institutions
+// check all their payments in phase post.
+func isCompletedPayment(c *payment.Check[decisionID]) bool {
+	return c.Phase == risk.PhasePost && counted.IsPayment(risk.PhasePre, c.Purpose, true)
 }
 
 // PaidAt returns the time of a payment, or else that of its check.
 func PaidAt(d *apiv1.Decision) int64 { return cmp.Or(d.Payment.GetTimeMs(), d.AtMs) }
-
-// Of returns the payer's card, or else another identifier of the payer, or nil.
-func Of(d *apiv1.Decision) (payer *apiv1.Subject) {
-	for _, s := range d.Subjects {
-		if s.Role != risk.RolePayer.String() || len(s.Tokens) == 0 {
-			continue
-		}
-		if payer == nil || s.Kind == risk.KindCard.String() {
-			payer = s
-		}
-	}
-	return payer
-}

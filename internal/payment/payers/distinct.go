@@ -1,0 +1,86 @@
+package payers
+
+import (
+	"slices"
+
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/risk"
+)
+
+// Sale is a payment at the payee whose payers are counted.
+type Sale struct {
+	Parties payment.Parties
+	IsFraud bool
+}
+
+// Tally counts the distinct payers of sales, and those among them who had a fraud.
+func Tally(sales []Sale) (count blame.Payers) {
+	isSeen, isDefrauded := make([]bool, len(sales)), make([]bool, len(sales))
+	for i, payer := range Identify(sales) {
+		if !isSeen[payer] {
+			isSeen[payer] = true
+			count.All++
+		}
+		if sales[i].IsFraud && !isDefrauded[payer] {
+			isDefrauded[payer] = true
+			count.Defrauded++
+		}
+	}
+	return count
+}
+
+// Identify returns the payer of each sale, as a number below len(sales). It follows [payment.PayerSet],
+// but ignores placeholders.
+func Identify(sales []Sale) []int {
+	placeholders := findPlaceholders(sales)
+	isPlaceholder := func(id payment.Identifier) bool { return placeholders[id] }
+	var set payment.PayerSet
+	numbers := make([]int, len(sales))
+	for i, sale := range sales {
+		parties := sale.Parties
+		if slices.ContainsFunc(parties, isPlaceholder) {
+			parties = slices.DeleteFunc(slices.Clone(parties), isPlaceholder)
+		}
+		numbers[i] = set.Add(parties)
+	}
+	for i, number := range numbers {
+		numbers[i] = set.Resolve(number)
+	}
+	return numbers
+}
+
+// minSharers is the number of cards, or of other identifiers of one kind, from which an identifier that
+// they share is a placeholder. Ten good cards and a stolen one are the smallest group in which less than
+// a tenth had a fraud.
+const minSharers = 10
+
+// findPlaceholders recognizes placeholders by their use, because the token of a till's default phone
+// number looks like any other. It skips frauds, so that a thief with many stolen cards remains one payer.
+func findPlaceholders(sales []Sale) map[payment.Identifier]bool {
+	type sharing struct {
+		shared payment.Identifier
+		by     risk.Kind
+	}
+	isPayer := func(id payment.Identifier) bool { return id.Role == risk.RolePayer && payment.IdentifiesPayer(id.Kind) }
+	sharers := map[sharing][]uint64{}
+	placeholders := map[payment.Identifier]bool{}
+	for _, sale := range sales {
+		for _, id := range sale.Parties {
+			if sale.IsFraud || !isPayer(id) || placeholders[id] {
+				continue
+			}
+			for _, other := range sale.Parties {
+				key := sharing{id, other.Kind}
+				if !isPayer(other) || other.Kind == id.Kind || other.Epoch != id.Epoch || slices.Contains(sharers[key], other.Hash) {
+					continue
+				}
+				sharers[key] = append(sharers[key], other.Hash)
+				if len(sharers[key]) == minSharers {
+					placeholders[id] = true
+				}
+			}
+		}
+	}
+	return placeholders
+}

@@ -1,0 +1,131 @@
+package payers
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
+)
+
+// Search finds checks and payments in an institution's stored decisions.
+type Search struct {
+	Node Node
+	// Unreachable lists the nodes whose decisions were missing from any result so far.
+	Unreachable []string
+
+	allowedFromMs int64 // older allowed checks may have been deleted
+}
+
+func (s *Search) visitPages(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func([]*apiv1.Decision) error) error {
+	_, err := s.Node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
+		for _, name := range page.Unreachable {
+			if !slices.Contains(s.Unreachable, name) {
+				s.Unreachable = append(s.Unreachable, name)
+			}
+		}
+		s.allowedFromMs = max(s.allowedFromMs, page.AllowedFromMs)
+		return visit(page.Decisions)
+	})
+	return err
+}
+
+// FraudChecks returns the checks that match filter and were confirmed as fraud. It also searches the
+// chargebacks, because nodes up to v0.5.0 find a fraud only there once it has been charged back.
+func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsRequest) ([]*apiv1.Decision, error) {
+	byID := map[string]*apiv1.Decision{}
+	for _, result := range []outcome.Result{outcome.ConfirmedFraud, outcome.ChargedBack} {
+		request := proto.CloneOf(filter)
+		request.Outcome = result.String()
+		err := s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
+			for _, d := range page {
+				if d.HasOutcome(outcome.ConfirmedFraud.String()) {
+					byID[d.Id] = d
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.Collect(maps.Values(byID)), nil
+}
+
+// maxChecksPerID limits the search for a transaction id that many terminals use.
+const maxChecksPerID = 1000
+
+// PaymentsOf returns the payments of checks, oldest first. A search by advice or outcome finds only some
+// checks of a payment, so PaymentsOf fetches the others, with one search for each transaction id.
+func (s *Search) PaymentsOf(ctx context.Context, checks []*apiv1.Decision) ([]*stored.Payment, error) {
+	isGiven := map[string]bool{}
+	times := map[string][]int64{} // by transaction id
+	for _, d := range checks {
+		isGiven[d.Id] = true
+		if id := stored.TransactionID(d); id != "" {
+			times[id] = append(times[id], d.AtMs)
+		}
+	}
+	all := slices.Clone(checks)
+	for id, checkedAt := range times {
+		request := &apiv1.ListDecisionsRequest{
+			TransactionId: id,
+			FromMs:        slices.Min(checkedAt) - payment.RepeatWindowMillis,
+			ToMs:          slices.Max(checkedAt) + payment.RepeatWindowMillis + 1,
+			Limit:         maxChecksPerID,
+		}
+		err := s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
+			for _, d := range page {
+				if !isGiven[d.Id] {
+					all = append(all, d)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(stored.GroupAll(all), func(p *stored.Payment) bool {
+		return !slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), func(d *apiv1.Decision) bool { return isGiven[d.Id] })
+	}), nil
+}
+
+// ConfirmedFrauds returns the payments that were confirmed as fraud. Nodes up to v0.5.0 stored a finding
+// with all of a customer's attempts on an order. Only the attempt that [payment.Assign] selects is a fraud.
+func ConfirmedFrauds(payments []*stored.Payment) (frauds []*stored.Payment) {
+	marked := slices.DeleteFunc(slices.Clone(payments), func(p *stored.Payment) bool {
+		return p.Finding().Result != outcome.ConfirmedFraud
+	})
+	orders := map[string][]*stored.Payment{}
+	for _, p := range marked {
+		if id := p.First().TransactionID; id != "" {
+			orders[id] = append(orders[id], p)
+		}
+	}
+	for _, p := range marked {
+		attempts := slices.DeleteFunc(slices.Clone(orders[p.First().TransactionID]), func(other *stored.Payment) bool {
+			return !shareFinding(p, other)
+		})
+		if len(attempts) < 2 || payment.Assign(attempts, payment.Outcome{Result: outcome.ConfirmedFraud}).Payment == p {
+			frauds = append(frauds, p)
+		}
+	}
+	return frauds
+}
+
+// shareFinding reports whether two payments on an order are one customer's attempts, with copies of one finding.
+func shareFinding(a, b *stored.Payment) bool {
+	if !a.Finding().IsCopyOf(b.Finding()) || a.Parties.PayeesDiffer(b.Parties) {
+		return false
+	}
+	var customers payment.PayerSet
+	customers.Add(a.Parties)
+	customers.Add(b.Parties)
+	return customers.Len() == 1 || !a.Parties.Differ(b.Parties)
+}
