@@ -1,11 +1,13 @@
 package simulation
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 )
@@ -41,34 +43,40 @@ func (n *network) queryOf(m *member, p *history.Payment) *check.Query {
 
 // recordOutcome updates the payer's counters at m's node, once m knows whether the payment was a
 // fraud. A fraud that has passed leaves the payer's habit, and a good payment that was stopped enters it.
-func (n *network) recordOutcome(m *member, payment checkedPayment) {
+func (n *network) recordOutcome(m *member, p checkedPayment) {
 	outcome := blame.OutcomeGood
-	if payment.IsFraud() {
+	if p.IsFraud() {
 		outcome = blame.OutcomeFraud
 	}
-	looksStolen := blame.SuggestsStolenCard(payment.stop, outcome)
-	changesSign := looksStolen != blame.SuggestsStolenCard(payment.stop, blame.OutcomeUnknown)
-	passed := check.PassedPayment{At: payment.At, Amount: payment.Amount, Currency: n.history.Currency(payment.Payment)}
+	looksStolen := blame.SuggestsStolenCard(p.stop, outcome)
+	changesSign := looksStolen != blame.SuggestsStolenCard(p.stop, blame.OutcomeUnknown)
+	passed := check.PassedPayment{At: p.At, Amount: p.Amount, Currency: n.history.Currency(p.Payment)}
 	counters := m.checker.VelocityCounters()
-	n.history.Subjects(payment.Payment, func(role risk.Role, id history.ID) {
+	n.history.Subjects(p.Payment, func(role risk.Role, id history.ID) {
 		lookup := n.token(id)
 		subject := &check.Subject{Kind: lookup.Kind, Role: role, Asked: []risk.TokenLookup{lookup}}
 		if changesSign {
-			counters.SetStolenCardSign(subject, payment.At, looksStolen)
+			counters.SetStolenCardSign(subject, p.At, looksStolen)
 		}
 		switch {
-		case payment.IsFraud() && payment.hasPassed:
+		case p.IsFraud() && p.hasPassed:
 			counters.SetFraud(subject, passed, true)
-		case !payment.IsFraud() && !payment.hasPassed:
+		case !p.IsFraud() && !p.hasPassed:
 			counters.SetFraud(subject, passed, false)
 		}
 	})
 }
 
+// isRefused reports whether the verdict rules out a payment of this amount.
+func isRefused(v *risk.Verdict, amount int64) bool {
+	isAboveLimit := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Limit.IsExceededBy(amount) })
+	return payment.Refuses(v.Advice, isAboveLimit)
+}
+
 // stopReasons returns why the verdict stopped the payment.
 func stopReasons(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
 	for i := range v.Reasons {
-		if r := &v.Reasons[i]; r.Advice > risk.Observe {
+		if r := &v.Reasons[i]; payment.Stops(r.Advice) {
 			stop.ByListing = stop.ByListing || r.Rule == ""
 			stop.ForAmount = stop.ForAmount || checker.IsAmountRule(r.Rule)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
@@ -141,7 +142,7 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 		return err
 	}
 	isCounted := p.At >= s.options.Since
-	s.tally.add(p, isCounted && v.Advice > risk.Observe, earliestReportTime(v))
+	s.tally.add(p, isCounted && payment.Stops(v.Advice), earliestReportTime(v))
 	if s.onVerdict != nil {
 		if err := s.onVerdict(n, p, v); err != nil {
 			return err
@@ -160,7 +161,7 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.Verdict) error {
 	checked := checkedPayment{
 		Payment: p, knownAt: p.KnownAt(s.options.Delay),
-		hasPassed: v.Advice <= risk.Observe, stop: stopReasons(m.checker, v), unusual: s.reporter.isUnusual(m, v),
+		hasPassed: !payment.Stops(v.Advice), stop: stopReasons(m.checker, v), unusual: s.reporter.isUnusual(m, v),
 	}
 	checked.makesPayer = s.reporter.addPayer(m, p, v)
 	isKnown := s.history.IsSimulated && !checked.hasPassed && identifiesPayer(p)

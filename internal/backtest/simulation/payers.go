@@ -1,19 +1,20 @@
 package simulation
 
 import (
-	"slices"
 	"sort"
 
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 
 // customers has the payments that make payers of one payee, as one institution knows them.
 type customers struct {
-	payments    []*history.Payment // in the order of time
-	frauds      []*history.Payment // the known ones
+	payments    []*history.Payment        // in the order of time
+	frauds      map[*history.Payment]bool // the known ones
 	newestFraud int64
 
 	lastCount  blame.Payers
@@ -32,13 +33,13 @@ func (d *fraudReporter) countsPayers(payee history.ID) bool {
 
 // addPayer keeps a checked payment if it makes a payer of its payee, and reports whether it does.
 func (d *fraudReporter) addPayer(m *member, p *history.Payment, v *risk.Verdict) bool {
-	isRefused := p.Label == scorecard.Neither || v.Advice == risk.Deny
-	if !d.countsPayers(p.Payee) || isRefused || blame.IsTiny(p.Amount) && d.history.HasField(fieldAmount) {
+	isPaid := p.Label != scorecard.Neither && !isRefused(v, p.Amount)
+	if !d.countsPayers(p.Payee) || !isPaid || blame.IsTiny(p.Amount) && d.history.HasField(fieldAmount) {
 		return false
 	}
 	payee := reportedPlace{m.reporter, p.Payee}
 	if d.customers[payee] == nil {
-		d.customers[payee] = &customers{}
+		d.customers[payee] = &customers{frauds: map[*history.Payment]bool{}}
 	}
 	d.customers[payee].payments = append(d.customers[payee].payments, p)
 	return true
@@ -47,7 +48,7 @@ func (d *fraudReporter) addPayer(m *member, p *history.Payment, v *risk.Verdict)
 func (d *fraudReporter) addVictim(m *member, fraud checkedPayment) {
 	if fraud.makesPayer {
 		c := d.customers[reportedPlace{m.reporter, fraud.Payee}]
-		c.frauds = append(c.frauds, fraud.Payment)
+		c.frauds[fraud.Payment] = true
 		c.newestFraud = max(c.newestFraud, fraud.At)
 	}
 }
@@ -65,23 +66,26 @@ func (d *fraudReporter) countPayers(payee reportedPlace, now int64) blame.Payers
 		return sort.Search(len(c.payments), func(i int) bool { return c.payments[i].At > at })
 	}
 	inPeriod := c.payments[after(from):after(to)]
-	c.frauds = slices.DeleteFunc(c.frauds, func(p *history.Payment) bool { return p.At <= from }) // no later period has them
-	c.lastCount = blame.Payers{Defrauded: countDistinctPayers(c.frauds), All: countDistinctPayers(inPeriod)}
+	sales := make([]payers.Sale, len(inPeriod))
+	identifiers := make(payment.Parties, 0, len(inPeriod))
+	for i, p := range inPeriod {
+		start := len(identifiers)
+		identifiers = d.appendPayer(identifiers, p)
+		sales[i] = payers.Sale{Parties: identifiers[start:], IsFraud: p.IsFraud() && c.frauds[p]}
+	}
+	c.lastCount = payers.Tally(sales)
 	if len(inPeriod) > largePayments {
 		c.validUntil = (now/day + 1) * day
 	}
 	return c.lastCount
 }
 
-// countDistinctPayers counts each payment without a payer as that of a further one.
-func countDistinctPayers(payments []*history.Payment) int {
-	named := make([]history.ID, 0, len(payments))
-	for _, p := range payments {
-		if p.Payer != history.None {
-			named = append(named, p.Payer)
+// appendPayer appends all identifiers of a payment's payer.
+func (d *fraudReporter) appendPayer(parties payment.Parties, p *history.Payment) payment.Parties {
+	d.history.Subjects(p, func(role risk.Role, id history.ID) {
+		if kind := d.history.Identifiers[id].Lookup.Kind; payment.RoleOf(role, kind) == risk.RolePayer {
+			parties = append(parties, payment.Identifier{Hash: uint64(id), Role: risk.RolePayer, Kind: kind})
 		}
-	}
-	unnamed := len(payments) - len(named)
-	slices.Sort(named)
-	return unnamed + len(slices.Compact(named))
+	})
+	return parties
 }

@@ -1,6 +1,9 @@
 package simulation
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/risknet/risknet/internal/backtest/history"
@@ -48,5 +51,29 @@ func TestStolenCardsDoNotGetALargeMerchantListed(t *testing.T) {
 	o.Code = 12
 	if tally := stoppedPayments(t, g, o); tally.Stopped*10 < payments {
 		t.Errorf("with a code, only %d of %d payments were good and stopped; the merchant was held back", tally.Stopped, payments)
+	}
+}
+
+// A terminal with one fraud is listed unless twenty other payments add payers.
+func TestWhichPaymentsAddPayers(t *testing.T) {
+	for name, c := range map[string]struct {
+		column, cells string // of the twenty payments
+		isListed      bool
+	}{
+		"a shared device":     {"payer.device", "c%d,c1d2e3f4a5b60718,80", false},
+		"a shared account":    {"payer.account", "c%d,guest7,80", false},
+		"a shared address":    {"payer.ip", ",8.8.4.4,8%d", false},
+		"amounts above limit": {"payer.phone", "c%d,,2000", true},
+	} {
+		lines := []string{"transaction_id,time,payee.terminal,payer.card," + c.column + ",amount_decimal,fraud"}
+		for i := range 20 {
+			lines = append(lines, fmt.Sprintf("t%d,2026-03-01 10:%02d,0102/T1,%s,0", i, i, fmt.Sprintf(c.cells, i)))
+		}
+		lines = append(lines, "fraud,2026-03-01 11:00,0102/T1,stolen,,80,1", "later,2026-03-10 11:00,0102/T1,good,,80,0")
+		o := oneInstitution()
+		o.OwnRules = []byte(strings.NewReplacer("huge", "limit", "advice: step_up", "advice: limit, limit: 100000").Replace(string(o.Rules)))
+		if _, stopped := mustRun(t, readHistory(t, lines...), o); slices.Contains(stopped, "later") != c.isListed {
+			t.Errorf("%s: stopped %q", name, stopped)
+		}
 	}
 }

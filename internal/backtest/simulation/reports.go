@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 )
@@ -81,7 +82,7 @@ func newFraudReporter(p *plan) *fraudReporter {
 func (d *fraudReporter) isUnusual(m *member, v *risk.Verdict) bool {
 	habit := &m.query.Facts().ByRole[risk.RolePayer].Moves
 	return blame.UnusualAmount(habit.Payments, habit.Excess) ||
-		slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Advice > risk.Observe && slices.Contains(d.amountRules, r.Rule) })
+		slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return payment.Stops(r.Advice) && slices.Contains(d.amountRules, r.Rule) })
 }
 
 // recordSuspicion notes that something is wrong with a customer's card. This may clear other places where the card was misused.

@@ -7,7 +7,9 @@ import (
 	"strconv"
 
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
@@ -15,7 +17,8 @@ import (
 // stoppedAtTerminal is a payment that was stopped because its terminal was reported as a place where
 // stolen cards are used.
 type stoppedAtTerminal struct {
-	blame.StoppedPayment // Outcome is not set
+	blame.StoppedPayment // Payer and Outcome are not set
+	payer                payment.Parties
 	isFraud              bool
 	outcomeKnownAt       int64 // when the institution learns the outcome
 }
@@ -33,15 +36,19 @@ func (n *network) setRestThreshold(institutions uint16) error {
 func (d *fraudReporter) recordStopped(m *member, p *history.Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
 	// PlaceCode is the risk code for a place where stolen cards are used.
 	isStoppedForTerminal := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
-		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
+		return r.Rule == "" && r.Code == blame.PlaceCode && payment.Stops(r.Advice)
 	})
 	if !isStoppedForTerminal || !p.IsAtPlace || p.Label == scorecard.Neither {
 		return
 	}
 	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves // counters of the payer's recent payments
 	place := reportedPlace{m.reporter, p.Payee}
-	d.stopped[place] = append(d.stopped[place], stoppedAtTerminal{isFraud: p.IsFraud(), outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
-		At: p.At, Payer: strconv.Itoa(int(p.Payer)), HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
+	d.stopped[place] = append(d.stopped[place], stoppedAtTerminal{
+		StoppedPayment: blame.StoppedPayment{At: p.At, HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)},
+		payer:          d.appendPayer(nil, p),
+		isFraud:        p.IsFraud(),
+		outcomeKnownAt: outcomeKnownAt,
+	})
 }
 
 // reportCleanPlaces reports the blacklisted terminals that show no more fraud. It simulates
@@ -127,6 +134,7 @@ func (n *network) stolenCardListings(terminal uint32) ([]*risk.ListingDetail, er
 // only if the institution has already learned it.
 func (d *fraudReporter) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
 	var payments []blame.StoppedPayment
+	var sales []payers.Sale
 	for _, s := range d.stopped[place] {
 		p := s.StoppedPayment
 		switch {
@@ -137,6 +145,10 @@ func (d *fraudReporter) paymentsAt(place reportedPlace, now int64) []blame.Stopp
 			p.Outcome = blame.OutcomeGood
 		}
 		payments = append(payments, p)
+		sales = append(sales, payers.Sale{Parties: s.payer, IsFraud: p.Outcome == blame.OutcomeFraud})
+	}
+	for i, payer := range payers.Identify(sales) {
+		payments[i].Payer = strconv.Itoa(payer)
 	}
 	return payments
 }

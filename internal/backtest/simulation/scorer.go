@@ -7,6 +7,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/backtest/history"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -47,7 +48,7 @@ func newScorer(p *plan) *scorer {
 }
 
 func modeOf(advice risk.Advice) scorecard.Mode {
-	if advice > risk.Observe {
+	if payment.Stops(advice) {
 		return scorecard.Stops
 	}
 	return scorecard.Observes
@@ -57,7 +58,7 @@ func (s *scorer) add(p *history.Payment, q *check.Query, v *risk.Verdict) error 
 	s.answer = Answer{Payment: p, Advice: v.Advice, Causes: appendCauses(s.answer.Causes[:0], v), Facts: q.Facts(), OwnFacts: q.OwnFacts}
 	s.card.Add(&scorecard.Payment{
 		Amount: p.Amount, Currency: s.history.Currency(p), Label: p.Label, Old: p.Old,
-		IsStopped: v.Advice > risk.Observe, Causes: s.answer.Causes,
+		IsStopped: payment.Stops(v.Advice), Causes: s.answer.Causes,
 	})
 	if facts := q.ReadOwnFacts(); facts != nil {
 		for set := facts.Missing | facts.Unreadable; set != 0; set &= set - 1 {

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -16,9 +15,7 @@ func (n *network) recordDecline(m *member, v *risk.Verdict, needed *rules.Needed
 	if needed.Today {
 		m.checker.Correct(&m.query, v.Advice, check.Declined)
 	}
-	isExceeded := func(r risk.Reason) bool { return r.Limit.IsExceededBy(m.query.Payment.Amount) }
-	isRefused := v.Advice == risk.Deny || v.Advice == risk.Limit && slices.ContainsFunc(v.Reasons, isExceeded)
-	if needed.ReadsSetbacks() && !isRefused {
+	if needed.ReadsSetbacks() && !isRefused(v, m.query.Payment.Amount) {
 		m.checker.CountReport(&m.query, check.Report{Setback: rules.Decline, ID: n.nextReportID()})
 	}
 }
