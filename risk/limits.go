@@ -177,6 +177,6 @@ const (
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol version that this program supports. Protocol 9 was
-// released with v0.4.0 and must not change. A new command or record belongs to protocol 10.
+// ProtocolVersion is the newest protocol version that this program supports. Protocol 10 was
+// released with v0.5.0 and must not change. A new command or record belongs to protocol 11.
 const ProtocolVersion uint32 = 10
