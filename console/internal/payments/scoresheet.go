@@ -20,6 +20,9 @@ func scoreSheet(pc *web.Page, card *scorecard.Card) *web.Table[scoreLine] {
 		scoreLine{name: pc.Translate("{score}All payments"), Split: card.All},
 		scoreLine{name: pc.Translate("Stopped by risknet"), Split: card.Stopped},
 	)
+	if card.Passed.Payments() > 0 {
+		lines = append(lines, scoreLine{name: pc.Translate("Stopped, but passed after verification"), Split: card.Passed})
+	}
 	lines = append(lines, oldSystemLines(pc.Locale, card.Old)...)
 
 	sheet := web.NewTable(pc, "comparison", lines)

@@ -18,7 +18,11 @@ type scoreTable struct {
 }
 
 func scoreTables(l web.Locale, card *scorecard.Card) []scoreTable {
-	tables := []scoreTable{stoppedTable(l, card), ruleTable(l, card)}
+	tables := []scoreTable{stoppedTable(l, card)}
+	if card.Passed.Payments() > 0 {
+		tables = append(tables, passedTable(l, card))
+	}
+	tables = append(tables, ruleTable(l, card))
 	if card.Old != nil {
 		tables = append(tables, oldSystemTable(l, card))
 	}
@@ -30,14 +34,28 @@ func stoppedTable(l web.Locale, card *scorecard.Card) scoreTable {
 		l.Translate("{score}Turned out as"), l.Translate("{score}Stopped"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
 		l.Translate("{score}Stopped amount"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
 	}}
+	stopped := card.NetStopped()
 	table.Rows = slices.Concat(
-		stoppedRows(l, l.Translate("{score}Frauds"), card.Stopped.Frauds, card.All.Frauds),
-		stoppedRows(l, l.Translate("{score}Good payments"), card.Stopped.Good, card.All.Good),
+		stoppedRows(l, l.Translate("{score}Frauds"), stopped.Frauds, card.All.Frauds),
+		stoppedRows(l, l.Translate("{score}Good payments"), stopped.Good, card.All.Good),
 	)
 	if card.All.Neither.Payments > 0 {
-		table.Rows = append(table.Rows, stoppedRows(l, l.Translate("{score}Neither"), card.Stopped.Neither, card.All.Neither)...)
+		table.Rows = append(table.Rows, stoppedRows(l, l.Translate("{score}Neither"), stopped.Neither, card.All.Neither)...)
 		table.Note = l.Translate("A declined payment without a finding is neither a fraud nor a good payment.")
 	}
+	return table
+}
+
+func passedTable(l web.Locale, card *scorecard.Card) scoreTable {
+	table := scoreTable{Title: l.Translate("Stopped, but passed after verification"), TextColumns: 1, Head: []string{
+		l.Translate("{score}Turned out as"), l.Translate("{score}Payments"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
+		l.Translate("Amount"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
+	}}
+	table.Rows = slices.Concat(
+		stoppedRows(l, l.Translate("{score}Frauds"), card.Passed.Frauds, card.All.Frauds),
+		stoppedRows(l, l.Translate("{score}Good payments"), card.Passed.Good, card.All.Good),
+	)
+	table.Note = l.Translate("These payments count as stopped, but the stopped amounts above exclude them.")
 	return table
 }
 

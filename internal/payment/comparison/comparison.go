@@ -65,7 +65,7 @@ type Gaps struct {
 }
 
 // Run reads all answers of the period from all nodes of the institution. It keeps a small record of each
-// payment in memory, because any later page may have another answer about it.
+// check in memory, because any later page may contain another check of the same payment.
 func (r Request) Run(ctx context.Context, node Node) (*Result, error) {
 	counter := newCounter(r.Now)
 	gaps := Gaps{Unreachable: []string{}}

@@ -65,7 +65,7 @@ func answer(text string) *apiv1.Decision {
 			d.Answer.Shadow = append(d.Answer.Shadow, value)
 		case "listing":
 			d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "7.0", Advice: value})
-		case "payee.merchant", "payer.card":
+		case "payee.merchant", "payer.card", "payer.phone":
 			role, kind, _ := strings.Cut(key, ".")
 			d.Subjects = append(d.Subjects, &apiv1.Subject{Role: role, Kind: kind, Tokens: []*apiv1.AskedToken{{Token: []byte(value)}}})
 		case "approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good":
@@ -111,6 +111,10 @@ func TestEachPaymentCountsOnce(t *testing.T) {
 		"one id at two merchants":    {[]string{"T deny payee.merchant=a", "T allow payee.merchant=b", "T allow payee.merchant=a"}, 2, 1},
 		"the card is named later":    {[]string{"T allow payee.merchant=a payer.card=x", "T deny payee.merchant=a"}, 1, 1},
 		"a check without any party":  {[]string{"T allow", "T deny payee.merchant=a", "T allow payee.merchant=b"}, 2, 1},
+		"two cards with one phone":   {[]string{"T allow payer.phone=p payer.card=y", "T deny payer.phone=p payer.card=x"}, 2, 1},
+		"a coupon lowers the amount": {[]string{"T allow phase=in", "T allow larger"}, 1, 0},
+		"an id of last month":        {[]string{"T allow", "T allow old"}, 2, 0},
+		"a retry without an id":      {[]string{"- allow payee.merchant=a payer.card=x", "- deny payee.merchant=a payer.card=x"}, 1, 1},
 		"the amount is named before": {[]string{"T allow phase=in no-amount", "T allow"}, 1, 0},
 	} {
 		r := compare(t, nodeWith(c.answers...))
@@ -120,8 +124,8 @@ func TestEachPaymentCountsOnce(t *testing.T) {
 	}
 }
 
-func TestAnotherAmountOnAnotherDayIsAnotherPayment(t *testing.T) {
-	for earlier, want := range map[string]int{"T allow old": 2, "T allow": 1} {
+func TestAnotherAmountIsAnotherPayment(t *testing.T) {
+	for earlier, want := range map[string]int{"T allow old": 2, "T allow": 2} {
 		if r := compare(t, nodeWith("T deny larger", earlier)); r.All.Payments() != want {
 			t.Errorf("after %q: got %d payments, want %d", earlier, r.All.Payments(), want)
 		}

@@ -2,93 +2,108 @@ package comparison
 
 import (
 	"cmp"
+	"hash/maphash"
 	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/scorecard"
-	"github.com/risknet/risknet/token"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
-// counter groups answers into payments. Answers are about one payment if they have the same transaction
-// id, unless their payers or payees differ, or both their amounts and their days.
+type check = payment.Check[causes]
+
+const shardCount = 4096
+
+// counter collects checks and scores their payments. All checks of a payment are in the same shard.
+// Shards are grouped one at a time, so only a small share of the payments is in memory at once.
 type counter struct {
 	result      Result
 	youngFromMs int64
-	byID        map[string][]payment
+	seed        maphash.Seed
+	shards      [shardCount][]*check // newest first
 }
 
 func newCounter(now time.Time) *counter {
 	return &counter{
 		result:      Result{Card: scorecard.Card{Rows: []*scorecard.Row{}}},
 		youngFromMs: now.AddDate(0, 0, -ChargebackDays).UnixMilli(),
-		byID:        map[string][]payment{},
+		seed:        maphash.MakeSeed(),
 	}
 }
 
 // addAnswer expects the newest answers first.
 func (c *counter) addAnswer(d *apiv1.Decision) {
-	if isAboutPendingPayment(d) {
+	next := stored.CheckOf(d, causesOf(d.Answer))
+	if next.IsPayment() {
 		c.result.Answers++
 		c.result.FirstMs = min(cmp.Or(c.result.FirstMs, d.AtMs), d.AtMs)
 		c.result.LastMs = max(c.result.LastMs, d.AtMs)
 	} else {
 		c.result.OtherChecks++
+		if next.TransactionID == "" {
+			return
+		}
 	}
-	id := d.Payment.GetTransactionId()
-	if id != "" && !token.IsMissingNumber(id) {
-		c.findPayment(id, d).add(d)
-		return
-	}
-	var alone payment
-	alone.add(d)
-	if alone.isChecked {
-		c.result.WithoutID++
-		c.count(&alone)
-	}
+	shard := &c.shards[c.hash(next)%shardCount]
+	shareMemory(next, *shard)
+	*shard = append(*shard, next)
 }
 
-// findPayment returns the payment that an answer with this id is about, and adds it if it is new.
-func (c *counter) findPayment(id string, d *apiv1.Decision) *payment {
-	withID, named := c.byID[id], partiesOf(d)
-	index := slices.IndexFunc(withID, func(p payment) bool { return !p.parties.contradict(named) && !p.isOtherThan(d) })
-	if index < 0 {
-		c.byID[id] = append(withID, payment{parties: named})
-		return &c.byID[id][len(withID)]
+// hash is equal for all checks of a payment.
+func (c *counter) hash(next *check) uint64 {
+	if next.TransactionID != "" {
+		return maphash.String(c.seed, next.TransactionID)
 	}
-	found := &withID[index]
-	found.parties = found.parties.union(named)
-	return found
+	return maphash.Comparable(c.seed, next.Amount) + next.Parties.Payee().Hash
+}
+
+// shareMemory reuses the id and parties of a recent check, which are usually equal for one payment.
+func shareMemory(next *check, shard []*check) {
+	const recent = 4
+	for _, other := range shard[max(0, len(shard)-recent):] {
+		if other.TransactionID == next.TransactionID && slices.Equal(other.Parties, next.Parties) {
+			next.TransactionID, next.Parties = other.TransactionID, other.Parties
+			return
+		}
+	}
 }
 
 func (c *counter) finish() *Result {
-	for _, withID := range c.byID {
-		for i := range withID {
-			if withID[i].isChecked {
-				c.count(&withID[i])
-			}
+	for i := range c.shards {
+		slices.Reverse(c.shards[i])
+		for _, p := range payment.Group(c.shards[i]) {
+			c.count(p)
 		}
+		c.shards[i] = nil
 	}
-	result := c.result // a copy, so that the result does not keep byID in memory
+	result := c.result // a copy, so that the result does not keep the counter in memory
 	return &result
 }
 
-func (c *counter) count(p *payment) {
-	scored := p.score()
+func (c *counter) count(p *payment.Payment[causes]) {
+	scored := score(p)
 	c.result.Add(&scored)
+	if p.First().TransactionID == "" {
+		c.result.WithoutID++
+	}
 	if scored.Old == scorecard.NotKnown {
 		c.result.WithoutOldDecision++
 	}
-	if p.finding != noFinding {
+	if p.Finding().Result != outcome.None {
 		return
 	}
 	if scored.Old == scorecard.NotKnown {
 		c.result.WithoutOutcome++
 	}
-	if scored.Label == scorecard.Good && p.checkedMs >= c.youngFromMs {
+	if scored.Label == scorecard.Good && p.Last().AtMs >= c.youngFromMs {
 		c.result.Young++
 	}
-	if p.isEnforced {
+	if slices.ContainsFunc(p.Checks, isEnforcedStop) {
 		c.result.Enforced++
 	}
 }
+
+func isEnforcedStop(c *check) bool { return payment.Stops(c.Advice) && !c.IsUnenforced }

@@ -49,7 +49,7 @@ func (r *Result) Notes() (texts []i18n.Text) {
 		i18n.Number(r.WithoutOldDecision)))
 	add(r.Enforced, i18n.Textf("Payments that were stopped while your institution was live, and have no finding: %s. If your program obeyed, no chargeback can reveal a fraud among them, and declined may be risknet's decision.",
 		i18n.Number(r.Enforced)))
-	add(r.WithoutID, i18n.Textf("Answers without a transaction id, each of which counts as one payment: %s.", i18n.Number(r.WithoutID)))
+	add(r.WithoutID, i18n.Textf("Payments without a transaction id, whose retries may be counted twice: %s.", i18n.Number(r.WithoutID)))
 	add(r.OtherChecks, i18n.Textf("Checks that are left out, because they came after a payment or were about none: %s.", i18n.Number(r.OtherChecks)))
 	return texts
 }

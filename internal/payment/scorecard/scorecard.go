@@ -4,7 +4,10 @@ package scorecard
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+
+	"github.com/risknet/risknet/internal/payment/outcome"
 )
 
 // Label says how a payment turned out.
@@ -17,6 +20,17 @@ const (
 	Good
 	Fraud
 )
+
+// LabelOf returns the label of a payment, given its finding or else its authorization result.
+func LabelOf(result outcome.Result) Label {
+	switch {
+	case result.IsFraud():
+		return Fraud
+	case result == outcome.Declined:
+		return Neither
+	}
+	return Good
+}
 
 // OldDecision is what the institution's old system did with a payment.
 type OldDecision uint8
@@ -56,6 +70,8 @@ type Payment struct {
 	Old       OldDecision
 	IsStopped bool    // the advice is stricter than observe
 	Causes    []Cause // each once
+
+	PassedAfterStop bool // it was stopped, but went through after verification
 }
 
 // Sum counts payments, and adds up their amounts.
@@ -94,6 +110,26 @@ type Card struct {
 	Stopped Split       `json:"stopped"`
 	Rows    []*Row      `json:"by_rule"`
 	Old     *Comparison `json:"old_system,omitempty"` // nil if no payment has an OldDecision
+	// Passed is the part of Stopped that went through after verification.
+	Passed Split `json:"passed_after_verification,omitzero"`
+}
+
+// NetStopped returns Stopped without the amounts of Passed, because that money was paid. The numbers of
+// payments are unchanged.
+func (c *Card) NetStopped() Split {
+	return Split{
+		Frauds:  c.Stopped.Frauds.minusAmounts(c.Passed.Frauds),
+		Good:    c.Stopped.Good.minusAmounts(c.Passed.Good),
+		Neither: c.Stopped.Neither, // a declined payment did not go through
+	}
+}
+
+func (s Sum) minusAmounts(part Sum) Sum {
+	s.Amounts = maps.Clone(s.Amounts)
+	for currency, amount := range part.Amounts {
+		s.Amounts[currency] -= amount
+	}
+	return s
 }
 
 // Add counts a payment. It does not keep p.
@@ -101,6 +137,9 @@ func (c *Card) Add(p *Payment) {
 	c.All.Add(p)
 	if p.IsStopped {
 		c.Stopped.Add(p)
+	}
+	if p.PassedAfterStop {
+		c.Passed.Add(p)
 	}
 	stoppers := 0
 	for _, cause := range p.Causes {

@@ -29,9 +29,13 @@ func newDecisionCompareCommand() *cobra.Command {
 in all, by rule, and beside the decisions of your old system. The advice is the final one, with your
 own rules, lists and exceptions. Nothing leaves your institution.
 
-Answers with the same transaction id are one payment, unless their payers or payees differ. A payment
-is stopped if any of its answers in the phases pre and in stopped it. Checks in the phase post, and
-checks that are about no payment, are left out.
+A payment counts once, as in the velocity counters. Each card that is tried on an order is a payment,
+but a retry or a second phase is not. A payment is stopped if any of its answers in the phases pre and
+in stopped it. Checks in the phase post, and checks that are about no payment, are left out.
+
+A stopped payment that a later check allowed, and that was not declined, is also shown under "passed
+after verification". The table of stopped payments excludes its amount. In JSON, "stopped" includes
+these payments and their amounts, and "passed_after_verification" counts them if there are any.
 
 A payment is a fraud if its latest finding is charged_back or confirmed_fraud. A declined payment
 without a finding is neither fraud nor good. All other payments are good. The outcomes approved and

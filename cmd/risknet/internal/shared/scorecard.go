@@ -17,6 +17,10 @@ import (
 func PrintScorecard(w io.Writer, card *scorecard.Card) {
 	printStopped(w, card)
 	fmt.Fprintln(w)
+	if card.Passed.Payments() > 0 {
+		printPassed(w, card)
+		fmt.Fprintln(w)
+	}
 	printRows(w, card)
 	if card.Old != nil {
 		fmt.Fprintln(w)
@@ -25,15 +29,25 @@ func PrintScorecard(w io.Writer, card *scorecard.Card) {
 }
 
 func printStopped(w io.Writer, card *scorecard.Card) {
+	stopped := card.NetStopped()
 	lines := slices.Concat(
-		stoppedLines(cli.Tr("{label}frauds"), card.Stopped.Frauds, card.All.Frauds),
-		stoppedLines(cli.Tr("{label}good payments"), card.Stopped.Good, card.All.Good),
+		stoppedLines(cli.Tr("{label}frauds"), stopped.Frauds, card.All.Frauds),
+		stoppedLines(cli.Tr("{label}good payments"), stopped.Good, card.All.Good),
 	)
 	if card.All.Neither.Payments > 0 {
-		lines = append(lines, stoppedLines(cli.Tr("{label}neither"), card.Stopped.Neither, card.All.Neither)...)
+		lines = append(lines, stoppedLines(cli.Tr("{label}neither"), stopped.Neither, card.All.Neither)...)
 	}
 	header := cli.Columns("stopped by risknet", "payments", "of all", "share", "amount", "of all", "share")
 	cli.PrintColumns(w, 1, header, lines)
+}
+
+func printPassed(w io.Writer, card *scorecard.Card) {
+	header := cli.Columns("passed after verification", "payments", "of all", "share", "amount", "of all", "share")
+	cli.PrintColumns(w, 1, header, slices.Concat(
+		stoppedLines(cli.Tr("{label}frauds"), card.Passed.Frauds, card.All.Frauds),
+		stoppedLines(cli.Tr("{label}good payments"), card.Passed.Good, card.All.Good),
+	))
+	fmt.Fprintln(w, cli.Tr("These payments count as stopped, but the stopped amounts above exclude them."))
 }
 
 // stoppedLines returns a line for each currency. Only the first has the numbers of payments.
