@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -49,15 +50,16 @@ func resultOf(text string) string {
 // parseLabel reads whether a payment was a fraud, or how it ended. isFinding is false for the result of an
 // authorization, which a later finding replaces.
 func parseLabel(text string) (label scorecard.Label, isFinding bool, err error) {
-	switch resultOf(text) {
-	case "confirmed_fraud", "charged_back":
-		return scorecard.Fraud, true, nil
-	case "confirmed_good":
-		return scorecard.Good, true, nil
-	case "approved", "refunded":
-		return scorecard.Good, false, nil
-	case "declined", "unpaid":
-		return scorecard.Neither, false, nil
+	name := resultOf(text)
+	result := outcome.Parse(name)
+	switch name {
+	case "refunded":
+		result = outcome.Approved
+	case "unpaid":
+		result = outcome.Declined
+	}
+	if result != outcome.None {
+		return scorecard.LabelOf(result), result.IsFinding(), nil
 	}
 	return 0, false, problem.Errorf("fraud: %.40q is not known; write 1 or 0, or an outcome such as Chargeback, Settled or Refused", mask.Text(text))
 }

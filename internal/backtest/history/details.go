@@ -63,7 +63,6 @@ func (d *details) set(field, text string) (isReadable bool, err error) {
 		d.Currency, err = client.CurrencyCode(text)
 	case "phase":
 		d.Phase, err = risk.ParsePhase(text)
-		d.Phase = max(d.Phase, risk.PhaseIn) // a payment passes pre and in, and is checked once for both
 	case "purpose":
 		d.Purpose, err = risk.ParsePurpose(text)
 	case "channel":

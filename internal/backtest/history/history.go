@@ -54,6 +54,14 @@ type Payment struct {
 // IsFraud reports whether the payment has turned out to be a fraud.
 func (p *Payment) IsFraud() bool { return p.Label == scorecard.Fraud }
 
+// unlabelled marks a row without a label, until [Reader.Finish] assigns the default.
+const unlabelled scorecard.Label = math.MaxUint8
+
+// isDeclined reports whether the payment was declined and has no finding.
+func (p *Payment) isDeclined() bool {
+	return p.Label == scorecard.Neither || p.Label == unlabelled && p.Old == scorecard.Declined
+}
+
 // extra is a further identifier of a payment, or an own fact.
 type extra struct {
 	index uint32    // in History.Identifiers, or in History.facts
@@ -91,6 +99,7 @@ func (h *History) HasField(field string) bool { return h.fields[field] }
 func (h *History) Details(p *Payment) risk.Payment {
 	details := h.details[p.details]
 	details.TransactionID, details.Time, details.Amount = h.TransactionID(p), p.At, p.Amount
+	details.Phase = max(details.Phase, risk.PhaseIn) // a payment is checked once for both pre and in
 	return details
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// outcome is what a table of outcomes says about one transaction id.
-type outcome struct {
+// outcomeRow is what a table of outcomes says about one transaction id.
+type outcomeRow struct {
 	label     scorecard.Label
 	isFinding bool
 	at        listfile.Span
@@ -37,14 +37,14 @@ func (r *Reader) OpenOutcomes(in io.Reader, o listfile.RowOptions) (*listfile.Ro
 
 var errNoIDColumn = problem.Errorf("column: outcomes are found by the transaction id, but no column has it; name it with --column TITLE=transaction_id")
 
-// ReadOutcomes labels the payments that have been read. It replaces the labels that they have.
+// ReadOutcomes reads labels that replace those in the tables of payments.
 func (r *Reader) ReadOutcomes(rows *listfile.RowReader) error {
 	if len(r.builder.history.Payments) > 0 && r.builder.transactionIDs.Len() == 0 {
 		return problem.Errorf("column: no payment has a transaction id, so no outcome can be found; name its column with --column TITLE=transaction_id")
 	}
 	rows.SetDefaultZone(r.zone)
 	columns := indexColumns(rows.Columns)
-	outcomes := map[string]*outcome{}
+	outcomes := map[string]*outcomeRow{}
 	err := forEachRow(rows, func(row *listfile.Row) error {
 		id := firstFilled(row.Cells, columns[fieldID])
 		if id == "" {
@@ -61,13 +61,13 @@ func (r *Reader) ReadOutcomes(rows *listfile.RowReader) error {
 		return err
 	}
 	r.noteZone(rows)
-	r.applyOutcomes(outcomes)
+	r.outcomes = outcomes
 	return nil
 }
 
 // readOutcome takes a row without a result for a fraud.
-func readOutcome(cells []string, columns cellsByField, zone *time.Location) (*outcome, error) {
-	o := &outcome{label: scorecard.Fraud, isFinding: true}
+func readOutcome(cells []string, columns cellsByField, zone *time.Location) (*outcomeRow, error) {
+	o := &outcomeRow{label: scorecard.Fraud, isFinding: true}
 	var labelErr, timeErr error
 	if text := firstFilled(cells, slices.Concat(columns[fieldFraud], columns[fieldResult])); text != "" {
 		o.label, o.isFinding, labelErr = parseLabel(text)
@@ -78,7 +78,7 @@ func readOutcome(cells []string, columns cellsByField, zone *time.Location) (*ou
 
 // replaces decides between two rows about one payment, whatever their order. A finding beats the result
 // of the authorization. A fraud is known from its first report, and holds unless a later row clears it.
-func (o *outcome) replaces(other *outcome) bool {
+func (o *outcomeRow) replaces(other *outcomeRow) bool {
 	switch {
 	case o.isFinding != other.isFinding:
 		return o.isFinding
@@ -90,24 +90,38 @@ func (o *outcome) replaces(other *outcome) bool {
 	return o.label > other.label
 }
 
-func (r *Reader) applyOutcomes(outcomes map[string]*outcome) {
-	ids, payments := r.builder.transactionIDs.String(), r.builder.history.Payments
-	for i := range payments {
-		p := &payments[i]
-		o := outcomes[ids[p.idStart:][:p.idLength]]
-		if o == nil {
-			continue
-		}
-		o.payments++
-		if p.IsFraud() && !o.isFinding {
-			continue
-		}
-		p.Label, r.isLabelled[i] = o.label, true
-		if o.at.First != 0 {
-			p.ReportedAt = reportedAt(o.at)
+func (o *outcomeRow) applyTo(p *Payment) {
+	o.payments++
+	if p.IsFraud() && !o.isFinding {
+		return
+	}
+	p.Label = o.label
+	if o.at.First != 0 {
+		p.ReportedAt = reportedAt(o.at)
+	}
+}
+
+// applyOutcomes labels the payments. A declined payment is labelled only if all payments with its id were
+// declined, so that a chargeback does not mark a card that never paid.
+func (r *Reader) applyOutcomes(h *History) {
+	outcomeOf := func(p *Payment) *outcomeRow { return r.outcomes[h.TransactionID(p)] }
+	var declined []*Payment
+	for i := range h.Payments {
+		p := &h.Payments[i]
+		switch o := outcomeOf(p); {
+		case o == nil:
+		case p.isDeclined():
+			declined = append(declined, p)
+		default:
+			o.applyTo(p)
 		}
 	}
-	for _, o := range outcomes {
+	declined = slices.DeleteFunc(declined, func(p *Payment) bool { return outcomeOf(p).payments > 0 })
+	for _, p := range declined {
+		outcomeOf(p).applyTo(p)
+	}
+	for _, o := range r.outcomes {
+		r.remarks.HasLabels = r.remarks.HasLabels || o.payments > 0
 		switch {
 		case o.payments == 0:
 			r.remarks.UnmatchedOutcomes++

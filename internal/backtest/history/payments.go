@@ -199,8 +199,9 @@ func (t *paymentTable) readLabels(p *Payment, cells []string) (err error) {
 	if label == "" && p.ReportedAt != 0 {
 		label = fieldFraud // only a fraud is reported
 	}
-	t.isLabelled = append(t.isLabelled, label != "")
+	p.Label = unlabelled
 	if label != "" {
+		t.remarks.HasLabels = true
 		if p.Label, _, err = parseLabel(label); err != nil {
 			return err
 		}

@@ -52,7 +52,7 @@ type Reader struct {
 	zone           *time.Location    // its default zone
 	details        map[detailsKey]*details
 	institutions   map[string]uint16
-	isLabelled     []bool // for each payment
+	outcomes       map[string]*outcomeRow // by transaction id
 }
 
 // NewReader returns a reader without payments.
@@ -160,16 +160,6 @@ func (r *Reader) Finish() (*History, Remarks, error) {
 	if len(h.Payments) == 0 {
 		return nil, r.remarks, problem.Errorf("file: the file contains no payments")
 	}
-	for i, isLabelled := range r.isLabelled {
-		r.remarks.HasLabels = r.remarks.HasLabels || isLabelled
-		p := &h.Payments[i]
-		if !isLabelled && p.Old != scorecard.Declined {
-			p.Label = scorecard.Good
-		}
-		if p.IsFraud() && p.ReportedAt != 0 && p.ReportedAt < p.At {
-			r.remarks.ReportedTooEarly++
-		}
-	}
 	if h.fields[fieldInstitution] {
 		h.Institutions = len(r.institutions)
 	}
@@ -179,7 +169,22 @@ func (r *Reader) Finish() (*History, Remarks, error) {
 	h.fields[fieldCurrency] = h.fields[fieldCurrency] || r.options.Currency != ""
 	h = r.builder.Build()
 	r.remarks.Repetitions = h.mergeRepetitions()
+	r.applyOutcomes(h)
+	r.finishLabels(h)
 	_, offset := time.UnixMilli(h.Payments[len(h.Payments)-1].At).In(r.zone).Zone()
 	h.Zone, h.UTCOffset = r.zone, time.Duration(offset)*time.Second
 	return h, r.remarks, nil
+}
+
+func (r *Reader) finishLabels(h *History) {
+	for i := range h.Payments {
+		switch p := &h.Payments[i]; {
+		case p.isDeclined():
+			p.Label = scorecard.Neither
+		case p.Label == unlabelled:
+			p.Label = scorecard.Good
+		case p.IsFraud() && p.ReportedAt != 0 && p.ReportedAt < p.At:
+			r.remarks.ReportedTooEarly++
+		}
+	}
 }

@@ -2,40 +2,37 @@ package history
 
 import (
 	"cmp"
+	"encoding/binary"
 	"hash/maphash"
 	"slices"
-	"time"
 
-	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
-// Exports overlap, and have rows for retries, for phases, and for a later chargeback. Rows with one
-// transaction id, payer, payee and amount are one payment if they lie within a day. So is a later row
-// that makes the payment a fraud, and its time is that of the report. A retry after a decline
-// keeps its row, because rules count the declines before it.
+// Exports overlap, and contain rows for retries, for phases, and for later chargebacks. Package payment
+// decides which rows belong together. Rows without a transaction id are never merged, because their
+// times may be only dates.
 
-const repetitionMillis = int64(24 * time.Hour / time.Millisecond)
+type (
+	rowCheck = payment.Check[*Payment]
+	rowGroup = payment.Payment[*Payment]
+)
 
-// identity is what the rows of one payment have in common.
-type identity struct {
-	id, currency string
-	payer, payee ID
-	amount       int64
-}
+// removed is the time of a row that was merged into another.
+const removed = -1
 
-func (h *History) identityOf(p *Payment) identity {
-	return identity{h.TransactionID(p), h.Currency(p), p.Payer, p.Payee, p.Amount}
-}
-
-// mergeRepetitions leaves the first row of each payment and refund, and returns how many rows it has removed.
+// mergeRepetitions merges the rows of each payment and refund, and returns how many rows it has removed.
 func (h *History) mergeRepetitions() int {
 	before := len(h.Payments) + len(h.Refunds)
-	h.Payments = h.withoutRepetitions(h.Payments)
-	h.Refunds = h.withoutRepetitions(h.Refunds)
+	h.Payments = h.withoutRepetitions(h.Payments, h.mergePayments)
+	h.Refunds = h.withoutRepetitions(h.Refunds, mergeRefunds)
 	return before - len(h.Payments) - len(h.Refunds)
 }
 
-func (h *History) withoutRepetitions(payments []Payment) []Payment {
+// withoutRepetitions calls merge for each transaction id that an institution uses in several rows.
+func (h *History) withoutRepetitions(payments []Payment, merge func([]*rowCheck)) []Payment {
 	type hashedRow struct {
 		hash  uint64
 		index int
@@ -44,38 +41,134 @@ func (h *History) withoutRepetitions(payments []Payment) []Payment {
 	seed := maphash.MakeSeed()
 	for i := range payments {
 		if p := &payments[i]; p.idLength > 0 {
-			rows = append(rows, hashedRow{maphash.Comparable(seed, h.identityOf(p)), i})
+			rows = append(rows, hashedRow{maphash.String(seed, h.TransactionID(p)) + uint64(p.Institution), i})
 		}
 	}
 	slices.SortFunc(rows, func(a, b hashedRow) int { return cmp.Or(cmp.Compare(a.hash, b.hash), a.index-b.index) })
-	const removed = -1 // as a time
-	var first *Payment
+	var checks []*rowCheck
 	for i, row := range rows {
-		p := &payments[row.index]
-		if i > 0 && row.hash == rows[i-1].hash && h.identityOf(p) == h.identityOf(first) && first.absorb(p) {
-			p.At = removed
+		isLast := i+1 == len(rows) || rows[i+1].hash != row.hash
+		if isLast && len(checks) == 0 {
 			continue
 		}
-		first = p
+		checks = append(checks, h.checkOf(&payments[row.index]))
+		if isLast {
+			merge(checks)
+			checks = checks[:0]
+		}
 	}
 	return slices.DeleteFunc(payments, func(p Payment) bool { return p.At == removed })
 }
 
-// absorb takes what a later row says about the same payment. It returns false for another payment.
-func (p *Payment) absorb(later *Payment) bool {
-	isRepetition := later.At-p.At <= repetitionMillis
-	revealsFraud := later.IsFraud() && !p.IsFraud()
-	isRetry := isRepetition && p.Label == scorecard.Neither && later.At > p.At
-	if isRetry || !isRepetition && !revealsFraud {
-		return false
+// checkOf omits the row's result. Exports repeat it in each row of a payment, so an approval does not
+// mean that the next row is a new payment.
+func (h *History) checkOf(p *Payment) *rowCheck {
+	c := &rowCheck{Source: p, Currency: h.Currency(p), Amount: p.Amount, AtMs: p.At, Phase: h.details[p.details].Phase}
+	if id := h.TransactionID(p); !token.IsMissingNumber(id) {
+		c.TransactionID = id
 	}
-	if revealsFraud {
-		p.Label, p.Scenario, p.ReportedAt = scorecard.Fraud, later.Scenario, later.ReportedAt
+	h.Subjects(p, func(role risk.Role, id ID) {
+		kind := h.Identifiers[id].Lookup.Kind
+		hash := binary.BigEndian.Uint64(h.tokenOf(id))
+		c.Parties = append(c.Parties, payment.Identifier{Hash: hash, Role: payment.RoleOf(role, kind), Kind: kind})
+	})
+	return c
+}
+
+// mergeRefunds groups refunds as if they were payments, because the refunded payment may be missing.
+func mergeRefunds(checks []*rowCheck) {
+	for _, c := range checks {
+		c.Phase = risk.PhaseIn
 	}
-	if !isRepetition {
-		p.ReportedAt = cmp.Or(later.ReportedAt, later.At)
+	for _, group := range payment.Group(checks) {
+		for _, repeat := range group.Checks[1:] {
+			repeat.Source.At = removed
+		}
 	}
-	p.Label = max(p.Label, later.Label) // a retry may succeed
+}
+
+// charge holds the fields that a chargeback row repeats from its payment.
+type charge struct {
+	payer    payment.Identifier
+	payee    ID
+	currency string
+	amount   int64
+}
+
+// mergePayments merges rows with one transaction id. A fraud row that repeats a payment after more than
+// a day is the report of that fraud, not a new payment.
+func (h *History) mergePayments(checks []*rowCheck) {
+	slices.SortStableFunc(checks, func(a, b *rowCheck) int {
+		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Phase, b.Phase))
+	})
+	newest := map[charge]*Payment{}
+	for _, group := range payment.GroupAll(checks) {
+		startsAsFraud := group.First().Source.IsFraud()
+		p := h.mergeGroup(group)
+		key := charge{group.Payer(), p.Payee, h.Currency(p), p.Amount}
+		if earlier := newest[key]; startsAsFraud && earlier != nil && earlier.isReportedBy(p) {
+			earlier.absorb(p)
+			continue
+		}
+		newest[key] = p
+	}
+}
+
+func (p *Payment) isReportedBy(fraud *Payment) bool {
+	return !p.IsFraud() && fraud.At-p.At > payment.RepeatWindowMillis
+}
+
+// mergeGroup leaves one row for each authorization attempt of a payment, because rules count the declines
+// before a retry. It returns the last attempt.
+func (h *History) mergeGroup(group *rowGroup) *Payment {
+	checks := slices.Concat(group.Checks, group.Others)
+	attempt := checks[0].Source
+	for i, c := range checks[1:] {
+		previous := checks[i]
+		if attempt.isDeclined() && c.AtMs > max(attempt.At, previous.AtMs) && c.Phase <= previous.Phase {
+			attempt = c.Source
+			continue
+		}
+		if previous.Phase == risk.PhasePre && c.IsPayment() && c.Source.valueCount() > attempt.valueCount() {
+			attempt.copyValues(c.Source)
+		}
+		attempt.absorb(c.Source)
+	}
+	attempt.Amount = group.Amount
+	return attempt
+}
+
+// valueCount returns the number of identifiers and own facts.
+func (p *Payment) valueCount() int {
+	count := int(p.extraCount)
+	for _, id := range [...]ID{p.Payer, p.Payee} {
+		if id != None {
+			count++
+		}
+	}
+	return count
+}
+
+func (p *Payment) copyValues(from *Payment) {
+	p.Payer, p.PayerNumber = from.Payer, from.PayerNumber
+	p.Payee, p.IsAtPlace = from.Payee, from.IsAtPlace
+	p.extraStart, p.extraCount = from.extraStart, from.extraCount
+}
+
+// absorb takes over the label and old decision of a later row, and removes that row.
+func (p *Payment) absorb(later *Payment) {
+	if later.IsFraud() && !p.IsFraud() {
+		p.Scenario, p.ReportedAt = later.Scenario, later.ReportedAt
+		if later.At-p.At > payment.RepeatWindowMillis {
+			p.ReportedAt = cmp.Or(later.ReportedAt, later.At)
+		}
+	}
+	switch {
+	case p.Label == unlabelled:
+		p.Label = later.Label
+	case later.Label != unlabelled:
+		p.Label = max(p.Label, later.Label)
+	}
 	p.Old = cmp.Or(later.Old, p.Old)
-	return true
+	later.At = removed
 }

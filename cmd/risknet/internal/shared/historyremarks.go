@@ -38,7 +38,7 @@ func PrintHistoryRemarks(w io.Writer, input *history.Remarks) {
 		cli.Printf(w, "warning: left out as refunds without an amount or a readable time: %s\n", rows(input.RefundsLeftOut))
 	}
 	if input.Repetitions > 0 {
-		cli.Printf(w, "merged into an earlier row with the same transaction id, parties and amount: %s\n", rows(input.Repetitions))
+		cli.Printf(w, "merged with another row of the same payment: %s\n", rows(input.Repetitions))
 	}
 	if input.ReportedTooEarly > 0 {
 		cli.Printf(w, "warning: reported before their payment, so known at once, which flatters the figures: %s\n", rows(input.ReportedTooEarly))
