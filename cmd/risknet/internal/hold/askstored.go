@@ -5,7 +5,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -15,8 +14,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/partner"
@@ -24,9 +23,11 @@ import (
 )
 
 const storedOrdersHelp = `With --merchant and --since, the command finds the orders itself, in the checks that your nodes have
-stored for payments to this merchant. It skips payments that were declined, charged back or
-confirmed as good. A payment with the advice "deny" is included only if you have recorded that it
-went through anyway. The command then shows the orders and asks for confirmation.
+stored for payments to this merchant. It asks for the amount paid on each order, minus the refunds
+with the order's transaction id. It skips payments that were declined, charged back or confirmed as
+good. A payment that binding advice refused is included only if you have recorded it as approved.
+Several payments on one order are added up only if each is recorded as approved.
+The command then shows the orders and asks for confirmation.
 
 Your node does not know which orders were delivered. To leave some orders out, run the command with
 "--dry-run -o ndjson" and save the output. Delete the lines of those orders, then pass the file to
@@ -50,62 +51,8 @@ func addStoredOrdersFlags(cmd *cobra.Command) *storedOrdersFlags {
 	return o
 }
 
-// paidOrderJSON is an order found in the stored answers. Its JSON form is a valid input line for
-// `hold ask --file`.
-type paidOrderJSON struct {
-	Order    string `json:"order"`
-	Amount   string `json:"amount"` // in major units, as in a table
-	Currency string `json:"currency"`
-
-	minor, paidAt int64 // amount in minor units; Unix time in milliseconds
-	isApproved    bool  // the institution has reported that the payment went through
-}
-
-// paidOrderOf builds an order from stored answers that share a transaction id. If no hold can be
-// requested for the order, reason explains why.
-func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSkipReason) {
-	var outcomes []*apiv1.PaymentOutcome
-	for _, d := range answers {
-		outcomes = append(outcomes, d.Outcomes...)
-		if p := d.Payment; p.Amount > 0 && order.minor != 0 && (p.Amount != order.minor || p.Currency != order.Currency) {
-			return order, "%s left out, each because its checks have different amounts"
-		} else if p.Amount > 0 {
-			order = paidOrderJSON{
-				Order:    p.TransactionId,
-				Amount:   strings.ReplaceAll(figures.Money(p.Amount, p.Currency), ",", ""),
-				Currency: p.Currency,
-				minor:    p.Amount,
-				paidAt:   cmp.Or(p.TimeMs, d.AtMs),
-			}
-		}
-	}
-	slices.SortStableFunc(outcomes, func(a, b *apiv1.PaymentOutcome) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	var authorization, finding string
-	for _, o := range outcomes {
-		if o.Result == "approved" || o.Result == "declined" {
-			authorization = o.Result
-		} else {
-			finding = o.Result
-		}
-	}
-	order.isApproved = authorization == "approved" || authorization == "" && finding == "confirmed_fraud"
-	switch {
-	case order.minor == 0 || order.Currency == "":
-		return order, "%s left out, each because it has no amount"
-	case authorization == "declined":
-		return order, "%s left out, each because it was declined"
-	case finding == "charged_back":
-		return order, "%s left out, each because it was charged back"
-	case finding == "confirmed_good":
-		return order, "%s left out, each because it was confirmed as good"
-	case !order.isApproved && answers[0].Answer.GetAdvice() == risk.Deny.String():
-		return order, "%s left out, each because it was denied"
-	}
-	return order, ""
-}
-
-// readAnswers returns the stored answers about payments to a merchant, grouped by transaction id,
-// newest first.
+// readAnswers returns the stored answers about a merchant's payments and refunds, grouped by
+// transaction id.
 func (o *storedOrdersFlags) readAnswers(
 	cmd *cobra.Command, c *client.Client, merchant string,
 ) (map[string][]*apiv1.Decision, error) {
@@ -119,11 +66,12 @@ func (o *storedOrdersFlags) readAnswers(
 	}
 	answers := map[string][]*apiv1.Decision{}
 	mergedPage := &apiv1.ListDecisionsResponse{}
-	request := &apiv1.ListDecisionsRequest{Subject: subject, FromMs: from}
+	request := &apiv1.ListDecisionsRequest{Subject: subject, FromMs: from, WithRefunds: true}
 	_, err = c.Decisions(cmd.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			if d.Payment != nil && partner.SameMerchant(partner.PaidMerchant(d), subject.Tokens) {
-				answers[d.Payment.TransactionId] = append(answers[d.Payment.TransactionId], d)
+				id := stored.TransactionID(d)
+				answers[id] = append(answers[id], d)
 			}
 		}
 		page.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(page.Unreachable, mergedPage.Unreachable))))
@@ -150,13 +98,20 @@ func (o *storedOrdersFlags) findOrders(
 		return nil, err
 	}
 	leftOut := map[holdSkipReason]int{}
+	unmatchedRefunds := 0
 	for id, decisions := range answers {
-		order, reason := paidOrderOf(decisions)
+		payments := stored.GroupAll(decisions)
+		unmatchedRefunds += countUnmatchedRefunds(decisions, payments)
+		if len(payments) == 0 {
+			continue
+		}
+		if id == "" {
+			leftOut["%s left out, each because it has no transaction id"] += len(payments)
+			continue
+		}
+		order := paidOrderOf(payments, leftOut)
 		switch number, err := client.OrderNumber(id); {
-		case id == "":
-			leftOut["%s left out, each because it has no transaction id"] += len(decisions)
-		case reason != "":
-			leftOut[reason]++
+		case order.minor == 0:
 		case template.Currency != "" && order.Currency != template.Currency:
 			leftOut["%s left out, each because it is in a different currency"]++
 		case err != nil || fields.ValidHoldRequest(order.request(template, number)) != nil:
@@ -168,6 +123,9 @@ func (o *storedOrdersFlags) findOrders(
 	}
 	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
 		cli.Note(cmd, string(reason), i18n.Count(leftOut[reason], "payment"))
+	}
+	if unmatchedRefunds > 0 {
+		cli.Note(cmd, "refunds that were not deducted, because they match no payment or repeat another refund: %s", cli.FormatCount(unmatchedRefunds))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
