@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet-export/internal/export"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/installed"
@@ -97,7 +98,8 @@ func (n *network) query(python, engine string, statements []string) (results [][
 					cells[i] = timeCell.FindString(cell)
 				}
 			}
-			lines = append(lines, strings.Join(cells, " "))
+			isNull := func(cell string) bool { return cell == "" || cell == `\N` }
+			lines = append(lines, strings.Join(slices.DeleteFunc(cells, isNull), " "))
 		}
 		results = append(results, lines)
 	}
@@ -108,7 +110,7 @@ func (n *network) query(python, engine string, statements []string) (results [][
 // of payments and the sum of their scores.
 func countSeparately(payments []*payment) [][]string {
 	hourOf := func(millis int64) string { return time.UnixMilli(millis).UTC().Format("2006-01-02 15") }
-	month, rules, hours := sums{}, sums{}, sums{}
+	month, rules, frauds, hours := sums{}, sums{}, sums{}, sums{}
 	var story, twice []string
 	scores := 0
 	for _, p := range payments {
@@ -123,9 +125,13 @@ func countSeparately(payments []*payment) [][]string {
 			month.add(last.Advice+" CNY", p.amount)
 		}
 		for _, rule := range p.rules() {
-			rules.add(rule, oneIf(isChargedBack(p) || p.results[len(p.results)-1] == "confirmed_fraud"))
+			result := p.results[len(p.results)-1]
+			hasFinding := result != "approved" || isChargedBack(p)
+			rules.add(rule, oneIf(hasFinding))
+			frauds.add(rule, oneIf(hasFinding && result != "confirmed_good"))
 		}
-		hours.add(hourOf(decisionTime(last)), oneIf(last.Advice != "allow" && last.Advice != "observe"))
+		stops := func(a *apiv1.CheckResponse) bool { return a.Advice != "allow" && a.Advice != "observe" }
+		hours.add(hourOf(decisionTime(p.answers[0])), oneIf(slices.ContainsFunc(p.answers, stops)))
 		if len(p.answers) == 2 {
 			twice = append(twice, p.id+" 2 2")
 		}
@@ -134,7 +140,11 @@ func countSeparately(payments []*payment) [][]string {
 	slices.Sort(twice)
 	precision := rules.lines()
 	for i, rule := range slices.Sorted(maps.Keys(rules)) {
-		precision[i] += fmt.Sprint(" ", math.Round(1000*float64(rules[rule][1])/float64(rules[rule][0]))/1000)
+		findings, fraudulent := rules[rule][1], frauds[rule][1]
+		precision[i] += fmt.Sprint(" ", fraudulent)
+		if findings >= 20 {
+			precision[i] += fmt.Sprint(" ", math.Round(1000*float64(fraudulent)/float64(findings))/1000)
+		}
 	}
 	return [][]string{story, month.lines(), precision, hours.lines(), twice, {fmt.Sprint(len(payments), scores)}}
 }

@@ -94,7 +94,7 @@ type Subject struct {
 }
 
 // Outcome says how a payment ended. A payment with several decisions has a row for each. Of a decision's results, the
-// latest authorization and the latest finding count.
+// latest authorization and the latest finding count, except that a chargeback does not replace `confirmed_fraud`.
 type Outcome struct {
 	// 32 hex digits. A row that comes twice has the same id.
 	ID string `json:"id" parquet:"id"`
