@@ -87,6 +87,13 @@ func (p *Payment[S]) PassedAfterStop() bool {
 	return p.IsStopped() && !Stops(p.last.Advice) && p.IsPaid()
 }
 
+// WentThrough is like [Payment.PassedAfterStop], but also covers a payment system that verifies the payer
+// after step_up and reports the approval without another check.
+func (p *Payment[S]) WentThrough() bool {
+	wasVerified := p.IsCounted() && p.last.Advice == risk.StepUp && p.Authorization() == outcome.Approved
+	return wasVerified || p.PassedAfterStop()
+}
+
 // IsPaid reports whether money has presumably moved. Without an authorization result, that is assumed
 // unless binding advice refused the payment.
 func (p *Payment[S]) IsPaid() bool {
