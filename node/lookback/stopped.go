@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/checklog"
@@ -179,11 +180,11 @@ func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 			}
 			started = time.Now()
 		}
-		payment := s.reviewer.PaymentKey(d)
-		if _, isSuperseded := seen[payment]; isSuperseded || payment == 0 {
+		key := s.reviewer.PaymentKey(d)
+		if _, isSuperseded := seen[key]; isSuperseded || key == 0 {
 			return true
 		}
-		seen[payment] = struct{}{}
+		seen[key] = struct{}{}
 		if _, candidate, canProceed := s.reevaluate(d); canProceed {
 			candidates = append(candidates, candidate)
 		}
@@ -203,26 +204,26 @@ func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 
 // reevaluate checks a payment against the current rules and builds its alert. canProceed is false
 // if the payment is still stopped or the result is uncertain.
-func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Alert, payment releasablePayment, canProceed bool) {
+func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Alert, candidate releasablePayment, canProceed bool) {
 	if alert.Rules, alert.Cause = s.findCause(decision); alert.Cause == "" {
-		return alert, payment, false
+		return alert, candidate, false
 	}
 	v, q, ok := s.reviewer.Answer(decision)
-	if !ok || v.Advice > risk.Observe || s.hasSuspendedListing(q) {
-		return alert, payment, false
+	if !ok || payment.Stops(v.Advice) || s.hasSuspendedListing(q) {
+		return alert, candidate, false
 	}
-	payment = releasablePayment{decision, &store.PaymentNote{}, checklog.PaymentKey(q)}
-	fillNote(payment.note, q, v)
-	_, canProceed = payment.note.PaymentKey()
+	candidate = releasablePayment{decision, &store.PaymentNote{}, checklog.PaymentKey(q)}
+	fillNote(candidate.note, q, v)
+	_, canProceed = candidate.note.PaymentKey()
 	alert.What, alert.At, alert.Now, alert.Size = store.PaymentCanGoOn, max(s.Now().UnixMilli(), s.checker.Load().Time), v.Advice, v.Head.Size
 	alert.Decision, alert.RulesChange, alert.RulesVersion = decision.Id, s.rulesChangeID, v.RulesVersion
-	return alert, payment, canProceed
+	return alert, candidate, canProceed
 }
 
 // findCause returns the rules that stopped a payment, and how they have changed since. cause is
 // empty if no rule stopped the payment or if those rules are unchanged.
 func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause store.Cause) {
-	if !isStopped(d.Answer.GetAdvice()) || d.Answer.Unenforced || d.Payment.GetPhase() == risk.PhasePost.String() {
+	if !needsRelease(parseAdvice(d.Answer.GetAdvice())) || d.Answer.Unenforced || d.Payment.GetPhase() == risk.PhasePost.String() {
 		return "", ""
 	}
 	var ids []string
@@ -231,7 +232,7 @@ func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause stor
 		case "", risk.ReasonListing, risk.ReasonStale, risk.ReasonDamage, risk.ReasonProtected, risk.ReasonOverride, risk.ReasonIdentity, risk.ReasonInput:
 			continue
 		}
-		if !isStopped(r.Advice) {
+		if !needsRelease(parseAdvice(r.Advice)) {
 			continue
 		}
 		switch ids = append(ids, r.Rule); {
@@ -247,11 +248,14 @@ func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause stor
 	return strings.Join(ids, " "), cause
 }
 
-// isStopped reports whether advice is stricter than step_up, which only asks for further
-// verification.
-func isStopped(advice string) bool {
-	a, err := risk.ParseAdvice(advice)
-	return err == nil && a > risk.StepUp
+// needsRelease reports whether advice stops a payment until the institution acts. The payer can resolve
+// a step_up alone, so an alert would invite a retry of a payment that may have been made.
+func needsRelease(advice risk.Advice) bool { return payment.Stops(advice) && advice != risk.StepUp }
+
+// parseAdvice returns zero for an unknown name.
+func parseAdvice(name string) risk.Advice {
+	advice, _ := risk.ParseAdvice(name)
+	return advice
 }
 
 // hasSuspendedListing reports whether any subject of the payment has a suspended listing. Such a
@@ -289,7 +293,7 @@ func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasa
 	err = review.run(ctx, func(n *store.PaymentNote) ([]store.Alert, bool) {
 		decision := byIdentity[n.Identity()]
 		delete(byIdentity, n.Identity()) // only the newest payment with this transaction id counts
-		if decision == nil || n.Advice <= risk.StepUp || n.At >= endMillis {
+		if decision == nil || !needsRelease(n.Advice) || n.At >= endMillis {
 			return nil, false
 		}
 		alert, _, canProceed := s.reevaluate(decision) // a subject may have been listed meanwhile

@@ -2,19 +2,20 @@ package serving
 
 import (
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
 )
 
-// PaymentCounter counts payments, so that the node can notice an unusually high share of stopped
-// payments; see [github.com/risknet/risknet/node/usual]. Its methods run during checks, so they
-// must not take locks.
+// PaymentCounter counts checks, so that the node can notice an unusually high share of stopped
+// ones; see [github.com/risknet/risknet/node/usual]. Retries and all phases count, so the result is
+// not a number of payments. Its methods run during checks, so they must not take locks.
 type PaymentCounter interface {
 	// Count records the answers to one request. Each array holds the number of answers, indexed by
 	// advice. An answer is uncertain if it was caused by stale or damaged data, or by an unreadable
 	// field. Uncertain answers are counted separately, because they say nothing about listings and
 	// rules.
 	Count(institution string, certain, uncertain *[risk.Deny + 1]uint32)
-	// RecordStoppedPayment records a payment whose advice was stricter than observe. It must not
+	// RecordStoppedPayment records a check whose advice was stricter than observe. It must not
 	// retain q or v, because the next check overwrites them.
 	RecordStoppedPayment(q *check.Query, v *risk.Verdict)
 }
@@ -25,11 +26,11 @@ func (s *Service) countPayment(scratch *checkScratch) {
 	if s.config.Payments == nil || !scratch.isServedCaller || q.Payment.Purpose != risk.PurposeScreening || !v.Advice.Valid() {
 		return
 	}
-	if v.Stale || v.Advice > risk.Observe && !hasCertainCause(v) {
+	if v.Stale || payment.Stops(v.Advice) && !hasCertainCause(v) {
 		scratch.uncertainCounts[v.Advice]++
 		return
 	}
-	if v.Advice > risk.Observe {
+	if payment.Stops(v.Advice) {
 		s.config.Payments.RecordStoppedPayment(q, v)
 	}
 	scratch.certainCounts[v.Advice]++
