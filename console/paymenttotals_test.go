@@ -18,9 +18,9 @@ func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 	web := openConsole(t, node, "inbox")
 	wantTexts(t, web.getWhenLoaded("inbox"), `/decisions">Yesterday and by month</a>`)
 	page := web.get(200, "decisions")
-	wantInOrder(t, page, "Stopped or sent for verification yesterday</dt><dd>7</dd>", "; 57 payments checked in total", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
+	wantInOrder(t, page, "Checks stopped or sent for verification yesterday</dt><dd>7</dd>", "; 57 checks in total", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
 	if midnight.Day() > 1 {
-		wantInOrder(t, page, " so far</dt><dd>10</dd>", "<dd>1,234</dd>", "; 8,234 payments checked in total")
+		wantInOrder(t, page, " so far</dt><dd>10</dd>", "<dd>1,234</dd>", "; 8,234 checks in total")
 	}
 	wantTexts(t, web.get(200, "decisions?lang=zh-CN"), "昨日拦截或远程核身", month.Format("1 月")+"截至目前")
 	if strings.Contains(web.get(200, "decisions?advice=deny"), "昨日拦截或远程核身") {
@@ -34,5 +34,5 @@ func TestUncountedMonthHasNoTotal(t *testing.T) {
 	node := busyNode(now)
 	node.counts = &apiv1.CountPaymentsResponse{SinceMs: now.Add(-time.Minute).UnixMilli(), Hours: []*apiv1.PaymentHour{{AtMs: now.Truncate(time.Hour).UnixMilli(), Deny: 3}}}
 	page := openConsole(t, node, "").get(200, "decisions")
-	wantInOrder(t, page, "Stopped or sent for verification yesterday</dt><dd>–</dd>", "not counted; counting began", " so far</dt><dd>3</dd>", "<dd>–</dd>", "not counted")
+	wantInOrder(t, page, "Checks stopped or sent for verification yesterday</dt><dd>–</dd>", "not counted; counting began", " so far</dt><dd>3</dd>", "<dd>–</dd>", "not counted")
 }

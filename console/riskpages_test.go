@@ -101,7 +101,7 @@ func TestAlertResolvesSharedTransactionID(t *testing.T) {
 	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{a}, pastDecisions: &apiv1.ListDecisionsResponse{Decisions: decisions}}}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "Noted. Payments: 1.")
-	if len(node.reportedOutcomes) != 2 || node.reportedOutcomes[1].DecisionId != "01" {
+	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].DecisionId != "01" {
 		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
 	decisions[1].AtMs = a.CheckedAtMs

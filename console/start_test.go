@@ -70,8 +70,8 @@ func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	page := web.getWhenLoaded("inbox")
 	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 4 open", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
 		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer",
-		"Unusual activity at ", " payments were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Payments checked since ", "Stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
-		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600576", "not noted yet")
+		"Unusual activity at ", " checks were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Checks since ", "Checks stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
+		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600649", "not noted yet")
 	if strings.Contains(page, "style=") {
 		t.Error("page has an inline style, which the Content-Security-Policy forbids")
 	}
@@ -125,5 +125,5 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node := busyNode(time.Now())
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
-	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 refused payments, because the answers for the other payments were not stored", "Based on only 10 out of", "because the answers")
+	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 refused checks, because the answers for the other checks were not stored", "Based on only 10 out of", "because the answers")
 }

@@ -27,13 +27,13 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	switch entry.Reason {
 	case "listings":
 		if entry.Reporter == "" {
-			return append(texts, i18n.Textf("%[1]s of these payments were stopped by %[2]s from your institution", fraction, listings))
+			return append(texts, i18n.Textf("%[1]s of these checks were stopped by %[2]s from your institution", fraction, listings))
 		}
-		return append(texts, i18n.Textf("%[1]s of these payments were stopped by %[2]s from one reporter; the hub was informed", fraction, listings))
+		return append(texts, i18n.Textf("%[1]s of these checks were stopped by %[2]s from one reporter; the hub was informed", fraction, listings))
 	case "rules":
-		return append(texts, i18n.Textf("%[1]s of these payments were stopped after a rule change", fraction))
+		return append(texts, i18n.Textf("%[1]s of these checks were stopped after a rule change", fraction))
 	case "exceptions":
-		return append(texts, i18n.Textf("%[1]s of these payments were stopped by your own exceptions", fraction))
+		return append(texts, i18n.Textf("%[1]s of these checks were stopped by your own exceptions", fraction))
 	}
 	return append(texts, i18n.Textf("no change of lists or rules explains the increase, so it is probably an attack"))
 }

@@ -9,8 +9,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -173,16 +177,20 @@ func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values
 // Errors are ignored, because the page works without the link.
 func (h *Handlers) addPaymentLink(pc *web.Page, page *holdView) {
 	decisions, err := h.payments.DecisionsWithTransactionID(pc.Context(), page.Order)
-	if err != nil || len(decisions) == 0 {
+	candidates := stored.GroupAll(decisions)
+	if err != nil || len(candidates) == 0 {
 		return
 	}
-	page.PaymentURL = "decisions/" + decisions[0].Id
-	for i, s := range decisions[0].Subjects {
+	// A hold concerns the same attempt as a fraud would: the approved one, or else the newest.
+	candidates = payments.Prefer(candidates, payments.HasSubject(risk.KindMerchant.String(), page.MerchantTokens...))
+	decision := payment.Assign(candidates, payment.Outcome{Result: outcome.ConfirmedFraud}).Payment.Last().Source
+	page.PaymentURL = "decisions/" + decision.Id
+	for i, s := range decision.Subjects {
 		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 &&
 			(len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
 			page.MerchantURL = web.SubjectURL(s)
 			page.MerchantNumber = h.Identifiers.Label(s)
-			page.WasListed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool {
+			page.WasListed = slices.ContainsFunc(decision.Answer.GetReasons(), func(r *apiv1.Reason) bool {
 				return r.Listing != "" && int(r.Subject) == i
 			})
 			return

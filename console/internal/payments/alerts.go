@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -263,63 +262,6 @@ func (h *Handlers) reportAction(pc *web.Page, listing string) (confirmation stri
 	return pc.Translate("Noted. The listing now shows that one more institution took this measure, but not which institution."), err
 }
 
-func (h *Handlers) recordResults(pc *web.Page, group *AlertGroup) (string, error) {
-	result := pc.PostForm.Get("result")
-	var outcomes []*apiv1.PaymentOutcome
-	for _, transaction := range pc.PostForm["transaction"] {
-		if transaction == "" ||
-			!slices.ContainsFunc(group.Payments, func(p *apiv1.Alert) bool { return p.TransactionId == transaction }) {
-			continue
-		}
-		outcome := &apiv1.PaymentOutcome{TransactionId: transaction}
-		if err := client.SetOutcome(outcome, "result", result); err != nil {
-			return "", err
-		}
-		outcomes = append(outcomes, outcome)
-	}
-	if result == "" || len(outcomes) == 0 {
-		return "", web.Errorf("result: select at least one payment and an outcome")
-	}
-	results, err := h.Node.ReportOutcomes(pc.Context(), outcomes)
-	if err != nil {
-		return "", err
-	}
-	for i, r := range results {
-		if r.Error == "" {
-			continue
-		}
-		decision, err := h.disambiguateDecision(pc.Context(), group, outcomes[i].TransactionId)
-		if err == nil && decision == nil {
-			err = errors.New(r.Error)
-		}
-		if err == nil {
-			err = h.saveOutcome(pc.Context(), decision, &apiv1.PaymentOutcome{Result: outcomes[i].Result})
-		}
-		if err != nil {
-			return "", fmt.Errorf("%s:\n%w", outcomes[i].TransactionId, err)
-		}
-	}
-	return pc.Translate("Noted. Payments: %d.", len(results)), nil
-}
-
-// disambiguateDecision returns the decision that the group's alerts refer to when several payments
-// share transactionID. If only one payment has that id, there is no ambiguity and it returns nil.
-func (h *Handlers) disambiguateDecision(ctx context.Context, group *AlertGroup, transactionID string) (*apiv1.Decision, error) {
-	decisions, err := h.DecisionsWithTransactionID(ctx, transactionID)
-	if err != nil || apiv1.AreOnePayment(decisions) {
-		return nil, err
-	}
-	matching := slices.DeleteFunc(slices.Clone(decisions), func(decision *apiv1.Decision) bool {
-		return !slices.ContainsFunc(group.Payments, func(a *apiv1.Alert) bool {
-			return a.TransactionId == transactionID && max(a.CheckedAtMs-decision.AtMs, decision.AtMs-a.CheckedAtMs) < 1000
-		})
-	})
-	if len(matching) == 0 || !apiv1.AreOnePayment(matching) {
-		return nil, web.Errorf("transaction: several payments have this number; open the right one, and note the outcome there")
-	}
-	return matching[0], nil
-}
-
 func (h *Handlers) alertsCSV(pc *web.Page) error {
 	alerts, _, isComplete, err := h.Alerts.Read(pc.Context(), h.Node)
 	for err == nil && !isComplete {
@@ -419,6 +361,7 @@ func (g *AlertGroup) id() string { return groupID(g.Newest) }
 func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
 
 // paymentKey tells the payments of alerts apart: by transaction id or, without one, by time and amount.
+// An alert names neither payer nor phase, so all attempts on one order share a row.
 type paymentKey struct {
 	transaction, currency string
 	checkedAtMs, amount   int64

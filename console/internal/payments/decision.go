@@ -19,7 +19,9 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -147,18 +149,19 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	}
 	page.Parties = h.paymentParties(pc, decision, names)
 	page.OpposingReasons = reasonRows(pc, page.Answer, reporterNames)
-	if page.Transaction != "" && !page.IsLookUp && !page.IsRefund && h.Role == web.RoleMember && h.CanWrite() {
-		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision))
-	}
-	page.Verdict = verdictSentence(pc.Locale, decision, page.Answer)
-	page.CallerInfo = h.newCustomerGuidance(pc, decision, page.Answer)
 	sameOrderDecisions, err := h.DecisionsWithTransactionID(pc.Context(), page.Transaction)
 	if err != nil {
 		return err
 	}
-	page.Events = paymentTimeline(pc.Locale, decision, sameOrderDecisions)
+	whole := stored.PaymentOf(decision, sameOrderDecisions) // nil for a look-up or a refund
+	if page.Transaction != "" && whole != nil && h.Role == web.RoleMember && h.CanWrite() {
+		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision, whole.Amount))
+	}
+	page.Verdict = verdictSentence(pc.Locale, decision, page.Answer)
+	page.CallerInfo = h.newCustomerGuidance(pc, decision, page.Answer)
+	page.Events = paymentTimeline(pc.Locale, decision, whole, sameOrderDecisions)
 	page.SimilarRefusals = similarRefusals(pc, decision.Id)
-	page.Related, err = relatedPayments(pc, decision)
+	page.Related, err = relatedPayments(pc, decision, sameOrderDecisions)
 	page.RelatedError = pc.ExplainError(err)
 	return pc.Render(web.StatusOf(formErr), "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
 }
@@ -188,10 +191,10 @@ func (h *Handlers) paymentParties(pc *web.Page, decision *apiv1.Decision, names 
 }
 
 // holdRequestValues returns form values that prefill a hold request for the payment.
-func holdRequestValues(decision *apiv1.Decision) url.Values {
+func holdRequestValues(decision *apiv1.Decision, amount int64) url.Values {
 	form := url.Values{"order": {decision.Payment.GetTransactionId()}}
-	if p := decision.Payment; p.GetAmount() != 0 {
-		form.Set("amount", figures.Money(p.Amount, p.Currency))
+	if p := decision.Payment; amount != 0 {
+		form.Set("amount", figures.Money(amount, p.Currency))
 		form.Set("currency", p.Currency)
 	}
 	for _, r := range decision.Answer.GetReasons() {
@@ -370,7 +373,7 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 	if errors.Is(err, client.ErrNoticeForbidden) {
 		return &customerGuidance{IsForbidden: true}
 	}
-	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
+	if advice, _ := risk.ParseAdvice(a.Advice); err != nil || !payment.Stops(advice) {
 		return nil
 	}
 	info := &customerGuidance{
@@ -394,15 +397,16 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 	return info
 }
 
-// paymentTimeline returns a timeline of the order's checks and outcomes, newest first.
-func paymentTimeline(l web.Locale, decision *apiv1.Decision, related []*apiv1.Decision) (events []web.TimelineEvent) {
+// paymentTimeline returns a timeline of the order's checks and the payment's outcomes, newest first.
+func paymentTimeline(l web.Locale, decision *apiv1.Decision, p *stored.Payment, related []*apiv1.Decision) (events []web.TimelineEvent) {
 	tones := map[string]string{
 		"confirmed_fraud": "bad",
 		"charged_back":    "bad",
 		"confirmed_good":  "good",
 		"approved":        "good",
 	}
-	for _, outcome := range decision.Outcomes {
+	outcomes := reportedOutcomes(p)
+	for _, outcome := range outcomes {
 		events = append(events, web.TimelineEvent{
 			AtMS: outcome.AtMs,
 			Tone: tones[outcome.Result],
@@ -420,15 +424,40 @@ func paymentTimeline(l web.Locale, decision *apiv1.Decision, related []*apiv1.De
 	}
 	addAnswer(decision, web.Phrase("{timeline}Answer: %s"))
 	for _, answer := range related {
-		if answer.Id != decision.Id && len(events) < 20 {
+		switch {
+		case answer.Id == decision.Id || len(events) >= 20:
+		case p != nil && !isCheckOf(p, answer):
+			addAnswer(answer, web.Phrase("Another payment with the same order number: %s"))
+		default:
 			addAnswer(answer, web.Phrase("Another check of the same order: %s"))
 		}
 	}
 	slices.SortStableFunc(events, func(a, b web.TimelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
-	if len(decision.Outcomes) == 0 {
+	if len(outcomes) == 0 {
 		events = slices.Insert(events, 0, web.TimelineEvent{Tone: "warn", Text: l.Translate("No outcome was noted yet.")})
 	}
 	return events
+}
+
+// reportedOutcomes returns a payment's outcomes with their notes. An outcome that is stored with several checks
+// appears once. p may be nil.
+func reportedOutcomes(p *stored.Payment) (outcomes []*apiv1.PaymentOutcome) {
+	if p == nil {
+		return nil
+	}
+	for _, d := range stored.Decisions(p.Checks, p.Others) {
+		ofEarlierChecks := outcomes
+		for _, reported := range d.Outcomes {
+			o := stored.OutcomeOf(reported)
+			isCopy := func(other *apiv1.PaymentOutcome) bool {
+				return o.IsCopyOf(stored.OutcomeOf(other)) && reported.Note == other.Note
+			}
+			if slices.Contains(p.Outcomes, o) && !slices.ContainsFunc(ofEarlierChecks, isCopy) {
+				outcomes = append(outcomes, reported)
+			}
+		}
+	}
+	return outcomes
 }
 
 // checkOrigin names the institution that made the check. It adds the name of the client program, if

@@ -336,7 +336,7 @@ func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []web.F
 	return request, form, errors.Join(errs...)
 }
 
-// stoppedTotals returns the number of payments stopped yesterday, this month and last month. It
+// stoppedTotals returns the number of checks stopped yesterday, this month and last month. It
 // returns nil if the node does not count payments.
 func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 	node, ok := h.Node.(CountingNode)
@@ -356,7 +356,7 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 		label    string
 		from, to time.Time
 	}{
-		{pc.Translate("Stopped or sent for verification yesterday"), today.AddDate(0, 0, -1), today},
+		{pc.Translate("Checks stopped or sent for verification yesterday"), today.AddDate(0, 0, -1), today},
 		{pc.Translate("In %s so far", monthName(month)), month, now},
 		{pc.Translate("In %s", monthName(lastMonth)), lastMonth, month},
 	} {
@@ -373,7 +373,7 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 		total := web.Stat{
 			Label:  period.label,
 			Number: explain.FormatNumber(stopped),
-			Note: pc.Translate("including %s refused; %s payments checked in total", explain.FormatNumber(refused),
+			Note: pc.Translate("including %s refused; %s checks in total", explain.FormatNumber(refused),
 				explain.FormatNumber(checked)),
 		}
 		if since.After(period.from) {

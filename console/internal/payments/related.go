@@ -1,6 +1,7 @@
 package payments
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,6 +11,8 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // ReadActivity asks the node. The error wraps [errors.ErrUnsupported] if the node cannot add payments up.
@@ -50,9 +53,10 @@ func NewPaymentList(pc *web.Page, title string, subject *apiv1.Subject, payments
 	for _, p := range payments {
 		row := paymentRow{
 			Link: pc.AbsoluteURL("decisions/" + p.Id), Transaction: p.Payment.GetTransactionId(), AtMS: p.AtMs,
-			Amount: PaymentAmount(pc.Locale, p), Advice: p.Answer.GetAdvice(), Outcome: activity.OutcomeOf(p),
+			Amount: PaymentAmount(pc.Locale, p), Advice: p.Answer.GetAdvice(),
+			Outcome: cmp.Or(p.LastFinding(), p.Authorization()).GetResult(),
 		}
-		row.IsFraud = activity.IsFraud(row.Outcome)
+		row.IsFraud = outcome.Parse(row.Outcome).IsFraud()
 		if payee := activity.PayeeOf(p); payee != nil && !activity.AreSame(payee, subject) && SeesOtherPayees(pc.Session) {
 			row.Payee = pc.LinkSubject(payee.Kind, payee.Tokens...)
 		}
@@ -69,12 +73,13 @@ const (
 )
 
 // relatedPayments returns the newest other payments of a payment's payer, and the further ones of its device.
-func relatedPayments(pc *web.Page, decision *apiv1.Decision) (lists []*PaymentList, err error) {
+func relatedPayments(pc *web.Page, decision *apiv1.Decision, withSameID []*apiv1.Decision) (lists []*PaymentList, err error) {
 	ctx, cancel := context.WithTimeout(pc.Context(), relatedTimeout)
 	defer cancel()
 	shown := []*apiv1.Decision{decision}
-	isShown := func(p *apiv1.Decision) bool {
-		return slices.ContainsFunc(shown, func(other *apiv1.Decision) bool { return activity.AreOnePayment(p, other) })
+	isShown := func(row *apiv1.Decision) bool {
+		p := stored.PaymentOf(row, slices.Concat(withSameID, shown))
+		return slices.ContainsFunc(shown, func(d *apiv1.Decision) bool { return isCheckOf(p, d) })
 	}
 	for _, party := range []struct {
 		title   string
@@ -100,4 +105,10 @@ func relatedPayments(pc *web.Page, decision *apiv1.Decision) (lists []*PaymentLi
 		}
 	}
 	return lists, nil
+}
+
+// isCheckOf reports whether d is one of a payment's checks. p may be nil.
+func isCheckOf(p *stored.Payment, d *apiv1.Decision) bool {
+	hasSameID := func(other *apiv1.Decision) bool { return other.Id == d.Id }
+	return p != nil && slices.ContainsFunc(stored.Decisions(p.Checks, p.Others, p.Refunds), hasSameID)
 }

@@ -13,7 +13,9 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -33,13 +35,14 @@ type activityView struct {
 	AllPaymentsURL, ExportURL string
 }
 
-func newActivityView(pc *web.Page, subject *apiv1.Subject, a *apiv1.SubjectActivity, found []*apiv1.Listing) activityView {
+func newActivityView(pc *web.Page, subject *apiv1.Subject, records *ownRecords, found []*apiv1.Listing) activityView {
+	a := records.activity
 	if a == nil {
 		return activityView{}
 	}
 	query := url.Values{"subject": {web.EncodeSubject(activity.OwnTokens(subject))}, "all": {"yes"}}
 	all := sumOf(a.Tallies, func(*apiv1.PaymentTally) bool { return true })
-	frauds := sumOf(a.Tallies, func(t *apiv1.PaymentTally) bool { return activity.IsFraud(t.Outcome) })
+	frauds := sumOf(a.Tallies, func(t *apiv1.PaymentTally) bool { return outcome.Parse(t.Outcome).IsFraud() })
 	view := activityView{
 		IsCounted: true, Gaps: gapsOf(pc, a.Coverage), Period: periodOf(pc, a),
 		Figures:        figuresOf(pc, all, sumOf(a.Tallies, wasStopped), frauds),
@@ -48,6 +51,9 @@ func newActivityView(pc *web.Page, subject *apiv1.Subject, a *apiv1.SubjectActiv
 		OtherPayees:    newOtherPayees(pc, a),
 		Payments:       payments.NewPaymentList(pc, pc.Translate("Newest payments"), subject, a.Newest),
 		AllPaymentsURL: web.URL("decisions", query), ExportURL: web.URL("decisions.csv", query),
+	}
+	if through := records.wentThrough; through.Count > 0 {
+		view.Figures = append(view.Figures, through.Stat(pc.Locale, pc.Translate("Went through after verification or a retry")))
 	}
 	if all.count > 0 {
 		view.DailyChart = daysChart(pc, a.Tallies, findSecondReporterListing(found))
@@ -81,7 +87,7 @@ func sumOf(tallies []*apiv1.PaymentTally, isWanted func(*apiv1.PaymentTally) boo
 
 func wasStopped(t *apiv1.PaymentTally) bool {
 	advice, _ := risk.ParseAdvice(t.Advice)
-	return advice >= risk.StepUp
+	return payment.Stops(advice)
 }
 
 func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
@@ -149,9 +155,9 @@ func breakdownOf(pc *web.Page, tallies []*apiv1.PaymentTally, query url.Values) 
 	for advice := risk.Allow; advice.Valid(); advice++ {
 		add(pc.TermLabel(advice.String()), "", sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Advice == advice.String() }))
 	}
-	for _, outcome := range []string{"confirmed_fraud", "charged_back", "confirmed_good", "approved", "declined"} {
-		link := web.URL("decisions", url.Values{"subject": query["subject"], "all": query["all"], "outcome": {outcome}})
-		add(pc.TermLabel(outcome), link, sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Outcome == outcome }))
+	for _, result := range []string{"confirmed_fraud", "charged_back", "confirmed_good", "approved", "declined"} {
+		link := web.URL("decisions", url.Values{"subject": query["subject"], "all": query["all"], "outcome": {result}})
+		add(pc.TermLabel(result), link, sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Outcome == result }))
 	}
 	add(pc.Translate("No outcome yet"), "", sumOf(tallies, func(t *apiv1.PaymentTally) bool { return t.Outcome == "" }))
 	return rows

@@ -17,6 +17,8 @@ import (
 	"github.com/risknet/risknet/console/internal/listings"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -168,11 +170,9 @@ func (h *Handlers) findPayments(pc *web.Page, s *client.SearchText) (hits []sear
 	if len(decisions) == 0 {
 		return nil, err
 	}
-	if apiv1.AreOnePayment(decisions) { // show only the newest answer
-		return []searchHit{paymentHit(pc, decisions[0])}, nil
-	}
-	for _, decision := range decisions[:min(len(decisions), maxHits)] {
-		hits = append(hits, paymentHit(pc, decision))
+	found := activity.NewestFirst(stored.GroupAll(decisions))
+	for _, p := range found[:min(len(found), maxHits)] {
+		hits = append(hits, paymentHit(pc, activity.Row(p)))
 	}
 	return hits, nil
 }
@@ -390,17 +390,18 @@ func summarizeRiskTypes(l web.Locale, listings []*apiv1.Listing) string {
 	return strings.Join(types, l.Translate("{cases}, "))
 }
 
-// countStopped counts a subject's stopped payments. It stops after 100 payments or when SlowDataTimeout
+// countStopped counts a subject's stopped payments. It stops after 100 checks or when SlowDataTimeout
 // has elapsed. hasMore reports whether the count may be incomplete.
 func (h *Handlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, hasMore bool) {
 	ctx, cancel := context.WithTimeout(ctx, web.SlowDataTimeout)
 	defer cancel()
+	var decisions []*apiv1.Decision
 	next, err := h.Node.Decisions(ctx, stoppedPaymentsRequest(s, 100), func(page *apiv1.ListDecisionsResponse) error {
-		n += len(page.Decisions)
+		decisions = append(decisions, page.Decisions...)
 		hasMore = page.SearchedFromMs > 0
 		return nil
 	})
-	return n, hasMore || next != "" || err != nil
+	return len(activity.Stopped(decisions)), hasMore || next != "" || err != nil
 }
 
 func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisionsRequest {

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -109,7 +110,7 @@ func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*ap
 		passedGroup := *groups[0] // a copy without the stopped payments, which are counted separately
 		passedGroup.Payments = slices.DeleteFunc(slices.Clone(passedGroup.Payments), func(alert *apiv1.Alert) bool {
 			adviceThen, err := risk.ParseAdvice(alert.AdviceThen)
-			return err == nil && adviceThen >= risk.StepUp
+			return err == nil && payment.Stops(adviceThen)
 		})
 		if len(passedGroup.Payments) == 0 {
 			return nil

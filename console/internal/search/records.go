@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/usecase"
 )
@@ -21,10 +22,11 @@ const recordsMaxAge = 10 * time.Second
 
 // ownRecords is what the institution's own nodes have recorded about one subject.
 type ownRecords struct {
-	activity   *apiv1.SubjectActivity // nil after an error
-	holds      []*apiv1.Hold
-	exceptions []*apiv1.Override
-	errs       []error
+	activity    *apiv1.SubjectActivity // nil after an error
+	wentThrough payments.Total         // of the stopped payments
+	holds       []*apiv1.Hold
+	exceptions  []*apiv1.Override
+	errs        []error
 }
 
 // recordsCache caches the records of one subject.
@@ -52,16 +54,62 @@ func (h *Handlers) startReadingRecords(s *apiv1.Subject) func(time.Duration) (*o
 
 func (h *Handlers) readRecords(ctx context.Context, request *apiv1.GetActivityRequest) *ownRecords {
 	subject, r := request.Subject, &ownRecords{errs: make([]error, 3)}
-	r.activity, r.errs[0] = payments.ReadActivity(ctx, h.Node, request)
-	if errors.Is(r.errs[0], errors.ErrUnsupported) {
-		r.activity, r.errs[0] = h.searchActivity(ctx, subject)
-	}
+	r.activity, r.errs[0] = h.readActivity(ctx, request)
+	r.wentThrough = h.countWentThrough(ctx, subject, r.activity)
 	r.holds, r.errs[1] = h.holdsOf(ctx, subject, r.activity.GetTransactionIds())
 	r.exceptions, _, r.errs[2] = h.Node.OverridesWithoutListing(ctx, usecase.MaxExceptionsToRead)
 	r.exceptions = slices.DeleteFunc(slices.Clone(r.exceptions), func(e *apiv1.Override) bool {
 		return e.Kind != subject.Kind || !slices.ContainsFunc(e.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) })
 	})
 	return r
+}
+
+func (h *Handlers) readActivity(ctx context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
+	a, err := payments.ReadActivity(ctx, h.Node, request)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return h.searchActivity(ctx, request.Subject)
+	}
+	if !activity.IsFromOldNode(a) {
+		return a, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, web.RequestTimeout/2) // leaves time for the other records
+	defer cancel()
+	recounted, err := h.searchActivity(ctx, request.Subject)
+	if err != nil {
+		return a, err // the page shows the node's figures together with the error
+	}
+	a.Tallies, a.Newest, a.ReadFromMs = recounted.Tallies, recounted.Newest, recounted.ReadFromMs
+	a.Payees, a.Payers = recounted.Payees, recounted.Payers
+	a.Devices, a.Addresses = recounted.Devices, recounted.Addresses
+	return a, nil
+}
+
+// wentThroughTimeout limits how long countWentThrough delays the page.
+const wentThroughTimeout = 2 * time.Second
+
+// countWentThrough searches the subject's stopped payments, because the tallies have only their strictest advice.
+func (h *Handlers) countWentThrough(ctx context.Context, subject *apiv1.Subject, a *apiv1.SubjectActivity) (total payments.Total) {
+	oldest := slices.IndexFunc(a.GetTallies(), wasStopped)
+	if oldest < 0 {
+		return total
+	}
+	ctx, cancel := context.WithTimeout(ctx, wentThroughTimeout)
+	defer cancel()
+	request := stoppedPaymentsRequest(activity.OwnTokens(subject), activity.MaxAnswers)
+	request.FromMs = max(a.ReadFromMs, a.Tallies[oldest].FromMs-payment.RepeatWindowMillis)
+	var decisions []*apiv1.Decision
+	_, err := h.Node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
+		decisions = append(decisions, page.Decisions...)
+		return nil
+	})
+	stopped, isExact := activity.Complete(ctx, h.Node, activity.Stopped(decisions), wentThroughTimeout)
+	for _, p := range stopped {
+		if p.WentThrough() {
+			total.Add(p)
+		}
+	}
+	total.IsLowerBound = err != nil || !isExact
+	return total
 }
 
 // searchActivity is for nodes without an index of tokens. They read all their answers, so it finds no other payees.

@@ -116,7 +116,7 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 		records, readAt := waitForRecords(web.SlowDataTimeout)
 		page.IsLoading = readAt == 0
 		if !page.IsLoading {
-			page.activityView = newActivityView(pc, subject, records.activity, found)
+			page.activityView = newActivityView(pc, subject, records, found)
 			if err := h.addHistory(pc, page, records, found); err != nil {
 				return err
 			}

@@ -9,9 +9,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/memo"
+	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -25,28 +29,32 @@ const (
 	// benefitRetry applies after an error, and while a node is missing.
 	benefitRetry   = time.Minute
 	benefitTimeout = 5 * time.Minute
+	// benefitLookupTime limits the search for the later checks of the stopped payments.
+	benefitLookupTime = 20 * time.Second
 )
 
 // benefit counts the payments that were stopped only because of other institutions' reports.
 type benefit struct {
-	stopped, frauds, good paymentSum
-	from, to              time.Time
-	unreachable           []string
-	err                   error
+	stopped, good, wentThrough payments.Total
+	frauds                     payments.Total // excludes missedFrauds
+	missedFrauds               payments.Total // frauds that went through
+	from, to                   time.Time
+	unreachable                []string
+	err                        error
 }
 
-type paymentSum struct {
-	count   int
-	amounts map[string]int64
-}
-
-func (s *paymentSum) add(p *apiv1.Payment) {
-	if s.amounts == nil {
-		s.amounts = map[string]int64{}
+func (b *benefit) add(p *stored.Payment) {
+	b.stopped.Add(p)
+	if p.WentThrough() {
+		b.wentThrough.Add(p)
 	}
-	s.count++
-	if p.GetAmount() != 0 {
-		s.amounts[p.Currency] += p.Amount
+	switch {
+	case p.IsFraud() && p.WentThrough():
+		b.missedFrauds.Add(p)
+	case p.IsFraud():
+		b.frauds.Add(p)
+	case p.Finding().Result == outcome.ConfirmedGood:
+		b.good.Add(p)
 	}
 }
 
@@ -76,6 +84,7 @@ func countBenefit(ctx context.Context, node web.Node, now time.Time) *benefit {
 	b := &benefit{from: web.StartOfDay(now).AddDate(0, 0, 1-benefitDays), to: now}
 	causes := &causes{node: node, sets: map[setID]map[string][]string{}}
 	var answers []*apiv1.Decision
+	hasOtherCause := map[string]bool{} // by decision id
 	var keptFrom, oldestRead int64
 	request := &apiv1.ListDecisionsRequest{FromMs: b.from.UnixMilli(), Advice: risk.StepUp.String(), Limit: maxBenefitAnswers}
 	next, err := node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
@@ -87,8 +96,9 @@ func countBenefit(ctx context.Context, node web.Node, now time.Time) *benefit {
 			if err != nil {
 				return err
 			}
-			if isOwed {
-				answers = append(answers, activity.Brief(d))
+			answers = append(answers, activity.Brief(d))
+			if !isOwed && stops(d.Answer.GetAdvice()) {
+				hasOtherCause[d.Id] = true
 			}
 		}
 		return nil
@@ -100,14 +110,14 @@ func countBenefit(ctx context.Context, node web.Node, now time.Time) *benefit {
 		keptFrom = max(keptFrom, oldestRead)
 	}
 	b.from = time.UnixMilli(max(b.from.UnixMilli(), keptFrom))
-	for _, p := range activity.Payments(answers) {
-		b.stopped.add(p.Payment)
-		if outcome := activity.OutcomeOf(p); activity.IsFraud(outcome) {
-			b.frauds.add(p.Payment)
-		} else if outcome == "confirmed_good" {
-			b.good.add(p.Payment)
-		}
+	owed := slices.DeleteFunc(activity.Stopped(answers), func(p *stored.Payment) bool {
+		return slices.ContainsFunc(p.Checks, func(c *stored.Check) bool { return hasOtherCause[c.Source.Id] })
+	})
+	owed, isExact := activity.Complete(ctx, node, owed, benefitLookupTime)
+	for _, p := range owed {
+		b.add(p)
 	}
+	b.wentThrough.IsLowerBound = !isExact
 	return b
 }
 
@@ -153,7 +163,7 @@ func (c *causes) areOnlyOthersReports(ctx context.Context, answer *apiv1.CheckRe
 
 func stops(name string) bool {
 	advice, _ := risk.ParseAdvice(name)
-	return advice >= risk.StepUp
+	return payment.Stops(advice)
 }
 
 func (c *causes) rulesThatNeedListings(ctx context.Context, id setID) (map[string][]string, error) {
@@ -217,17 +227,24 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 	if b.err != nil {
 		return &benefitView{Error: pc.ExplainError(b.err)}
 	}
-	stat := func(label string, sum paymentSum) web.Stat {
-		return web.Stat{Label: label, Number: explain.FormatNumber(sum.count), Note: strings.Join(pc.FormatTotals(sum.amounts), " · ")}
+	frauds := b.frauds.Stat(pc.Locale, pc.Translate("Of these, proved fraud"))
+	if b.missedFrauds.Count > 0 {
+		frauds.Note = strings.TrimPrefix(frauds.Note+" · "+pc.Translate("excluding fraud that went through"), " · ")
 	}
 	view := &benefitView{
 		Figures: []web.Stat{
-			stat(pc.Translate("Stopped only because others reported"), b.stopped),
-			stat(pc.Translate("Of these, proved fraud"), b.frauds),
-			stat(pc.Translate("Of these, proved good"), b.good),
+			b.stopped.Stat(pc.Locale, pc.Translate("Stopped only because others reported")),
+			frauds,
+			b.good.Stat(pc.Locale, pc.Translate("Of these, proved good")),
 		},
 		Period: pc.Translate("From %s to %s; counted once an hour. The others have no finding yet.",
 			pc.FormatDayAndTime(b.from), pc.FormatDayAndTime(b.to)),
+	}
+	if b.wentThrough.Count > 0 || b.wentThrough.IsLowerBound {
+		view.Figures = append(view.Figures, b.wentThrough.Stat(pc.Locale, pc.Translate("Went through after verification or a retry")))
+	}
+	if b.missedFrauds.Count > 0 {
+		view.Figures = append(view.Figures, b.missedFrauds.Stat(pc.Locale, pc.Translate("Fraud that went through")))
 	}
 	if len(b.unreachable) > 0 {
 		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(b.unreachable, ", ")))

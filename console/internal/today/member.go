@@ -44,7 +44,7 @@ type startView struct {
 	DaySummary *daySummary // nil if the node does not count payments
 	Figures    []web.Stat
 
-	StoppedChart, TotalChart template.HTML // payments per hour
+	StoppedChart, TotalChart template.HTML // checks per hour
 	Reasons                  []web.Bar
 	SampleCaveat             string // shown if only some payments were read
 	Refusals                 []refusalRow
@@ -121,7 +121,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.Locale)
 		if stopped := &page.Figures[1]; summary.hasOwnRules {
-			stopped.Label = pc.Translate("Stopped by the network, without your own rules")
+			stopped.Label = pc.Translate("Checks stopped by the network, without your own rules")
 		}
 		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
 		page.StoppedChart = stoppedChart.SVG()
@@ -131,10 +131,10 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	if !page.IsLoading && summary.err == nil {
 		total := hours.sum(displayedHours, 0)
 		missingReason := missingAnswersReason(pc, summary)
-		page.Figures = append(page.Figures, summary.figures(pc.Locale, total.Deny, missingReason)...)
-		if hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
-			page.SampleCaveat = pc.Translate("Based on only %s out of %s payments, because %s.",
-				explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
+		page.Figures = append(page.Figures, summary.figures(pc.Locale, total, missingReason)...)
+		if hasMissingAnswers(summary.stoppedChecks, total.Stopped()) {
+			page.SampleCaveat = pc.Translate("Based on only %s out of %s checks, because %s.",
+				explain.FormatNumber(summary.stoppedChecks), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
 	addStoppedPayments(pc, page, summary, now)
@@ -204,19 +204,20 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 		}
 		page.Reasons = append(page.Reasons, reasonBar)
 	}
-	for _, decision := range summary.newestRefused {
+	for _, p := range summary.newestRefused {
+		decision := p.Last().Source
 		row := refusalRow{
 			ID:            decision.Id,
 			Order:         decision.Payment.GetTransactionId(),
 			Reason:        reasonText(pc.Locale, strictestReason(decision)),
-			LatestOutcome: decision.LastFinding().GetResult(),
+			LatestOutcome: p.Finding().Result.String(),
 			AtMS:          decision.AtMs,
 		}
 		if row.Order == "" {
 			row.Order = pc.Translate("no order number")
 		}
-		if decision.Payment.GetAmount() != 0 {
-			row.Amount = pc.FormatMoney(decision.Payment.Amount, decision.Payment.Currency)
+		if p.Amount != 0 {
+			row.Amount = pc.FormatMoney(p.Amount, p.First().Currency)
 		}
 		page.Refusals = append(page.Refusals, row)
 	}

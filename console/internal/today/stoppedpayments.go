@@ -10,40 +10,48 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 )
 
 const (
-	// maxPaymentsToRead limits how many stopped payments the start page reads. The newest are read
+	// maxChecksToRead limits how many stopped checks the start page reads. The newest are read
 	// first.
-	maxPaymentsToRead = 2000
-	// maxComparedPayments limits how many stopped payments are examined to find the cause of an
+	maxChecksToRead = 2000
+	// maxComparedChecks limits how many stopped checks are examined to find the cause of an
 	// unusual hour.
-	maxComparedPayments = 1000
+	maxComparedChecks = 1000
 	// stoppedPaymentsCacheTTL is how long the stopped payments are cached.
 	stoppedPaymentsCacheTTL = 50 * time.Second
+	// lookupTime limits the search for the later checks of the stopped payments.
+	lookupTime = 10 * time.Second
 	// Row limits for two tables on the start page: refused payments and top reasons.
 	maxRefusalRows, maxReasonRows = 4, 6
 )
 
 // stoppedSummary summarizes the payments stopped in the last 24 hours.
 type stoppedSummary struct {
-	stoppedCount      int
-	isComplete        bool  // all stopped payments were read
-	oldestMs          int64 // time of the oldest payment read
-	hasOwnRules       bool  // own rules have changed an advice, which the hourly counts do not show
-	refusedCount      int
-	amounts           map[string]int64 // refused amounts, by currency
-	reasons           []stopReason     // the most frequent first
-	newestRefused     []*apiv1.Decision
-	goodCustomers     [2]int        // stopped payments later confirmed good; [0] last 24 h, [1] the 24 h before
-	dominantPayeeKind string        // set if one payee dominates the unusual hour
-	dominantReason    *apiv1.Reason // set if one reason dominates the unusual hour
-	dominantShare     float64       // share of that payee or reason; 0 if neither is set
-	unusualHourStart  int64         // in Unix ms; 0 if no hour was unusual
-	err               error         // if set, all other fields are empty
+	stoppedChecks        int   // for comparison with the hourly counts
+	deniedChecks         int   // likewise
+	isComplete           bool  // all stopped payments were read
+	mayLackRetries       bool  // the later checks of some payments were not read
+	oldestMs             int64 // time of the oldest payment read
+	hasOwnRules          bool  // own rules have changed an advice, which the hourly counts do not show
+	stopped, wentThrough payments.Total
+	refused              payments.Total
+	reasons              []stopReason // the most frequent first
+	newestRefused        []*stored.Payment
+	goodCustomers        [2]int        // stopped payments later confirmed good; [0] last 24 h, [1] the 24 h before
+	dominantPayeeKind    string        // set if one payee dominates the unusual hour
+	dominantReason       *apiv1.Reason // set if one reason dominates the unusual hour
+	dominantShare        float64       // share of that payee or reason; 0 if neither is set
+	unusualHourStart     int64         // in Unix ms; 0 if no hour was unusual
+	err                  error         // if set, all other fields are empty
 }
 
 // stopReason counts the payments stopped for one reason.
@@ -84,43 +92,38 @@ func (h *Handlers) startLoadingStoppedPayments(
 // readStoppedPayments reads the payments stopped in the last 24 hours. If worstHour is set, it also
 // looks for a payee or reason that dominates that hour.
 func (h *Handlers) readStoppedPayments(ctx context.Context, now time.Time, worstHour unusualHour) (*stoppedSummary, error) {
-	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: worstHour.startMs}
-	reasons := map[string]*stopReason{}
+	s := &stoppedSummary{isComplete: true, unusualHourStart: worstHour.startMs}
+	var decisions []*apiv1.Decision
 	next, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
 		FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(),
 		Advice: risk.StepUp.String(),
-		Limit:  maxPaymentsToRead,
+		Limit:  maxChecksToRead,
 	}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
-			s.add(d, reasons)
+			s.addCheck(d)
 		}
+		decisions = append(decisions, page.Decisions...)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	s.isComplete = next == ""
+	stopped, isExact := activity.Complete(ctx, h.Node, activity.Stopped(decisions), lookupTime)
+	s.stopped.IsLowerBound = !s.isComplete
+	s.wentThrough.IsLowerBound = !s.isComplete || !isExact
+	s.mayLackRetries = !isExact
+	reasons := map[string]*stopReason{}
+	for _, p := range stopped {
+		s.addPayment(p, reasons)
+	}
 	for _, r := range reasons {
 		s.reasons = append(s.reasons, *r)
 	}
 	slices.SortFunc(s.reasons, func(a, b stopReason) int {
 		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(reasonKey(a.Reason), reasonKey(b.Reason)))
 	})
-	if _, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
-		FromMs:  now.Add(-2 * displayedHours * time.Hour).UnixMilli(),
-		Advice:  risk.StepUp.String(),
-		Outcome: "confirmed_good",
-		Limit:   maxPaymentsToRead,
-	}, func(page *apiv1.ListDecisionsResponse) error {
-		for _, decision := range page.Decisions {
-			if now.UnixMilli()-decision.AtMs < dayMillis {
-				s.goodCustomers[0]++
-			} else {
-				s.goodCustomers[1]++
-			}
-		}
-		return nil
-	}); err != nil {
+	if s.goodCustomers, err = h.countGoodCustomers(ctx, now); err != nil {
 		return nil, err
 	}
 	if worstHour.startMs != 0 {
@@ -129,27 +132,57 @@ func (h *Handlers) readStoppedPayments(ctx context.Context, now time.Time, worst
 	return s, err
 }
 
-func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
-	s.stoppedCount++
+// countGoodCustomers counts the stopped payments that proved good, in the last 24 hours and in the 24 before.
+func (h *Handlers) countGoodCustomers(ctx context.Context, now time.Time) (counts [2]int, err error) {
+	var decisions []*apiv1.Decision
+	_, err = h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
+		FromMs:  now.Add(-2 * displayedHours * time.Hour).UnixMilli(),
+		Advice:  risk.StepUp.String(),
+		Outcome: outcome.ConfirmedGood.String(),
+		Limit:   maxChecksToRead,
+	}, func(page *apiv1.ListDecisionsResponse) error {
+		decisions = append(decisions, page.Decisions...)
+		return nil
+	})
+	for _, p := range activity.Stopped(decisions) {
+		if now.UnixMilli()-p.Last().AtMs < dayMillis {
+			counts[0]++
+		} else {
+			counts[1]++
+		}
+	}
+	return counts, err
+}
+
+func (s *stoppedSummary) addCheck(decision *apiv1.Decision) {
+	s.stoppedChecks++
 	s.oldestMs = decision.AtMs
 	if network := decision.Answer.GetNetworkAdvice(); network != "" && network != decision.Answer.Advice {
 		s.hasOwnRules = true
 	}
-	if r := strictestReason(decision); r != nil {
+	if decision.Answer.GetAdvice() == risk.Deny.String() {
+		s.deniedChecks++
+	}
+}
+
+func (s *stoppedSummary) addPayment(p *stored.Payment, reasons map[string]*stopReason) {
+	s.stopped.Add(p)
+	if p.WentThrough() {
+		s.wentThrough.Add(p)
+	}
+	strictest := slices.MaxFunc(p.Checks, func(a, b *stored.Check) int { return cmp.Compare(a.Advice, b.Advice) })
+	if r := strictestReason(strictest.Source); r != nil {
 		if reasons[reasonKey(r)] == nil {
 			reasons[reasonKey(r)] = &stopReason{Reason: r}
 		}
 		reasons[reasonKey(r)].count++
 	}
-	if decision.Answer.GetAdvice() != risk.Deny.String() {
+	if !p.IsRefused() {
 		return
 	}
-	s.refusedCount++
-	if amount := decision.Payment.GetAmount(); amount != 0 {
-		s.amounts[decision.Payment.GetCurrency()] += amount
-	}
+	s.refused.Add(p)
 	if len(s.newestRefused) < maxRefusalRows {
-		s.newestRefused = append(s.newestRefused, decision)
+		s.newestRefused = append(s.newestRefused, p)
 	}
 }
 
@@ -165,7 +198,7 @@ func (h *Handlers) findDominantCause(ctx context.Context, s *stoppedSummary, hou
 		FromMs: hour.startMs,
 		ToMs:   hour.startMs + hourMillis,
 		Advice: risk.StepUp.String(),
-		Limit:  maxComparedPayments,
+		Limit:  maxComparedChecks,
 	}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			total++
@@ -245,9 +278,8 @@ func reasonText(l web.Locale, r *apiv1.Reason) string {
 	return cmp.Or(l.Localize(r.Text, r.TextZh), r.Text, r.Rule)
 }
 
-// hasMissingAnswers reports whether the node counted more payments than the page has read. Each
-// payment is read from the stored answer to its risk check. A gap of up to 10% is ignored, because
-// the counter can be slightly ahead.
+// hasMissingAnswers reports whether the node counted more checks than the page has read. A gap of
+// up to 10% is ignored, because the counter can be slightly ahead.
 func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
 // missingAnswersReason explains why the page lacks the answers for some payments.
@@ -255,24 +287,27 @@ func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
 	if !s.isComplete {
 		return pc.Translate("this page reads only the newest answers")
 	}
-	return pc.Translate("the answers for the other payments were not stored or are on an unreachable node")
+	return pc.Translate("the answers for the other checks were not stored or are on an unreachable node")
 }
 
 // figures returns the start page's figures that are computed from individual answers.
-// countedRefusals is the node's own count of refused payments.
-func (s *stoppedSummary) figures(l web.Locale, countedRefusals uint64, missingReason string) []web.Stat {
-	notes := []string{l.WithCount(web.Phrase("%d payments"), s.refusedCount)}
-	if hasMissingAnswers(s.refusedCount, countedRefusals) {
-		notes[0] = l.Translate("covers only %s out of %s refused payments, because %s",
-			explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
+// counted is the node's own count of checks.
+func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missingReason string) []web.Stat {
+	notes := []string{l.WithCount(web.Phrase("%d payments"), s.refused.Count)}
+	if hasMissingAnswers(s.deniedChecks, counted.Deny) {
+		notes[0] = l.Translate("covers only %s out of %s refused checks, because %s",
+			explain.FormatNumber(s.deniedChecks), explain.FormatNumber(counted.Deny), missingReason)
 	}
-	refused := web.Stat{Label: l.Translate("Amount refused"), Number: web.PlaceholderTotal(s.refusedCount)}
-	if sums := l.FormatTotals(s.amounts); len(sums) > 0 {
+	refused := web.Stat{Label: l.Translate("Amount refused"), Number: web.PlaceholderTotal(s.refused.Count)}
+	if sums := l.FormatTotals(s.refused.Amounts); len(sums) > 0 {
 		refused.Number, refused.Unit, _ = strings.Cut(sums[0], " ")
 		notes = append(notes, sums[1:]...)
 	}
 	if !s.isComplete {
 		notes = append(notes, l.Translate("{ledgerheadline}since %s", web.FormatTimeOfDay(s.oldestMs)))
+	}
+	if s.mayLackRetries {
+		notes = append(notes, l.Translate("some may have passed on a retry"))
 	}
 	refused.Note = strings.Join(notes, " · ")
 	goodCustomers := web.Stat{
@@ -289,5 +324,13 @@ func (s *stoppedSummary) figures(l web.Locale, countedRefusals uint64, missingRe
 	default:
 		goodCustomers.Note = l.Translate("among the payments whose outcome you have recorded")
 	}
-	return []web.Stat{refused, goodCustomers}
+	return []web.Stat{s.stoppedFigure(l, counted.Stopped()), refused, goodCustomers}
+}
+
+func (s *stoppedSummary) stoppedFigure(l web.Locale, countedChecks uint64) web.Stat {
+	stopped := s.stopped
+	stopped.IsLowerBound = stopped.IsLowerBound || hasMissingAnswers(s.stoppedChecks, countedChecks)
+	figure := stopped.Stat(l, l.Translate("Stopped payments"))
+	figure.Note = l.Translate("%s went through after verification or a retry", s.wentThrough.Stat(l, "").Number)
+	return figure
 }

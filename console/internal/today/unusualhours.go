@@ -21,17 +21,17 @@ const (
 	// baselineDays is the number of previous days that form the baseline. No hour is flagged until
 	// the node has that much history.
 	baselineDays = 7
-	// minExcessStopped is the minimum number of stopped payments above the baseline for an hour to
+	// minExcessStopped is the minimum number of stopped checks above the baseline for an hour to
 	// be flagged.
 	minExcessStopped = 20
 	// minUsualPayments is the minimum baseline for detecting low traffic. Hours that usually have
-	// fewer payments are never flagged for low traffic.
+	// fewer checks are never flagged for low traffic.
 	minUsualPayments = 100
 )
 
 const hourMillis, dayMillis = int64(time.Hour / time.Millisecond), int64(24 * time.Hour / time.Millisecond)
 
-// hourlyPaymentCounts holds hourly payment counts for the displayed hours and the baseline days.
+// hourlyPaymentCounts holds hourly check counts for the displayed hours and the baseline days.
 type hourlyPaymentCounts struct {
 	startMs  int64 // start of the first displayed hour
 	oldestMs int64 // start of the oldest known hour; 0 if there is none
@@ -52,7 +52,7 @@ func newHourlyPaymentCounts(counts *apiv1.CountPaymentsResponse, now time.Time) 
 }
 
 // baselineReadyAt returns the time at which a full baseline becomes available, or zero if there are
-// no payments.
+// no checks.
 func (p *hourlyPaymentCounts) baselineReadyAt() int64 {
 	if p.oldestMs == 0 {
 		return 0
@@ -64,7 +64,7 @@ func (p *hourlyPaymentCounts) hasBaseline() bool {
 	return p.oldestMs != 0 && p.baselineReadyAt() <= p.startMs+displayedHours*hourMillis
 }
 
-// sum adds up the payment counts of consecutive hours. The range starts daysEarlier days before the
+// sum adds up the check counts of consecutive hours. The range starts daysEarlier days before the
 // first displayed hour.
 func (p *hourlyPaymentCounts) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 	sum := &apiv1.PaymentHour{}
@@ -84,17 +84,17 @@ func (p *hourlyPaymentCounts) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 // unusualHour is an hour that deviates from the baseline.
 type unusualHour struct {
 	startMs       int64
-	isLowTraffic  bool   // true: unusually few payments; false: unusually many stopped
-	payments      uint64 // checked payments if isLowTraffic, else stopped ones
+	isLowTraffic  bool   // true: unusually few checks; false: unusually many stopped
+	payments      uint64 // all checks if isLowTraffic, else stopped ones
 	usualPayments uint64 // baseline minimum if isLowTraffic, else maximum
 }
 
 // unusualHours returns the unusual hours, worst first. Each hour is compared with the same time on
 // the previous baselineDays days, and is unusual in two cases:
 //
-//   - Its stopped payments are more than double the baseline maximum. The maximum covers the same
+//   - Its stopped checks are more than double the baseline maximum. The maximum covers the same
 //     hour and the two adjacent hours.
-//   - Its total payments are less than half the baseline minimum for the same hour.
+//   - Its total checks are less than half the baseline minimum for the same hour.
 //
 // Small numbers are ignored; see minExcessStopped and minUsualPayments. The second case does not
 // apply to the current hour, which is incomplete.
@@ -129,7 +129,7 @@ func (p *hourlyPaymentCounts) unusualHours() (unusual []unusualHour) {
 	return unusual
 }
 
-// deviation returns the distance from the baseline, in payments.
+// deviation returns the distance from the baseline, in checks.
 func (u *unusualHour) deviation() uint64 {
 	if u.isLowTraffic {
 		return u.usualPayments - u.payments
@@ -143,19 +143,19 @@ func (u *unusualHour) describe(l web.Locale) (actual, baseline string) {
 	n := explain.FormatNumber(u.payments)
 	usual := explain.FormatNumber(u.usualPayments)
 	if u.isLowTraffic {
-		return l.Translate("Unusual activity at %s: only %s payments were checked", timeOfDay, n),
+		return l.Translate("Unusual activity at %s: only %s checks", timeOfDay, n),
 			l.Translate("usually at least %s", usual)
 	}
-	return l.Translate("Unusual activity at %s: %s payments were stopped", timeOfDay, n),
+	return l.Translate("Unusual activity at %s: %s checks were stopped", timeOfDay, n),
 		l.Translate("{unusualhours}usually at most %s", usual)
 }
 
-// link returns the URL of the hour's stopped payments.
+// link returns the URL of the hour's stopped checks.
 func (u *unusualHour) link() string {
 	return decisionsURL(u.startMs, u.startMs+hourMillis, risk.StepUp)
 }
 
-// decisionsURL returns the URL of the payments with the given advice or a stricter one. A zero toMs
+// decisionsURL returns the URL of the checks with the given advice or a stricter one. A zero toMs
 // leaves the period open-ended.
 func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 	query := url.Values{"from": {time.UnixMilli(fromMs).Format(time.RFC3339)}, "advice": {advice.String()}}
@@ -165,10 +165,10 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 	return web.URL("decisions", query)
 }
 
-// charts returns two hourly charts: stopped payments broken down by advice, and all payments.
+// charts returns two hourly charts: stopped checks broken down by advice, and all checks.
 func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopped, all *columnchart.Chart) {
 	stopped = &columnchart.Chart{Height: 106, HasScale: true}
-	all = &columnchart.Chart{Height: 32, AlignsWithScale: true, Label: l.Translate("All payments by hour")}
+	all = &columnchart.Chart{Height: 32, AlignsWithScale: true, Label: l.Translate("All checks by hour")}
 	busiestHour := p.startMs
 	var mostStopped uint64
 	for i := range int64(displayedHours) {
@@ -196,7 +196,7 @@ func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopp
 			busiestHour, mostStopped = startMs, n
 		}
 	}
-	stopped.Label = l.Translate("Payments stopped in the last 24 hours, by advice")
+	stopped.Label = l.Translate("Checks stopped in the last 24 hours, by advice")
 	if mostStopped > 0 {
 		stopped.Label = l.Translate("%s; the peak was between %s and %s", stopped.Label, web.FormatTimeOfDay(busiestHour),
 			web.FormatTimeOfDay(busiestHour+hourMillis))
@@ -213,11 +213,11 @@ func periodStartText(l web.Locale, startMs int64) string {
 	return l.Translate("%s yesterday", web.FormatTimeOfDay(startMs))
 }
 
-// figures returns the totals of checked and of stopped payments.
+// figures returns the totals of all checks and of stopped checks.
 func (p *hourlyPaymentCounts) figures(l web.Locale) []web.Stat {
 	total := p.sum(displayedHours, 0)
 	checked := web.Stat{
-		Label:  l.Translate("Payments checked since %s", periodStartText(l, p.startMs)),
+		Label:  l.Translate("Checks since %s", periodStartText(l, p.startMs)),
 		Number: explain.FormatNumber(total.Payments()),
 	}
 	// Both sums leave out the current, incomplete hour.
@@ -244,14 +244,14 @@ func (p *hourlyPaymentCounts) figures(l web.Locale) []web.Stat {
 		notes = append(notes, usual)
 	}
 	stopped := web.Stat{
-		Label:  l.Translate("Stopped or sent for verification"),
+		Label:  l.Translate("Checks stopped or sent for verification"),
 		Number: explain.FormatNumber(total.Stopped()),
 		Note:   strings.Join(notes, l.Translate(" · ")),
 	}
 	return []web.Stat{checked, stopped}
 }
 
-// usualShareRange returns the lowest and highest daily share of stopped payments in the baseline.
+// usualShareRange returns the lowest and highest daily share of stopped checks in the baseline.
 func (p *hourlyPaymentCounts) usualShareRange() (lowest, highest float64, ok bool) {
 	if !p.hasBaseline() {
 		return 0, 0, false

@@ -30,10 +30,10 @@ func TestHoursAreComparedWithPreviousWeek(t *testing.T) {
 	}{
 		"as usual":                           {8, func([]*apiv1.PaymentHour) {}, ""},
 		"small increase in stopped payments": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].StepUp = 25 }, ""},
-		"large increase in stopped payments": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 74 }, "Unusual activity at 02:00: 84 payments were stopped, usually at most 10"},
-		"drop in traffic":                    {8, func(h []*apiv1.PaymentHour) { *h[len(h)-7] = apiv1.PaymentHour{AtMs: h[len(h)-7].AtMs, Allow: 3} }, "Unusual activity at 03:00: only 3 payments were checked, usually at least 1,000"},
+		"large increase in stopped payments": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 74 }, "Unusual activity at 02:00: 84 checks were stopped, usually at most 10"},
+		"drop in traffic":                    {8, func(h []*apiv1.PaymentHour) { *h[len(h)-7] = apiv1.PaymentHour{AtMs: h[len(h)-7].AtMs, Allow: 3} }, "Unusual activity at 03:00: only 3 checks, usually at least 1,000"},
 		"the most unusual hour comes first": {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny, h[len(h)-6].Deny = 74, 300 },
-			"Unusual activity at 04:00: 310 payments were stopped, usually at most 10|Unusual activity at 02:00: 84 payments were stopped, usually at most 10"},
+			"Unusual activity at 04:00: 310 checks were stopped, usually at most 10|Unusual activity at 02:00: 84 checks were stopped, usually at most 10"},
 		"same peak a week ago":                      {8, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny, h[len(h)-9-7*24].Deny = 74, 70 }, ""},
 		"current hour is incomplete":                {8, func(h []*apiv1.PaymentHour) { h[len(h)-1].Allow, h[len(h)-1].StepUp = 4, 0 }, ""},
 		"the node has counted for less than a week": {5, func(h []*apiv1.PaymentHour) { h[len(h)-8].Deny = 740 }, ""},

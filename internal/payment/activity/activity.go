@@ -1,5 +1,6 @@
 // Package activity adds up an institution's stored answers about one subject. A node does that from its index of
-// tokens. The console does it from a search if the nodes have no index.
+// tokens. The console does it from a search if the nodes have no index. [Complete] turns the results of
+// a filtered search into whole payments.
 package activity
 
 import (
@@ -9,7 +10,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 const (
@@ -34,21 +36,33 @@ func Sum(subject *apiv1.Subject, answers []*apiv1.Decision, limit int) *Summary 
 		answers = answers[:limit]
 		s.ReadFromMs = answers[limit-1].AtMs
 	}
-	payments := Payments(answers)
-	s.Newest = payments[:min(len(payments), maxNewest)]
-	s.Tallies = tally(payments)
 	var addresses partySet
-	for _, p := range payments {
-		if id := p.Payment.GetTransactionId(); id != "" {
-			s.TransactionIds = append(s.TransactionIds, id)
+	var payers payment.PayerSet
+	var payments []*stored.Payment
+	for _, p := range NewestFirst(stored.GroupAll(answers)) {
+		if id := p.First().Source.Payment.GetTransactionId(); id != "" {
+			s.TransactionIds = append(s.TransactionIds, id) // a hold can also follow a lone check in phase post
 		}
-		s.payees.addUnless(subject, PayeeOf(p), p)
-		s.payers.addUnless(subject, PayerOf(p), p)
-		s.devices.addUnless(subject, DeviceOf(p), p)
-		addresses.addUnless(subject, addressOf(p), p)
+		if !p.IsCounted() {
+			continue
+		}
+		payments = append(payments, p)
+		row := Row(p)
+		if len(s.Newest) < maxNewest {
+			s.Newest = append(s.Newest, row)
+		}
+		if payer := payerOf(p); payer != nil && !AreSame(payer, subject) {
+			count(s.payers.findOrAdd(payer), p)
+			payers.Add(p.Parties)
+		}
+		s.payees.addUnless(subject, payeeOf(p), p)
+		s.devices.addUnless(subject, DeviceOf(row), p)
+		addresses.addUnless(subject, addressOf(row), p)
 	}
 	slices.Sort(s.TransactionIds)
+	s.Tallies = tally(payments)
 	s.Payees, s.Payers = s.payees.busiest(), s.payers.busiest()
+	s.Payers.Count = uint32(payers.Len()) // the list shows each card of a payer, because each has its own page
 	s.Devices, s.Addresses = s.devices.busiest(), addresses.busiest()
 	return s
 }
@@ -58,15 +72,20 @@ type tallyKey struct {
 	advice, outcome, currency string
 }
 
-func tally(payments []*apiv1.Decision) []*apiv1.PaymentTally {
+func tally(payments []*stored.Payment) []*apiv1.PaymentTally {
 	tallies := map[tallyKey]*apiv1.PaymentTally{}
 	for _, p := range payments {
-		key := tallyKey{payers.PaidAt(p) / tallyMillis * tallyMillis, p.Answer.GetAdvice(), OutcomeOf(p), p.Payment.GetCurrency()}
+		key := tallyKey{
+			fromMs:   p.First().PaidAtMs() / tallyMillis * tallyMillis,
+			advice:   p.StrictestAdvice().String(),
+			outcome:  cmp.Or(p.Finding().Result, p.Authorization()).String(),
+			currency: p.First().Currency,
+		}
 		if tallies[key] == nil {
 			tallies[key] = &apiv1.PaymentTally{FromMs: key.fromMs, Advice: key.advice, Outcome: key.outcome, Currency: key.currency}
 		}
 		tallies[key].Payments++
-		tallies[key].Amount += p.Payment.GetAmount()
+		tallies[key].Amount += p.Amount
 	}
 	return slices.SortedFunc(maps.Values(tallies), func(a, b *apiv1.PaymentTally) int { return cmp.Compare(a.FromMs, b.FromMs) })
 }

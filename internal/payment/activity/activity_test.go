@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
 )
 
 func subject(role, kind string, tokens ...string) *apiv1.Subject {
@@ -51,13 +53,13 @@ func (r *records) IsListed(s *apiv1.Subject) (bool, error) {
 	return AreSame(s, merchant("listed")), nil
 }
 
-func TestPaymentCountsOnceWithItsLastAdviceAndFinding(t *testing.T) {
+func TestPaymentCountsOnceWithItsStrictestAdviceAndFinding(t *testing.T) {
 	var r records
 	shop, card := merchant("shop"), subject("payer", "card", "a")
 	r.add("1", shop, card).Answer.Advice = "step_up"
 	r.add("1", shop, card).Outcomes = []*apiv1.PaymentOutcome{{Result: "confirmed_good", AtMs: 1}}
 	later := r.add("1", shop, card)
-	later.Payment.Phase, later.AtMs, later.Answer.Advice = "post", 9*dayMillis, "deny"
+	later.Payment.Phase, later.AtMs, later.Answer.Advice = "post", 9*payment.RepeatWindowMillis, "deny"
 	later.Outcomes = []*apiv1.PaymentOutcome{{Result: "charged_back", AtMs: 2}}
 	r.add("1", shop, subject("payer", "card", "b")) // a terminal repeats its numbers
 	r.add("", shop)
@@ -67,7 +69,7 @@ func TestPaymentCountsOnceWithItsLastAdviceAndFinding(t *testing.T) {
 	for _, tally := range Sum(shop, r, 100).Tallies {
 		got[tally.Advice+" "+tally.Outcome] += tally.Payments
 	}
-	if fmt.Sprint(got) != "map[allow :3 allow charged_back:1]" {
+	if fmt.Sprint(got) != "map[allow :3 step_up charged_back:1]" {
 		t.Errorf("got %v", got)
 	}
 	if cut := Sum(shop, r, 3); cut.ReadFromMs != r[5].AtMs {
@@ -79,7 +81,7 @@ func TestPayerStaysOneThroughANewTokenKey(t *testing.T) {
 	var r records
 	r.add("1", merchant("shop"), subject("payer", "card", "old"))
 	r.add("2", merchant("shop"), subject("payer", "card", "old", "new"))
-	r.add("3", merchant("shop"), subject("payer", "card", "new"))
+	r.add("3", merchant("shop"), subject("payer", "card", "new")).Subjects[1].Tokens[0].Epoch = 2
 	if payers := Sum(merchant("shop"), r, 100).Payers; payers.Count != 1 || len(payers.First[0].Subject.Tokens) != 2 {
 		t.Errorf("got %v", payers)
 	}
@@ -95,8 +97,8 @@ func TestOtherPayeesLeaveOutWhatEverybodyShares(t *testing.T) {
 		r.add("", merchant(fmt.Sprint("any", i)), placeholder)
 		if i < 20 {
 			r.add("", merchant("shop"), card, placeholder)
-			for range 8 {
-				r.add("", merchant("ring"), card)
+			for order := range 8 {
+				r.add(fmt.Sprint("R-", order), merchant("ring"), card)
 			}
 		}
 	}
@@ -130,5 +132,37 @@ func TestOtherPayeesCountPayersAndSurviveANewKey(t *testing.T) {
 	}
 	if got := summary.OtherPayees.First; len(got) != 2 || got[0].Links != 3 || got[1].Links != 1 {
 		t.Errorf("got %v, want the ring with three payers, then the bakery with one", got)
+	}
+}
+
+func TestPayersAreJoinedByAPhoneButNotByAKiosk(t *testing.T) {
+	var r records
+	shop, kiosk, phone := merchant("shop"), subject("payer", "device", "kiosk"), subject("payer", "phone", "phone")
+	for i := range 4 {
+		r.add("1", shop, kiosk, subject("payer", "card", fmt.Sprint("own", i)), phone)
+		r.add("2", shop, kiosk, subject("payer", "card", fmt.Sprint("other", i)))
+	}
+	r.add("3", shop, kiosk)
+	r.add("4", shop, subject("payer", "card", "late")).Payment.Phase = "post"
+	s := Sum(shop, r, 100)
+	if s.Tallies[0].Payments != 9 || s.Payers.Count != 6 || IsFromOldNode(s.SubjectActivity) {
+		t.Errorf("got %v, want nine payments by six payers", s.SubjectActivity)
+	}
+}
+
+type silentNode struct{}
+
+func (silentNode) Decisions(ctx context.Context, _ *apiv1.ListDecisionsRequest, _ func(*apiv1.ListDecisionsResponse) error) (string, error) {
+	<-ctx.Done()
+	return "", ctx.Err()
+}
+
+func TestCompleteKeepsPaymentsWhenTimeRunsOut(t *testing.T) {
+	var r records
+	for _, order := range []string{"1", "2", ""} {
+		r.add(order, merchant("shop")).Answer.Advice = "deny"
+	}
+	if payments, isExact := Complete(t.Context(), silentNode{}, Stopped(r), time.Nanosecond); len(payments) != 3 || isExact {
+		t.Errorf("got %d payments, exact: %v", len(payments), isExact)
 	}
 }

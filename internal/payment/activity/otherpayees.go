@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // A link is a payer or a device of the subject's payments.
@@ -57,7 +59,8 @@ func (s *Summary) AddOtherPayees(ctx context.Context, subject *apiv1.Subject, so
 
 // links returns those with frauds first, and then the busiest.
 func (s *Summary) links() []*apiv1.Party {
-	links := slices.Concat(s.payers.all, s.devices.all)
+	isDevice := func(payer *apiv1.Party) bool { return s.devices.find(payer.Subject) != nil }
+	links := append(slices.DeleteFunc(slices.Clone(s.payers.all), isDevice), s.devices.all...)
 	slices.SortStableFunc(links, func(a, b *apiv1.Party) int { return cmp.Or(cmp.Compare(b.Frauds, a.Frauds), byPayments(a, b)) })
 	return links[:min(len(links), maxLinks)]
 }
@@ -65,17 +68,26 @@ func (s *Summary) links() []*apiv1.Party {
 // otherPayeesOf counts the payments of the links, and their payers. A card on its own device is one payer, and
 // four cards on one device are four.
 func (s *Summary) otherPayeesOf(subject *apiv1.Subject, found []*apiv1.FoundAnswers) (payees []*apiv1.Party, payments int) {
-	var others, payers partySet
-	isLinked := map[[2]*apiv1.Party]bool{}
 	linked := s.paymentsOfLinks(found)
-	for _, p := range linked {
-		payee := PayeeOf(p)
+	var payers payment.PayerSet
+	payerNumbers := make([]int, len(linked))
+	for i, p := range linked {
+		payerNumbers[i] = payers.Add(p.Parties)
+	}
+	type payeeAndPayer struct {
+		payee *apiv1.Party
+		payer int
+	}
+	var others partySet
+	isLinked := map[payeeAndPayer]bool{}
+	for i, p := range linked {
+		payee := payeeOf(p)
 		if payee == nil || AreSame(payee, subject) || s.payees.find(payee) != nil {
 			continue
 		}
 		party := others.findOrAdd(payee)
 		count(party, p)
-		pair := [2]*apiv1.Party{party, payers.findOrAdd(cmp.Or(PayerOf(p), DeviceOf(p), &apiv1.Subject{}))}
+		pair := payeeAndPayer{party, payers.Resolve(payerNumbers[i])}
 		if !isLinked[pair] {
 			isLinked[pair] = true
 			party.Links++
@@ -86,23 +98,25 @@ func (s *Summary) otherPayeesOf(subject *apiv1.Subject, found []*apiv1.FoundAnsw
 
 // paymentsOfLinks returns each payment once, even if both its payer and its device are links. The newest come
 // first, so that those with the tokens of two keys join the later ones to the earlier.
-func (s *Summary) paymentsOfLinks(found []*apiv1.FoundAnswers) (payments []*apiv1.Decision) {
+func (s *Summary) paymentsOfLinks(found []*apiv1.FoundAnswers) []*stored.Payment {
+	var all []*apiv1.Decision
 	for _, ofLink := range found {
 		answers := newestFirst(ofLink.Answers)
-		ofLink := Payments(answers[:min(len(answers), maxLinkAnswers)])
-		if countPayees(ofLink) > maxLinkPayees {
+		answers = answers[:min(len(answers), maxLinkAnswers)]
+		if countPayees(NewestFirst(stored.Group(answers))) > maxLinkPayees {
 			s.SharedLinks++
 		} else {
-			payments = append(payments, ofLink...)
+			all = append(all, answers...)
 		}
 	}
-	return slices.CompactFunc(newestFirst(payments), func(a, b *apiv1.Decision) bool { return a.Id == b.Id })
+	all = slices.CompactFunc(newestFirst(all), func(a, b *apiv1.Decision) bool { return a.Id == b.Id })
+	return NewestFirst(stored.Group(all))
 }
 
-func countPayees(payments []*apiv1.Decision) int {
+func countPayees(payments []*stored.Payment) int {
 	var payees partySet
 	for _, p := range payments {
-		if payee := PayeeOf(p); payee != nil {
+		if payee := payeeOf(p); payee != nil {
 			payees.findOrAdd(payee)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,10 +26,15 @@ func OwnTokens(s *apiv1.Subject) *apiv1.Subject {
 	return own
 }
 
-// Brief returns what this package reads of an answer. The result shares its payment and outcomes.
+// Brief returns the parts of a decision that [stored.CheckOf] reads. The result shares its payment and outcomes.
 func Brief(d *apiv1.Decision) *apiv1.Decision {
 	brief := &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Payment: d.Payment, Outcomes: d.Outcomes}
-	brief.Answer = &apiv1.CheckResponse{Advice: d.Answer.GetAdvice()}
+	brief.Answer = &apiv1.CheckResponse{Advice: d.Answer.GetAdvice(), Unenforced: d.Answer.GetUnenforced()}
+	for _, r := range d.Answer.GetReasons() {
+		if r.LimitAmount != nil {
+			brief.Answer.Reasons = append(brief.Answer.Reasons, &apiv1.Reason{Advice: r.Advice, LimitAmount: r.LimitAmount})
+		}
+	}
 	for _, subject := range d.Subjects {
 		brief.Subjects = append(brief.Subjects, OwnTokens(subject))
 	}
@@ -45,18 +52,31 @@ func hasToken(s *apiv1.Subject, t *apiv1.AskedToken) bool {
 	return slices.ContainsFunc(s.Tokens, func(other *apiv1.AskedToken) bool { return bytes.Equal(other.Token, t.Token) })
 }
 
-// PayeeOf returns a payment's merchant, or else another identifier of its payee, or nil.
+// PayeeOf returns the subject that represents a check's payee, or nil.
 func PayeeOf(d *apiv1.Decision) *apiv1.Subject {
-	return cmp.Or(
-		first(d, func(s *apiv1.Subject) bool { return isKind(s, risk.KindMerchant) && !hasRole(s, risk.RolePayer) }),
-		first(d, func(s *apiv1.Subject) bool { return hasRole(s, risk.RolePayee) && !isEquipment(s) }))
+	return subjectOf(d, stored.PartiesOf(d.Subjects).Payee())
 }
 
-// PayerOf returns the payer's card, or else another identifier of the payer, or nil.
+// PayerOf returns the subject that represents a check's payer, or nil.
 func PayerOf(d *apiv1.Decision) *apiv1.Subject {
-	return cmp.Or(
-		first(d, func(s *apiv1.Subject) bool { return isKind(s, risk.KindCard) && !hasRole(s, risk.RolePayee) }),
-		first(d, func(s *apiv1.Subject) bool { return hasRole(s, risk.RolePayer) && !isEquipment(s) }))
+	return subjectOf(d, stored.PartiesOf(d.Subjects).Payer())
+}
+
+func payeeOf(p *stored.Payment) *apiv1.Subject { return asParty(stored.Subject(p, p.Parties.Payee())) }
+func payerOf(p *stored.Payment) *apiv1.Subject { return asParty(stored.Subject(p, p.Payer())) }
+
+func subjectOf(d *apiv1.Decision, id payment.Identifier) *apiv1.Subject {
+	return first(d, func(s *apiv1.Subject) bool { return slices.Contains(stored.PartiesOf([]*apiv1.Subject{s}), id) })
+}
+
+// asParty returns s without its role and its shared tokens. s may be nil.
+func asParty(s *apiv1.Subject) *apiv1.Subject {
+	if s == nil {
+		return nil
+	}
+	own := OwnTokens(s)
+	own.Role = ""
+	return own
 }
 
 // DeviceOf returns the payer's device, or nil.
@@ -70,14 +90,11 @@ func addressOf(d *apiv1.Decision) *apiv1.Subject {
 
 func isKind(s *apiv1.Subject, kind risk.Kind) bool  { return s.Kind == kind.String() }
 func hasRole(s *apiv1.Subject, role risk.Role) bool { return s.Role == role.String() }
-func isEquipment(s *apiv1.Subject) bool             { return isKind(s, risk.KindDevice) || isKind(s, risk.KindIP) }
 
 func first(d *apiv1.Decision, isWanted func(*apiv1.Subject) bool) *apiv1.Subject {
 	for _, s := range d.Subjects {
 		if len(s.Tokens) > 0 && isWanted(s) {
-			own := OwnTokens(s)
-			own.Role = ""
-			return own
+			return asParty(s)
 		}
 	}
 	return nil
@@ -121,15 +138,15 @@ func (set *partySet) findOrAdd(s *apiv1.Subject) *apiv1.Party {
 }
 
 // addUnless counts a payment for s, unless s is nil or the excepted subject.
-func (set *partySet) addUnless(excepted, s *apiv1.Subject, payment *apiv1.Decision) {
+func (set *partySet) addUnless(excepted, s *apiv1.Subject, p *stored.Payment) {
 	if s != nil && !AreSame(s, excepted) {
-		count(set.findOrAdd(s), payment)
+		count(set.findOrAdd(s), p)
 	}
 }
 
-func count(party *apiv1.Party, payment *apiv1.Decision) {
+func count(party *apiv1.Party, p *stored.Payment) {
 	party.Payments++
-	if IsFraud(OutcomeOf(payment)) {
+	if p.IsFraud() {
 		party.Frauds++
 	}
 }

@@ -34,20 +34,21 @@ type hourlyPaymentCountJSON struct {
 func newDecisionCountCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "count",
-		Short: "Count the payments checked in each hour, by advice",
-		Long: `Shows how many payments your nodes checked in each hour, and how many got each advice. Hours without
-payments are omitted. Nodes keep these counts for a year.
+		Short: "Count the checks in each hour, by advice",
+		Long: `Shows how many checks your nodes answered in each hour, and how many got each advice. Hours without
+checks are omitted. Nodes keep these counts for a year.
 
 The advice is the one before your own rules, and a payment counts each time that it is checked. For
 the final advice, with each payment counted once, see "risknet decision compare".
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
-"hold_funds","deny"}],"kept_from"}. With -o ndjson, each hour is printed on its own line.`,
+"hold_funds","deny"}],"kept_from"}. "payments" is the number of checks.
+With -o ndjson, each hour is printed on its own line.`,
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json",
 		Args:    cobra.NoArgs,
 	}
 	since := cmd.Flags().String("since", "24h",
-		"count payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+		"count checks since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from, _, err := cli.ParsePastPeriod(*since, "", wallclock.Now())
 		if err != nil {
@@ -103,9 +104,9 @@ func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
 			})
 		}
 		if len(rows) > 0 {
-			cli.PrintColumns(w, 1, cli.Columns("hour", "payments", "allow",
+			cli.PrintColumns(w, 1, cli.Columns("hour", "checks", "allow",
 				"observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
 		}
-		cli.Printf(w, "%s\n", i18n.Count(int(total), "payment"))
+		cli.Printf(w, "%s\n", i18n.Count(int(total), "check"))
 	})
 }

@@ -324,7 +324,7 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 				printDecision(w, d, conditions)
 				out.SimilarRefusals.Print(w)
 				if len(olderDecisions) > 0 {
-					fmt.Fprintln(w, cli.Tr("other checks of the same payment:"))
+					fmt.Fprintln(w, cli.Tr("other checks with the same transaction id:"))
 					printDecisions(w, olderDecisions)
 				}
 			})
