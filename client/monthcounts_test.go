@@ -36,8 +36,12 @@ func (n *fakeRiskNode) Decisions(_ context.Context, filter *apiv1.ListDecisionsR
 		return "", visit(&apiv1.ListDecisionsResponse{Unreachable: []string{"n2"}})
 	}
 	newDecision := func(id string) *apiv1.Decision { return &apiv1.Decision{Payment: &apiv1.Payment{TransactionId: id}} }
-	return "", visit(&apiv1.ListDecisionsResponse{Decisions: []*apiv1.Decision{newDecision("T-1"), newDecision("T-1"), newDecision("T-2"), {Id: "a"}, {Id: "b"},
-		decisionAbout("payee.merchant=A"), decisionAbout("payee.merchant=B"), decisionAbout("payee.merchant=A")}})
+	decisions := []*apiv1.Decision{newDecision("T-1"), newDecision("T-1"), newDecision("T-2"), newDecision(""), newDecision(""),
+		decisionAbout("payee.merchant=A"), decisionAbout("payee.merchant=B"), decisionAbout("payee.merchant=A")}
+	for _, d := range decisions {
+		d.AtMs, d.Payment.Amount = noonInMarch(2), 100
+	}
+	return "", visit(&apiv1.ListDecisionsResponse{Decisions: decisions})
 }
 
 func (n *fakeRiskNode) CountHits(context.Context, *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
@@ -46,7 +50,7 @@ func (n *fakeRiskNode) CountHits(context.Context, *apiv1.CountHitsRequest) (*api
 
 func TestRiskStatistics(t *testing.T) {
 	// Least marks a count as a lower bound. AnsweredInTime counts the complaints answered on time.
-	want := []figures.RiskStatistic{{What: figures.Checked, Count: 100}, {What: figures.Stopped, Count: 6}, {What: figures.Frauds, Least: true},
+	want := []figures.RiskStatistic{{What: figures.Checked, Count: 90, Least: true}, {What: figures.Stopped, Count: 6}, {What: figures.Frauds, Least: true},
 		{What: figures.Listed, Count: 3}, {What: figures.Lifted, Count: 1}, {What: figures.Undone, Count: 2}, {What: figures.Complained, Count: 3}, {What: figures.AnsweredInTime, Count: 2}}
 	got, err := riskStatistics(t.Context(), &fakeRiskNode{Profile{Reporter: "r"}}, "2026-03", true)
 	if err != nil || !reflect.DeepEqual(got, want) {

@@ -12,12 +12,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
-// CountPayments returns how many payments our nodes have checked since the given time, by hour and
+// CountPayments returns how many checks our nodes have answered since the given time, by hour and
 // advice.
 func (c *Client) CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error) {
 	in := &apiv1.CountPaymentsRequest{FromMs: max(0, since.UnixMilli())}
@@ -44,14 +42,13 @@ type RiskNode interface {
 const countTimeout = 5 * time.Second
 
 type monthCounter struct {
-	stoppedByHour int64 // set if the hourly counts know more payments than the stored answers
-	node          RiskNode
-	reporter      string // empty means all institutions
-	from, to      int64
-	counts        []figures.RiskStatistic
+	node     RiskNode
+	reporter string // empty means all institutions
+	from, to int64
+	counts   []figures.RiskStatistic
 }
 
-// RiskStatistics returns a month's risk statistics. For a member, it counts that member's checks, listings
+// RiskStatistics returns a month's risk statistics. For a member, it counts that member's payments, listings
 // and complaints. For the hub and auditors, it counts the listings and complaints of all
 // institutions.
 func RiskStatistics(ctx context.Context, node RiskNode, month string) ([]figures.RiskStatistic, error) {
@@ -71,7 +68,7 @@ func riskStatistics(ctx context.Context, node RiskNode, month string, isMember b
 			return nil, nil // cannot filter without a reporter ID
 		}
 		countFuncs = append(
-			[]func(context.Context) error{counter.countChecks, counter.countStopped, counter.countFrauds}, countFuncs...,
+			[]func(context.Context) error{counter.countChecked, counter.countStopped, counter.countFrauds}, countFuncs...,
 		)
 	}
 	for _, count := range countFuncs {
@@ -93,88 +90,6 @@ func runWithCountTimeout(ctx context.Context, count func(context.Context) error)
 		return true, nil
 	}
 	return false, err
-}
-
-func (m *monthCounter) countChecks(ctx context.Context) error {
-	hits, err := m.node.CountHits(ctx, &apiv1.CountHitsRequest{
-		FromMs:  m.from,
-		ToMs:    min(m.to, wallclock.Now().UnixMilli()),
-		Seconds: uint32(countTimeout / time.Second),
-	})
-	if err != nil {
-		return err
-	}
-	// The total includes the answers that were not stored (LeftOut). It is only a lower bound
-	// (Least) if the scan stopped early (Cut) or some data was missing.
-	coverage := hits.GetReach()
-	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
-	if checked, stopped := m.sumHours(ctx); checked > n {
-		n, m.stoppedByHour = checked, stopped
-	}
-	m.counts = append(m.counts, figures.RiskStatistic{
-		What:  figures.Checked,
-		Count: n,
-		Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0,
-	})
-	return nil
-}
-
-// sumHours adds up the hourly counts, which outlast the stored answers. It returns zeros for a node without them.
-func (m *monthCounter) sumHours(ctx context.Context) (checked, stopped int64) {
-	node, hasCounts := m.node.(interface {
-		CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error)
-	})
-	if !hasCounts {
-		return 0, 0
-	}
-	counts, _ := node.CountPayments(ctx, time.UnixMilli(m.from))
-	for _, hour := range counts.GetHours() {
-		if hour.AtMs < m.to {
-			checked += int64(hour.Payments())
-			stopped += int64(hour.Stopped() - hour.StepUp)
-		}
-	}
-	return checked, stopped
-}
-
-func (m *monthCounter) countStopped(ctx context.Context) error {
-	if m.stoppedByHour > 0 {
-		m.counts = append(m.counts, figures.RiskStatistic{What: figures.Stopped, Count: m.stoppedByHour})
-		return nil
-	}
-	return m.countDecisions(ctx, figures.Stopped, &apiv1.ListDecisionsRequest{Advice: risk.Limit.String()})
-}
-
-func (m *monthCounter) countFrauds(ctx context.Context) error {
-	return m.countDecisions(ctx, figures.Frauds, &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud"})
-}
-
-// countDecisions counts the distinct payments among the matching decisions.
-func (m *monthCounter) countDecisions(ctx context.Context, label string, filter *apiv1.ListDecisionsRequest) error {
-	// Different payments may share a transaction ID.
-	payments := map[string][]*apiv1.Decision{} // keyed by transaction ID
-	var count int64
-	var isIncomplete bool
-	filter.FromMs, filter.ToMs = m.from, m.to
-	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
-		_, err := m.node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
-			for _, d := range page.Decisions {
-				id := d.Payment.GetTransactionId()
-				if id == "" || token.IsMissingNumber(id) {
-					id = "decision " + d.Id
-				}
-				if !slices.ContainsFunc(payments[id], func(other *apiv1.Decision) bool { return !d.IsDifferentPayment(other) }) {
-					payments[id] = append(payments[id], &apiv1.Decision{Subjects: d.Subjects})
-					count++
-				}
-			}
-			isIncomplete = isIncomplete || len(page.Unreachable) > 0 || page.KeptFromMs > m.from
-			return nil
-		})
-		return err
-	})
-	m.counts = append(m.counts, figures.RiskStatistic{What: label, Count: count, Least: timedOut || isIncomplete})
-	return err
 }
 
 func (m *monthCounter) countListings(ctx context.Context) error {

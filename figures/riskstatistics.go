@@ -6,6 +6,9 @@ type RiskStatistic struct {
 	What  string `json:"what"` // the kind of statistic; one of the constants below
 	Count int64  `json:"count"`
 	Least bool   `json:"at_least"` // counting timed out, so Count is a lower bound
+	// CountsChecks means that Count is a number of checks, because the month's decisions are incomplete.
+	// Retries then count again, and own rules are left out.
+	CountsChecks bool `json:"counts_checks,omitempty"`
 }
 
 // Values of [RiskStatistic.What]. Checked, Stopped and Frauds count payments. The others count
@@ -26,6 +29,11 @@ var riskStatisticNames = map[string]localizedName{Checked: {"Payments checked", 
 	Undone:     {"Listings retracted as mistakes", "误报后已整批撤回的名单记录"},
 	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredInTime: {"Complaints answered in time", "按期答复的申诉"}}
 
+var checkStatisticNames = map[string]localizedName{
+	Checked: {"Checks", "风险查询次数"},
+	Stopped: {"Checks limited, held or refused (excluding own rules)", "建议限额、暂缓或拒绝的查询次数（不含自有规则）"},
+}
+
 // RiskTable returns a table of the risk statistics in m.Known, or nil if there are none.
 func (m *Month) RiskTable(l Language) *Table {
 	if len(m.Known) == 0 {
@@ -37,7 +45,11 @@ func (m *Month) RiskTable(l Language) *Table {
 		if statistic.Least {
 			number = "≥ " + number
 		}
-		table.Rows = append(table.Rows, []string{l.displayName(riskStatisticNames, statistic.What), number})
+		names := riskStatisticNames
+		if statistic.CountsChecks {
+			names = checkStatisticNames
+		}
+		table.Rows = append(table.Rows, []string{l.displayName(names, statistic.What), number})
 	}
 	return table
 }
