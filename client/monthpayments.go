@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
-	result "github.com/risknet/risknet/internal/payment/outcome"
+	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -68,13 +68,13 @@ func (m *monthCounter) countStopped(ctx context.Context) error {
 
 // countFrauds also counts a confirmed fraud that was checked only in phase post.
 func (m *monthCounter) countFrauds(ctx context.Context) error {
-	found, err := m.search(ctx, &apiv1.ListDecisionsRequest{Outcome: result.ConfirmedFraud.String()})
+	found, err := m.search(ctx, &apiv1.ListDecisionsRequest{Outcome: paymentoutcome.ConfirmedFraud.String()})
 	if err != nil {
 		return err
 	}
 	// A payment that cannot be completed still counts, with the finding that the search returned.
 	frauds, _ := activity.Complete(ctx, m.node, stored.GroupAll(found.decisions), countTimeout)
-	frauds = slices.DeleteFunc(frauds, func(p *stored.Payment) bool { return p.Finding().Result != result.ConfirmedFraud })
+	frauds = slices.DeleteFunc(frauds, func(p *stored.Payment) bool { return p.Finding().Result != paymentoutcome.ConfirmedFraud })
 	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Frauds, Count: m.countInMonth(frauds), Least: found.isPartial()})
 	return nil
 }

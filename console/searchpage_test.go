@@ -73,8 +73,8 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 		page = web.waitForPage(location)
 	}
 	wantTexts(t, page, "0102/4711", "2 institutions have reported it", "Your institution is not among them", "second report", "Second report.", "12.7", "99.50", "T-1", "report?subject=merchant~3")
-	if strings.Contains(location, "4711") || node.decisionFilter.Subject.GetKind() != "merchant" || node.decisionFilter.TransactionId != "" {
-		t.Errorf("got URL %s and filter %v; want the identifier in neither", location, node.decisionFilter)
+	if strings.Contains(location, "4711") || slices.Contains(node.searchedIDs, "0102/4711") {
+		t.Errorf("got URL %s and searched ids %q; want the identifier in neither", location, node.searchedIDs)
 	}
 	for _, form := range []string{"report", "exceptions"} {
 		wantTexts(t, web.get(200, strings.Replace(location, "about", form, 1)), `value="0102/4711"`)

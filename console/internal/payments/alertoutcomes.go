@@ -94,7 +94,7 @@ func paymentsOfAlert(alert *apiv1.Alert, candidates []*stored.Payment) []*stored
 func haveOneCustomer(payments []*stored.Payment) bool {
 	var decisions []*apiv1.Decision
 	for _, p := range payments {
-		decisions = append(decisions, stored.Decisions(p.Checks, p.Others)...)
+		decisions = append(decisions, stored.Decisions(p.AllChecks())...)
 	}
 	return apiv1.AreOnePayment(decisions)
 }
@@ -102,7 +102,7 @@ func haveOneCustomer(payments []*stored.Payment) bool {
 // Prefer returns the payments that have a matching check, or all if none does.
 func Prefer(payments []*stored.Payment, matches func(*apiv1.Decision) bool) []*stored.Payment {
 	matching := slices.DeleteFunc(slices.Clone(payments), func(p *stored.Payment) bool {
-		return !slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), matches)
+		return !slices.ContainsFunc(stored.Decisions(p.AllChecks()), matches)
 	})
 	if len(matching) == 0 {
 		return payments

@@ -445,7 +445,7 @@ func reportedOutcomes(p *stored.Payment) (outcomes []*apiv1.PaymentOutcome) {
 	if p == nil {
 		return nil
 	}
-	for _, d := range stored.Decisions(p.Checks, p.Others) {
+	for _, d := range stored.Decisions(p.AllChecks()) {
 		ofEarlierChecks := outcomes
 		for _, reported := range d.Outcomes {
 			o := stored.OutcomeOf(reported)

@@ -75,7 +75,7 @@ func completeOrder(ctx context.Context, node Searcher, partial []*stored.Payment
 	request := &apiv1.ListDecisionsRequest{TransactionId: first.TransactionID, FromMs: first.AtMs, Limit: maxChecksPerID}
 	var decisions []*apiv1.Decision
 	for _, p := range partial {
-		decisions = append(decisions, stored.Decisions(p.Checks, p.Others)...)
+		decisions = append(decisions, stored.Decisions(p.AllChecks())...)
 		if !p.IsCounted() {
 			request.FromMs = 0 // a check in phase post can follow its payment at any time
 		}

@@ -36,7 +36,7 @@ func Row(p *stored.Payment) *apiv1.Decision {
 		row.Payment = proto.CloneOf(row.Payment)
 		row.Payment.Amount = p.Amount
 	}
-	for _, d := range stored.Decisions(p.Checks, p.Others) {
+	for _, d := range stored.Decisions(p.AllChecks()) {
 		for _, s := range d.Subjects {
 			isSame := func(known *apiv1.Subject) bool { return AreSame(known, s) }
 			if len(s.Tokens) > 0 && !slices.ContainsFunc(row.Subjects, isSame) {
