@@ -60,6 +60,14 @@ func keyOf[S any](c *Check[S]) (orderKey, bool) {
 	return orderKey{currency: c.Currency, payer: payer.Hash, payee: payee.Hash, amount: c.Amount}, true
 }
 
+// HashWithoutID takes the place of a missing transaction id: it is equal for all checks that can be
+// about one payment. ok is false if no other check can be.
+func (c *Check[S]) HashWithoutID() (hash uint64, ok bool) {
+	const multiplier = 0x9e3779b97f4a7c15
+	key, ok := keyOf(c)
+	return (key.payer*multiplier+key.payee)*multiplier + uint64(key.amount), ok
+}
+
 // maxCompared keeps grouping linear if many terminals use one transaction id. Beyond the newest
 // payments with its id, a check is compared only with payments that have exactly its parties.
 const maxCompared = 64

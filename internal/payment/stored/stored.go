@@ -61,20 +61,29 @@ func checksOf(decisions []*apiv1.Decision) []*Check {
 
 // CheckOf converts a decision. A caller that reads many decisions can keep a smaller source than d.
 func CheckOf[S any](d *apiv1.Decision, source S) *payment.Check[S] {
+	c := &payment.Check[S]{Parties: make(payment.Parties, 0, len(d.Subjects))}
+	ReadCheck(c, d, source)
+	return c
+}
+
+// ReadCheck is like [CheckOf], but overwrites c and reuses the memory of its parties.
+func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 	p := d.Payment
-	c := &payment.Check[S]{
+	*c = payment.Check[S]{
 		Source:        source,
 		TransactionID: TransactionID(d),
 		Currency:      payment.CurrencyCode(p.GetCurrency()),
 		Amount:        p.GetAmount(),
 		AtMs:          d.AtMs,
 		TimeMs:        p.GetTimeMs(),
-		Parties:       PartiesOf(d.Subjects),
+		Parties:       appendParties(c.Parties[:0], d.Subjects),
 		Phase:         parse(p.GetPhase(), risk.ParsePhase),
-		Purpose:       parse(p.GetPurpose(), risk.ParsePurpose),
 		IsRefund:      p.GetRefund(),
 		Advice:        parse(d.Answer.GetAdvice(), risk.ParseAdvice),
 		IsUnenforced:  d.Answer.GetUnenforced(),
+	}
+	if p.GetPurpose() != noPurpose { // the error for an unknown name is slow to build
+		c.Purpose = parse(p.GetPurpose(), risk.ParsePurpose)
 	}
 	c.IsAboveLimit = slices.ContainsFunc(d.Answer.GetReasons(), func(r *apiv1.Reason) bool {
 		return r.LimitAmount != nil && c.Amount > *r.LimitAmount
@@ -82,8 +91,10 @@ func CheckOf[S any](d *apiv1.Decision, source S) *payment.Check[S] {
 	for _, o := range d.Outcomes {
 		c.Outcomes = append(c.Outcomes, OutcomeOf(o))
 	}
-	return c
 }
+
+// noPurpose is stored for a check that names no purpose.
+var noPurpose = risk.Purpose(0).String()
 
 // OutcomeOf converts an outcome.
 func OutcomeOf(o *apiv1.PaymentOutcome) payment.Outcome {
@@ -100,7 +111,10 @@ func TransactionID(d *apiv1.Decision) string {
 
 // PartiesOf converts subjects. It skips the tokens of ranges and parent domains, which others share.
 func PartiesOf(subjects []*apiv1.Subject) payment.Parties {
-	parties := make(payment.Parties, 0, len(subjects))
+	return appendParties(make(payment.Parties, 0, len(subjects)), subjects)
+}
+
+func appendParties(parties payment.Parties, subjects []*apiv1.Subject) payment.Parties {
 	for _, s := range subjects {
 		kind := parse(s.Kind, risk.ParseKind)
 		role := payment.RoleOf(parse(s.Role, risk.ParseRole), kind)
