@@ -18,6 +18,7 @@ import (
 
 	"github.com/risknet/risknet/brake"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
@@ -90,7 +91,8 @@ func (p *payers) prefetch(q *check.Query) {
 // payers are not this institution's customers. Such queries have q.Foreign set.
 func (p *payers) add(q *check.Query) {
 	payer := q.PayerIndex()
-	if payer < 0 || q.Foreign != nil || !isPayment(&q.Payment) {
+	hasAmountOrID := q.Payment.Amount != 0 || q.Payment.TransactionID != ""
+	if payer < 0 || q.Foreign != nil || !counted.IsPayment(q.Payment.Phase, q.Payment.Purpose, hasAmountOrID) {
 		return
 	}
 	table := p.firstDay.Load()
@@ -106,18 +108,6 @@ func (p *payers) add(q *check.Query) {
 	if !p.hasUnsaved.Load() {
 		p.hasUnsaved.Store(true)
 	}
-}
-
-// isPayment reports whether a check concerns an upcoming payment. Lookups and onboarding checks do
-// not count, because their subject may never pay.
-func isPayment(p *risk.Payment) bool {
-	switch p.Phase {
-	case risk.PhaseIn: // the payment is in progress
-		return true
-	case risk.PhasePost:
-		return false
-	}
-	return (p.Amount != 0 || p.TransactionID != "") && p.Purpose&(risk.PurposeOnboarding|risk.PurposeInvestigation) == 0
 }
 
 func (p *payers) has(s *check.Subject) bool {
