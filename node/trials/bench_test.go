@@ -19,9 +19,14 @@ import (
 
 // BenchmarkTrial replays a million recorded payments against the starter rules plus one new rule,
 // without the throttling that a node applies.
-func BenchmarkTrial(b *testing.B) {
-	const answerCount = 1_000_000
-	archive := recordAnswers(b, answerCount)
+func BenchmarkTrial(b *testing.B) { benchmarkTrial(b, risk.PhaseIn) }
+
+// BenchmarkTwoPhases is like BenchmarkTrial, but each payment was checked twice.
+func BenchmarkTwoPhases(b *testing.B) { benchmarkTrial(b, risk.PhasePre, risk.PhaseIn) }
+
+func benchmarkTrial(b *testing.B, phases ...risk.Phase) {
+	const paymentCount = 1_000_000
+	archive := recordAnswers(b, paymentCount, phases)
 	active, err := rules.Compile(industry.Source)
 	if err != nil {
 		b.Fatal(err)
@@ -44,7 +49,7 @@ func BenchmarkTrial(b *testing.B) {
 			b.Fatal(err)
 		}
 		// Reach describes the payments that the trial covered. All.All is the total row, with any outcome.
-		if result := trial.Result(); result.Reach.Payments.Payments != answerCount || result.Stopped.All.All.Payments != answerCount/20 {
+		if result := trial.Result(); result.Reach.Payments.Payments != paymentCount || result.Stopped.All.All.Payments != paymentCount/20 {
 			b.Fatalf("got %v payments and %v stopped", result.Reach.Payments.Payments, result.Stopped.All.All.Payments)
 		}
 		var memory runtime.MemStats
@@ -67,7 +72,7 @@ func cpuTime(b *testing.B) time.Duration {
 }
 
 // recordAnswers records allowed payments with four subjects each.
-func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
+func recordAnswers(b *testing.B, paymentCount int, phases []risk.Phase) *decisions.Archive {
 	logs, err := decisions.Open(b.TempDir(), decisions.Options{Keep: 24 * time.Hour, Bytes: 8 << 30, Now: time.Now})
 	if err != nil {
 		b.Fatal(err)
@@ -83,15 +88,16 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 	recorder := decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, 1_000_000)
 	var requestState decisions.RequestState
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
-	for i := range answerCount {
+	for number := range paymentCount * len(phases) {
+		i, phase := number/len(phases), phases[number%len(phases)]
 		// Let the disk catch up regularly. The Advised log normally holds only answers stricter than
 		// allow. The benchmark uses it because it has no rate limit.
-		if i%10_000 == 0 {
+		if number%10_000 == 0 {
 			if err := logs.Advised.Flush(); err != nil {
 				b.Fatal(err)
 			}
 		}
-		q.Payment = risk.Payment{TransactionID: fmt.Sprint("20260301-", i), Amount: int64(i%1000) * 1000, Currency: "CNY", MCC: "5411", Channel: "app", Country: "CN", Phase: risk.PhaseIn}
+		q.Payment = risk.Payment{TransactionID: fmt.Sprint("20260301-", i), Amount: int64(i%1000) * 1000, Currency: "CNY", MCC: "5411", Channel: "app", Country: "CN", Phase: phase}
 		q.Subjects = q.Subjects[:0]
 		for n, kind := range []risk.Kind{risk.KindMerchant, risk.KindPhone, risk.KindDevice, risk.KindCard} {
 			var token risk.Token

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
@@ -84,7 +85,7 @@ func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
 		hasRow[row.Rule] = true
 	}
 	for _, rule := range program.Rules() {
-		if isStopping(rule.Advice) && !hasRow[rule.ID] {
+		if payment.Stops(rule.Advice) && !hasRow[rule.ID] {
 			result.Refusals = append(result.Refusals, &apiv1.Refusals{Rule: rule.ID, Condition: []byte(hashCondition(rule.When)), Payments: &apiv1.Count{}})
 		}
 	}

@@ -6,7 +6,11 @@
 //   - members.go: sends the hub's questions to the members
 //   - answer.go: answers the hub's questions
 //   - facts.go: restores the rule inputs of a recorded decision
-//   - payments.go: merges multiple answers to one payment
+//   - payments.go: collects checks and outcomes by transaction ID
+//   - packed.go, keyindex.go: hold them in little memory
+//   - marks.go: holds what a trial found out about each check
+//   - grouping.go: groups the checks into payments
+//   - breakdowns.go: assigns payments to channels, amount bands and payee groups
 //   - trial.go: counts the payments that another rule set would have stopped
 //   - policy.go: counts the payments that would be stopped if listings were weighted differently
 //   - own.go: tries and counts an institution's own rule set

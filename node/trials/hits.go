@@ -78,10 +78,8 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule)
 		}
 	}
-	if entry, _ := h.countPayment(decision, len(h.hitCodes) > 0); entry != nil {
-		// Store hit codes where a Trial would store rule indexes. Result decodes them.
-		entry.ruleListIndex = h.addRules(entry.ruleListIndex, h.hitCodes)
-	}
+	// Store hit codes where a Trial would store rule indexes. Result decodes them.
+	h.addCheck(decision, marks{ruleListIndex: h.addRules(0, h.hitCodes)}, len(h.hitCodes) > 0)
 	return nil
 }
 
@@ -90,7 +88,7 @@ func (h *RuleHitCounter) Full() bool { return h.isFull() }
 
 // Result returns the counts, with a row for each rule.
 func (h *RuleHitCounter) Result() *apiv1.HitsResult {
-	result := &apiv1.HitsResult{Reach: &apiv1.Reach{Payments: h.total}, Version: h.program.Version}
+	result := &apiv1.HitsResult{Reach: &apiv1.Reach{Payments: &apiv1.Count{}}, Version: h.program.Version}
 	var names []string
 	for a := risk.Allow; a <= risk.Deny; a++ {
 		names = append(names, a.String())
@@ -98,8 +96,9 @@ func (h *RuleHitCounter) Result() *apiv1.HitsResult {
 	for _, r := range h.rules {
 		result.Rules = append(result.Rules, &apiv1.RuleHits{Rule: r.name, Mode: r.mode.String(), Live: newTally(""), Shadow: newTally(""), ByAdvice: newTallies(names)})
 	}
-	for i := range h.entries {
-		payment, lastRule := &h.entries[i], -1
+	h.visitPayments(func(payment *markedPayment) {
+		addPayment(result.Reach.Payments, payment.key, payment.payeeGroup)
+		lastRule := -1
 		for _, hitCode := range slices.Backward(h.ruleLists[payment.ruleListIndex]) { // each rule's strictest advice comes first
 			rule, advice := int(hitCode/hitCodesPerRule), hitCode%hitCodesPerRule
 			switch hits := result.Rules[rule]; {
@@ -111,6 +110,6 @@ func (h *RuleHitCounter) Result() *apiv1.HitsResult {
 				lastRule = rule
 			}
 		}
-	}
+	})
 	return result
 }

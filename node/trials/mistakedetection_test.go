@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/brake"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
@@ -83,7 +84,7 @@ func splitByAdvice(program *rules.Program, payments []*apiv1.Decision) (passing,
 	var decision rules.Decision
 	for _, d := range payments {
 		readFacts(d, &facts)
-		if program.Decide(&facts, &decision); isStopping(decision.Advice) {
+		if program.Decide(&facts, &decision); payment.Stops(decision.Advice) {
 			stopped = append(stopped, d)
 		} else {
 			passing = append(passing, d)

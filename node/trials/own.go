@@ -82,14 +82,13 @@ type ownComparison struct {
 	programs    ownPrograms
 	neededFacts []string
 	lists       *listCoverage
-	leftOut     paymentSet
 	stored      []risk.Fact
 	read        rules.OwnFacts
 }
 
 func (s *Service) newOwnTrial(active, candidate *rules.Program, examples int) *Trial {
 	t := New(active, candidate, examples, s.lookupRecordedCounters)
-	t.own = &ownComparison{programs: s.ownProgram, neededFacts: decidingFacts(active, candidate), leftOut: newPaymentSet()}
+	t.own = &ownComparison{programs: s.ownProgram, neededFacts: decidingFacts(active, candidate)}
 	t.own.lists = newListCoverage(s.ownProgram, active, candidate)
 	return t
 }

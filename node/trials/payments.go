@@ -1,217 +1,126 @@
 package trials
 
 import (
-	"slices"
+	"encoding/binary"
+	"math"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/decisions"
-	"github.com/risknet/risknet/risk"
 )
 
-// MaxPayments is the maximum number of recorded payments that one trial replays. It limits memory use
-// to about 100 MiB.
+// MaxPayments is the maximum number of recorded payments that one trial replays. Payments that share a
+// transaction ID count as one here. A trial also ends when its checks fill about 100 MiB.
 const MaxPayments = 1 << 20
 
-// paymentSet holds the payments found in recorded answers. A payment that was answered several
-// times counts once.
+// maxCheckBytes is enough for a million payments with three checks and four identifiers each.
+const maxCheckBytes = 110 << 20
+
+// paymentSet collects checks and outcomes by order. An order consists of the checks with one
+// transaction ID, or without one, with the same payer, payee and amount.
+//
+// Checks arrive roughly newest first and outcomes last, but a payment is defined in the order of time.
+// So the set only packs them, and [paymentSet.visitPayments] groups them at the end.
 type paymentSet struct {
-	// positions maps a payment's key to its index in entries. To save memory, payments that need no
-	// details get no entry. For them the map holds ^payeeGroup, which is always negative.
-	positions map[uint64]int32
-	entries   []payment
-	// keysByDecision maps decision IDs to payment keys, for payments whose transaction ID collides
-	// with another payment's.
-	keysByDecision map[uint64]uint64
-	total          *apiv1.Count
+	ruleListTable
+	log    packedLog
+	orders keyIndex // the address of each order's last record
+	// outcomesUntilMs is the time of the latest outcome that matters, for each order. If no result shows
+	// an order's outcomes, they matter only before a check, where they can end a payment.
+	outcomesUntilMs  []int64
+	ordersByDecision keyIndex // only for checks without a transaction ID
+	pacer            *pacer   // may be nil
 
-	ruleLists       [][]uint16 // interned sets of rule indexes; see addRules
-	ruleListIndexes map[string]uint32
+	check packedCheck // scratch space
 }
 
-type payment struct {
-	key                           uint64
-	payeeGroup                    uint8       // see the function payeeGroup
-	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
-	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
-	candidateRuleListIndex        uint32      // the same for the candidate rules
-	channel                       uint8       // index in channelNames
-	amountBandIndex               uint8       // index in amountBands
-	authorization                 outcome
-	finding                       outcome // the latest chargeback or investigation result
-	isInExamples                  bool    // already collected as an example of a newly stopped payment
-	hasUnknownListings            bool    // the answer's listings cannot be reconstructed
+const allOutcomes = math.MaxInt64
+
+func newPaymentSet() paymentSet { return paymentSet{ruleListTable: newRuleListTable()} }
+
+func (p *paymentSet) setPacer(throttle *pacer) { p.pacer = throttle }
+
+func (p *paymentSet) isFull() bool {
+	return len(p.orders.entries) >= MaxPayments || p.sizeBytes() >= maxCheckBytes
 }
 
-// outcome is a result that the institution has reported for a payment, such as approved or charged_back.
-type outcome struct {
-	atMillis int64 // Unix ms
-	result   uint8 // index in outcomeNames; zero if nothing is known
+func (p *paymentSet) sizeBytes() int {
+	return p.log.sizeBytes() + p.orders.sizeBytes() + 8*len(p.outcomesUntilMs) + p.ordersByDecision.sizeBytes()
 }
 
-func newPaymentSet() paymentSet {
-	return paymentSet{positions: map[uint64]int32{}, keysByDecision: map[uint64]uint64{}, total: &apiv1.Count{}, ruleLists: [][]uint16{nil}, ruleListIndexes: map[string]uint32{"": 0}}
-}
-
-// paymentKey returns the key of a payment. The key is a hash of the transaction ID, or of the
-// decision ID if the payment has no usable transaction ID. If the transaction ID was already seen
-// with a different payee, the payee is mixed into the key.
-func (p *paymentSet) paymentKey(d *apiv1.Decision) uint64 {
-	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId()) // a hash of the transaction ID
-	if key == 0 {
-		return idKey(d.Id)
+// addCheck adds a decision. needsOutcomes means that the result may show how its payment ended.
+func (p *paymentSet) addCheck(d *apiv1.Decision, m marks, needsOutcomes bool) {
+	if d.LookUp {
+		return
 	}
-	position, ok := p.positions[key]
+	id, c := parseID(d.Id), &p.check
+	stored.ReadCheck(c, d, checkDetails{marks: m, decision: decisionNumber(id), channel: channelIndex(d.Payment), payeeGroup: payeeGroup(d)})
+	key := orderKey(c, id)
+	order, ok := p.orders.find(key)
 	if !ok {
-		return key
+		order = p.orders.add(key, 0)
+		p.outcomesUntilMs = append(p.outcomesUntilMs, 0)
 	}
-	firstPayee := uint8(^position)
-	if position >= 0 {
-		firstPayee = p.entries[position].payeeGroup
+	last := &p.orders.entries[order].value
+	*last = p.log.addCheck(*last, c)
+	if c.TransactionID == "" {
+		p.ordersByDecision.add(id.Key(), order)
 	}
-	if payee := payeeGroup(d); payee != 0 && firstPayee != 0 && payee != firstPayee {
-		key ^= uint64(payee) << 56
-		p.keysByDecision[idKey(d.Id)] = key
+	if needsOutcomes {
+		p.outcomesUntilMs[order] = allOutcomes
+	} else if c.IsPayment() {
+		p.outcomesUntilMs[order] = max(p.outcomesUntilMs[order], c.AtMs)
 	}
-	return key
 }
 
-// countPayment counts the payment of a decision, unless it was counted before. It returns the
-// payment's entry. A missing entry is created only if needsEntry is set; otherwise entry is nil.
-func (p *paymentSet) countPayment(decision *apiv1.Decision, needsEntry bool) (entry *payment, isFirst bool) {
-	key := p.paymentKey(decision)
-	index, ok := p.positions[key]
-	payee := payeeGroup(decision)
-	if !ok {
-		addPayment(p.total, key, payee)
-		index = ^int32(payee)
+func orderKey(c *packedCheck, id decisions.ID) uint64 {
+	if c.TransactionID != "" {
+		return decisions.TransactionKey(c.TransactionID)
 	}
-	if index < 0 && needsEntry {
-		p.entries = append(p.entries, payment{key: key, payeeGroup: uint8(^index), channel: channelIndex(decision.Payment), amountBandIndex: amountBand(decision.Payment)})
-		index = int32(len(p.entries) - 1)
+	if hash, ok := c.HashWithoutID(); ok {
+		return hash
 	}
-	p.positions[key] = index
-	if index < 0 {
-		return nil, !ok
-	}
-	entry = &p.entries[index]
-	if entry.amountBandIndex == 0 { // an earlier check of this payment may have had no amount
-		entry.amountBandIndex = amountBand(decision.Payment)
-	}
-	if entry.channel == 0 {
-		entry.channel = channelIndex(decision.Payment)
-	}
-	return entry, !ok
-}
-
-func (p *paymentSet) isFull() bool { return len(p.positions) >= MaxPayments }
-
-// addRules adds the rule indexes in extra to the set p.ruleLists[listIndex], and returns the
-// index of the resulting set.
-func (p *paymentSet) addRules(listIndex uint32, extra []uint16) uint32 {
-	if len(extra) == 0 {
-		return listIndex
-	}
-	rules := slices.Concat(p.ruleLists[listIndex], extra)
-	slices.Sort(rules)
-	rules = slices.Compact(rules)
-	key := make([]byte, 0, 2*len(rules))
-	for _, rule := range rules {
-		key = append(key, byte(rule), byte(rule>>8))
-	}
-	index, ok := p.ruleListIndexes[string(key)]
-	if !ok {
-		index = uint32(len(p.ruleLists))
-		p.ruleLists, p.ruleListIndexes[string(key)] = append(p.ruleLists, rules), index
-	}
-	return index
-}
-
-// outcomeNames lists the results defined by package decisions. Index 0 means no result.
-var outcomeNames = [...]string{"", "approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
-
-// outcomeKey returns the key of the payment that o refers to.
-func (p *paymentSet) outcomeKey(o *apiv1.PaymentOutcome) uint64 {
-	if len(p.keysByDecision) > 0 {
-		if key := p.keysByDecision[idKey(o.DecisionId)]; key != 0 {
-			return key
-		}
-	}
-	if key := decisions.IdentifyingTransactionKey(o.TransactionId); key != 0 {
-		return key
-	}
-	return idKey(o.DecisionId)
-}
-
-func idKey(decisionID string) uint64 {
-	id, _ := decisions.ParseID(decisionID)
 	return id.Key()
 }
 
-// WantsOutcome reports whether o refers to a payment that has an entry.
+// parseID returns the zero ID if the text is invalid.
+func parseID(text string) decisions.ID {
+	id, _ := decisions.ParseID(text)
+	return id
+}
+
+// decisionNumber shortens a decision ID enough to tell the checks of one order apart. Within a
+// millisecond, the numbers ascend like the IDs. The zero ID has the number zero.
+func decisionNumber(id decisions.ID) uint32 {
+	return uint32(uint64(id.Time())*hashMultiplier>>32) + binary.BigEndian.Uint32(id[12:])
+}
+
+// findOrder returns the order of an outcome. ok is false if the outcome cannot change the result.
+func (p *paymentSet) findOrder(o *apiv1.PaymentOutcome) (order uint32, ok bool) {
+	if key := decisions.IdentifyingTransactionKey(o.TransactionId); key != 0 {
+		order, ok = p.orders.find(key)
+	} else if index, isKnown := p.ordersByDecision.find(parseID(o.DecisionId).Key()); isKnown {
+		order, ok = p.ordersByDecision.entries[index].value, true
+	}
+	if !ok || o.AtMs > p.outcomesUntilMs[order] {
+		return 0, false
+	}
+	return order, p.outcomesUntilMs[order] == allOutcomes || p.log.record(p.orders.entries[order].value).previous != 0
+}
+
+// WantsOutcome reports whether o can change the result.
 func (p *paymentSet) WantsOutcome(o *apiv1.PaymentOutcome) bool {
-	position, ok := p.positions[p.outcomeKey(o)]
-	return ok && position >= 0
+	_, ok := p.findOrder(o)
+	return ok
 }
 
-// SeeOutcome records an outcome on its payment. A payment keeps only its latest authorization
-// result and its latest finding.
+// SeeOutcome records an outcome for its decision, or for all decisions with its transaction ID if it
+// names none. Pass outcomes after all decisions, most recently recorded first.
 func (p *paymentSet) SeeOutcome(o *apiv1.PaymentOutcome) {
-	position, ok := p.positions[p.outcomeKey(o)]
-	if !ok || position < 0 {
-		return
+	order, ok := p.findOrder(o)
+	if reported := stored.OutcomeOf(o); ok && reported.Result != outcome.None {
+		last := &p.orders.entries[order].value
+		*last = p.log.addOutcome(*last, packedOutcome{reported, decisionNumber(parseID(o.DecisionId))})
 	}
-	latest := &p.entries[position].finding
-	if apiv1.IsAuthorizationResult(o.Result) { // approved or declined
-		latest = &p.entries[position].authorization
-	}
-	if result := slices.Index(outcomeNames[:], o.Result); result > 0 && (latest.result == 0 || o.AtMs > latest.atMillis) {
-		*latest = outcome{o.AtMs, uint8(result)}
-	}
-}
-
-// channelNames lists the rows of the breakdown by channel. Custom channels are counted as "other".
-var channelNames = append([]string{"none", "other"}, risk.Channels.Words()...)
-
-func channelIndex(p *apiv1.Payment) uint8 {
-	if p.GetChannel() == "" {
-		return 0
-	}
-	name, _ := risk.Channels.Canonical(p.Channel)
-	return uint8(max(1, slices.Index(channelNames, name)))
-}
-
-// amountBands lists the rows of the breakdown by amount, in whole currency units.
-var amountBands = []string{"none", "below 100", "100 to 999", "1,000 to 9,999", "10,000 to 99,999", "100,000 and more"}
-
-func amountBand(p *apiv1.Payment) uint8 {
-	if p.GetAmount() == 0 {
-		return 0
-	}
-	decimals, _ := risk.Decimals(p.Currency)
-	wholeUnits := p.Amount
-	for range decimals {
-		wholeUnits /= 10
-	}
-	band := uint8(1)
-	for limit := int64(100); wholeUnits >= limit && int(band) < len(amountBands)-1; limit *= 10 {
-		band++
-	}
-	return band
-}
-
-// payeeGroup assigns a payment's payee to one of 256 groups. It uses the first byte of the payee's
-// token, which is a hash and so uniformly distributed. If the payment has no payee, the merchant is
-// used instead.
-func payeeGroup(d *apiv1.Decision) uint8 {
-	var payee *apiv1.Subject
-	for _, s := range d.Subjects {
-		isPayee := s.Role == "payee" || payee == nil && s.Kind == "merchant"
-		if isPayee && len(s.Tokens) > 0 && (payee == nil || payee.Role != "payee" || s.Kind < payee.Kind) {
-			payee = s
-		}
-	}
-	if payee == nil || len(payee.Tokens[0].Token) == 0 {
-		return 0
-	}
-	return payee.Tokens[0].Token[0]
 }

@@ -281,6 +281,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	if err != nil || ctx.Err() != nil {
 		return nil, answers.LookupError(errors.Join(err, ctx.Err()))
 	}
+	counter.setPacer(&throttle)
 	result := counter.result()
 	reach.Payments = result.Reach.Payments
 	result.Reach = reach

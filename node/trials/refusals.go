@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/node/decisions"
 )
 
@@ -34,7 +36,7 @@ func hashCondition(when string) string {
 // belongs to no group.
 func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (group refusalGroup, ok bool) {
 	answer = answer.NetworkPart()
-	if !isStopping(parseAdvice(answer.GetAdvice())) {
+	if !payment.Stops(parseAdvice(answer.GetAdvice())) {
 		return group, false
 	}
 	index := slices.IndexFunc(answer.Reasons, func(r *apiv1.Reason) bool { return r.Advice == answer.Advice })
@@ -55,14 +57,13 @@ func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (gr
 // refusalTally counts refused payments by group. It is not safe for concurrent use.
 type refusalTally struct {
 	paymentSet
-	conditions               ruleConditions
-	groups                   []refusalGroup
-	groupIndex               map[refusalGroup]uint16
-	allowedAfterVerification map[uint64]bool // payments refused at first, then allowed after identity verification
+	conditions ruleConditions
+	groups     []refusalGroup
+	groupIndex map[refusalGroup]uint16
 }
 
 func newRefusalTally(conditions ruleConditions) *refusalTally {
-	return &refusalTally{paymentSet: newPaymentSet(), conditions: conditions, groupIndex: map[refusalGroup]uint16{}, allowedAfterVerification: map[uint64]bool{}}
+	return &refusalTally{paymentSet: newPaymentSet(), conditions: conditions, groupIndex: map[refusalGroup]uint16{}}
 }
 
 // maxRefusalGroups is limited by the uint16 indexes in groupIndex.
@@ -82,9 +83,8 @@ func (r *refusalTally) Add(d *apiv1.Decision) error {
 		index = uint16(len(r.groups))
 		r.groups, r.groupIndex[group] = append(r.groups, group), index
 	}
-	entry, _ := r.countPayment(d, true)
 	// Here, a payment's rule list holds the indexes of its refusal groups.
-	entry.ruleListIndex = r.addRules(entry.ruleListIndex, []uint16{index})
+	r.addCheck(d, marks{ruleListIndex: r.addRules(0, []uint16{index})}, true)
 	return nil
 }
 
@@ -93,45 +93,39 @@ func (r *refusalTally) Add(d *apiv1.Decision) error {
 func (r *refusalTally) addVerifiedAnswer(d *apiv1.Decision) error {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId())
 	answer := d.Answer.NetworkPart()
-	if key == 0 || isStopping(parseAdvice(answer.GetAdvice())) || !isPayerVerified(answer) {
+	if key == 0 || payment.Stops(parseAdvice(answer.GetAdvice())) || !isPayerVerified(answer) {
 		return nil
 	}
-	payee := payeeGroup(d)
-	for _, key := range []uint64{key, key ^ uint64(payee)<<56} { // see paymentKey
-		if index, ok := r.positions[key]; ok && (payee == 0 || r.entries[index].payeeGroup == 0 || r.entries[index].payeeGroup == payee) {
-			r.allowedAfterVerification[key] = true
-		}
+	if _, hasRefusal := r.orders.find(key); hasRefusal {
+		r.addCheck(d, marks{passedVerification: true}, true)
 	}
 	return nil
 }
 
-// SeeOutcome attaches an outcome to its payment. Chargebacks are ignored, because they do not prove
-// fraud.
-func (r *refusalTally) SeeOutcome(o *apiv1.PaymentOutcome) {
-	if o.Result != "charged_back" {
-		r.paymentSet.SeeOutcome(o)
-	}
-}
-
 // result returns the counts of each group.
 func (r *refusalTally) result() *apiv1.RefusalsResult {
-	result := &apiv1.RefusalsResult{Reach: &apiv1.Reach{Payments: r.total}} // Reach describes what the result covers
+	result := &apiv1.RefusalsResult{Reach: &apiv1.Reach{Payments: &apiv1.Count{}}} // Reach describes what the result covers
 	for _, g := range r.groups {
 		result.Refusals = append(result.Refusals, &apiv1.Refusals{Rule: g.rule, Code: g.code, Condition: []byte(g.condition), Payments: &apiv1.Count{}, Fraud: &apiv1.Count{}, Good: &apiv1.Count{}})
 	}
-	for i := range r.entries {
-		p := &r.entries[i]
+	r.visitAllGroups(func(p *markedPayment) {
+		// Allowed checks are not read, so a check in phase post is assumed to follow one.
+		if p.ruleListIndex == 0 || !p.isCounted && !p.hasPost {
+			return
+		}
+		addPayment(result.Reach.Payments, p.key, p.payeeGroup)
 		for _, index := range r.ruleLists[p.ruleListIndex] {
 			group := result.Refusals[index]
 			addPayment(group.Payments, p.key, p.payeeGroup)
-			switch result := outcomeNames[p.finding.result]; {
-			case result == "confirmed_fraud":
+			switch {
+			case p.finding.IsFraud():
 				addPayment(group.Fraud, p.key, p.payeeGroup)
-			case result == "confirmed_good" || r.allowedAfterVerification[p.key]:
+			case p.finding == outcome.ConfirmedGood || p.passedVerification:
 				addPayment(group.Good, p.key, p.payeeGroup)
 			}
 		}
-	}
+	})
+	result.Refusals = slices.DeleteFunc(result.Refusals, func(row *apiv1.Refusals) bool { return row.Payments.Payments == 0 })
 	return result
 }
 

@@ -106,8 +106,8 @@ func TestRefusalsAreCountedByDecidingReason(t *testing.T) {
 		}
 	}
 	for name, want := range map[string]string{
-		"fraud":     "large 0: 4 refused, 1 fraud, 2 good", // payment 4 is good: it passed identity verification
-		"step-up":   "large 0: 4 refused, 1 fraud, 2 good",
+		"fraud":     "large 0: 4 refused, 2 fraud, 2 good", // payment 4 is good: it passed identity verification
+		"step-up":   "large 0: 4 refused, 2 fraud, 2 good",
 		"listed":    " 12: 1 refused, 1 fraud, 0 good",
 		"other set": "large 0: 1 refused, 0 fraud, 0 good",
 		"observed":  "",

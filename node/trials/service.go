@@ -90,6 +90,7 @@ type answerProcessor interface {
 	Full() bool
 	WantsOutcome(*apiv1.PaymentOutcome) bool
 	SeeOutcome(*apiv1.PaymentOutcome)
+	setPacer(*pacer)
 }
 
 // timeRangeRequest is a request that selects answers by time and has a time limit.
@@ -125,6 +126,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	limit := capToDeadline(ctx, requestTimeLimit(req))             // shorter if we had to wait for another trial
 	isTimeUp := func() bool { return hasWorkedFor(limit * 2 / 3) } // leave a third of the time for the outcomes
 	throttle := pacer{ctx: ctx, workStart: time.Now()}
+	processor.setPacer(&throttle)
 	walk := &decisions.Walk{Institution: institution, From: req.GetFromMs(), To: reach.ToMs,
 		See:  func(d *apiv1.Decision) error { return cmp.Or(throttle.step(), processor.Add(d)) },
 		More: func(int64) bool { return !isTimeUp() && !processor.Full() }}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/outcome"
 )
 
 // payeeGroups is the number of buckets in a Count. Each payment is assigned to a bucket by the hash
@@ -20,27 +21,18 @@ func addPayment(c *apiv1.Count, key uint64, payee uint8) {
 	c.Sum += key // a checksum of the counted payments, which seeds the Anonymizer's noise
 }
 
-// subtractCount subtracts other, which must be a subset of c.
-func subtractCount(c *apiv1.Count, other *apiv1.Count) {
-	c.Payments -= other.Payments
-	c.Sum -= other.Sum
-	for i, n := range other.Payees {
-		c.Payees[i] -= n
-	}
-}
-
 // addTo adds the payment to a tally's total and to the counts for its outcomes, such as approved or
 // charged_back.
-func (p *payment) addTo(t *apiv1.Tally) {
+func (p *markedPayment) addTo(t *apiv1.Tally) {
 	addPayment(t.All, p.key, p.payeeGroup)
-	for _, paymentOutcome := range []outcome{p.authorization, p.finding} {
-		if paymentOutcome.result != 0 {
-			addPayment(outcomeCounts(t)[paymentOutcome.result-1], p.key, p.payeeGroup)
+	for _, result := range []outcome.Result{p.authorization, p.finding} {
+		if result != outcome.None {
+			addPayment(outcomeCounts(t)[result-1], p.key, p.payeeGroup)
 		}
 	}
 }
 
-// outcomeCounts returns a tally's per-outcome counts, in the order of outcomeNames.
+// outcomeCounts returns a tally's per-outcome counts, in the order of [outcome.Names].
 func outcomeCounts(t *apiv1.Tally) []*apiv1.Count {
 	return []*apiv1.Count{t.Approved, t.Declined, t.ChargedBack, t.ConfirmedFraud, t.ConfirmedGood}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -19,8 +20,9 @@ type Trial struct {
 	active, candidate      evaluator
 	lookupRecordedCounters func(version uint32) *rules.NeededFacts
 	facts                  rules.Facts
-	untestable             map[answeringSets]*untestableRules
-	examples               []example
+	untestable             [][]*rules.Rule          // each list reads counters that were not recorded at some time
+	untestableBySets       map[answeringSets]uint32 // see marks.untestable
+	examples               []*apiv1.TrialExample    // checks that may be shown in the result
 	maxExamples            int
 	policies               *policyComparison // nil unless a policy is being tried
 	own                    *ownComparison    // nil unless an own set is being tried
@@ -34,23 +36,10 @@ type evaluator struct {
 	stoppedBy []uint16 // the rules that stopped the last payment
 }
 
-// untestableRules lists the rules that read a payment counter, such as payee.count_1h, that was not
-// recorded at the time. It also counts the affected payments.
-type untestableRules struct {
-	rules    []*rules.Rule
-	payments *apiv1.Count
-}
-
-// example is a payment that may be shown as an example in the result.
-type example struct {
-	position int32
-	*apiv1.TrialExample
-}
-
 // New returns a trial of a candidate rule set. active may be nil. lookupRecordedCounters returns
 // the counters used by a rule set version, or nil if that version is no longer stored.
 func New(active, candidate *rules.Program, examples int, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Trial {
-	return &Trial{paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupRecordedCounters: lookupRecordedCounters, untestable: map[answeringSets]*untestableRules{}, maxExamples: examples}
+	return &Trial{paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupRecordedCounters: lookupRecordedCounters, untestableBySets: map[answeringSets]uint32{}, maxExamples: examples}
 }
 
 func newEvaluator(p *rules.Program) evaluator {
@@ -63,10 +52,6 @@ func newEvaluator(p *rules.Program) evaluator {
 	return e
 }
 
-// isStopping reports whether an advice stops a payment. Other packages, such as check, compare with
-// risk.Observe directly and must use the same threshold.
-func isStopping(advice risk.Advice) bool { return advice > risk.Observe }
-
 // decide evaluates the rules and returns the stricter of their advice and baseAdvice.
 func (e *evaluator) decide(f *rules.Facts, baseAdvice risk.Advice) risk.Advice {
 	e.stoppedBy = e.stoppedBy[:0]
@@ -75,15 +60,15 @@ func (e *evaluator) decide(f *rules.Facts, baseAdvice risk.Advice) risk.Advice {
 	}
 	d := &e.decision
 	e.program.Decide(f, d)
-	if !isStopping(d.Advice) {
+	if !payment.Stops(d.Advice) {
 		return max(baseAdvice, d.Advice)
 	}
 	for i, r := range d.Fired {
-		if isStopping(d.Given[i]) {
+		if payment.Stops(d.Given[i]) {
 			e.stoppedBy = append(e.stoppedBy, e.ruleIndex[r])
 		}
 	}
-	if isStopping(e.program.OnError(f.Payment.Phase)) {
+	if payment.Stops(e.program.OnError(f.Payment.Phase)) {
 		for _, r := range d.Failed {
 			e.stoppedBy = append(e.stoppedBy, e.ruleIndex[r])
 		}
@@ -107,10 +92,11 @@ func isPayerVerified(answer *apiv1.CheckResponse) bool {
 
 // Add processes one recorded decision.
 func (t *Trial) Add(decision *apiv1.Decision) error {
+	answer := decision.Answer
 	if t.own == nil {
 		decision.Answer = decision.Answer.NetworkPart()
 	} else if isBeforeFacts(decision, t.own.neededFacts) || t.own.lists.isBeforeLists(decision) {
-		t.own.leftOut.countPayment(decision, false)
+		t.addCheck(decision, marks{isLeftOut: true}, false)
 		return nil
 	}
 	readFacts(decision, &t.facts)
@@ -128,55 +114,56 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 	if isPayerVerified(decision.Answer) {
 		activeAdvice, candidateAdvice = t.active.adviceForVerifiedPayer(activeAdvice), t.candidate.adviceForVerifiedPayer(candidateAdvice)
 	}
-	entry, isFirst := t.countPayment(decision, isStopping(activeAdvice) || isStopping(candidateAdvice) || !listingsKnown)
-	if isFirst && t.policies == nil {
-		t.recordUntestable(decision, t.paymentKey(decision), payeeGroup(decision))
+	m := marks{
+		activeAdvice: activeAdvice, ruleListIndex: t.addRules(0, t.active.stoppedBy),
+		candidateAdvice: candidateAdvice, candidateRuleListIndex: t.addRules(0, t.candidate.stoppedBy),
+		hasUnknownListings: !listingsKnown,
 	}
-	if entry == nil {
-		return nil
+	if t.policies == nil {
+		m.untestable = t.findUntestable(setsOf(decision.Answer))
 	}
-	entry.hasUnknownListings = entry.hasUnknownListings || !listingsKnown
-	entry.activeAdvice, entry.candidateAdvice = max(entry.activeAdvice, activeAdvice), max(entry.candidateAdvice, candidateAdvice)
-	entry.ruleListIndex, entry.candidateRuleListIndex = t.addRules(entry.ruleListIndex, t.active.stoppedBy), t.addRules(entry.candidateRuleListIndex, t.candidate.stoppedBy)
-	if len(t.examples) < maxExampleCandidates && isStopping(candidateAdvice) && !isStopping(activeAdvice) && !entry.isInExamples {
-		entry.isInExamples = true
-		t.examples = append(t.examples, example{t.positions[entry.key], &apiv1.TrialExample{DecisionId: decision.Id, TransactionId: decision.Payment.GetTransactionId(),
-			AtMs: decision.AtMs, Amount: decision.Payment.GetAmount(), Currency: decision.Payment.GetCurrency()}})
+	if len(t.examples) < maxExampleCandidates && payment.Stops(candidateAdvice) && !payment.Stops(activeAdvice) {
+		t.examples = append(t.examples, &apiv1.TrialExample{DecisionId: decision.Id, TransactionId: decision.Payment.GetTransactionId(),
+			AtMs: decision.AtMs, Amount: decision.Payment.GetAmount(), Currency: decision.Payment.GetCurrency()})
+		m.example = uint16(len(t.examples))
 	}
+	decision.Answer = answer // whether a later check is a retry depends on the advice that was given
+	t.addCheck(decision, m, payment.Stops(activeAdvice) != payment.Stops(candidateAdvice))
 	return nil
 }
 
 // maxExampleCandidates limits the pool from which examples are chosen. The pool holds the newest
-// payments.
+// checks.
 const maxExampleCandidates = 1_000
 
 // Full reports whether the memory limit has been reached. The caller should then stop calling Add.
-func (t *Trial) Full() bool { return t.isFull() || t.own != nil && t.own.leftOut.isFull() }
+func (t *Trial) Full() bool { return t.isFull() }
 
-// recordUntestable counts a payment as untestable if a candidate rule needs a counter that was not
-// recorded for that payment.
-func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
-	sets := setsOf(d.Answer)
-	untestable := t.untestable[sets]
-	if untestable == nil {
-		var own ownPrograms
-		if t.own != nil {
-			own = t.own.programs
-		}
-		countedFacts := sets.collectedFacts(t.lookupRecordedCounters, own)
-		untestable = &untestableRules{t.candidate.program.RulesWithUncollectedFacts(countedFacts), &apiv1.Count{}}
-		t.untestable[sets] = untestable
+// findUntestable finds the candidate rules that need a counter, such as payee.count_1h, that was not
+// recorded under these sets. It returns a value for marks.untestable.
+func (t *Trial) findUntestable(sets answeringSets) uint32 {
+	position, ok := t.untestableBySets[sets]
+	if ok {
+		return position
 	}
-	if len(untestable.rules) > 0 {
-		addPayment(untestable.payments, key, payee)
+	var own ownPrograms
+	if t.own != nil {
+		own = t.own.programs
 	}
+	countedFacts := sets.collectedFacts(t.lookupRecordedCounters, own)
+	if untestable := t.candidate.program.RulesWithUncollectedFacts(countedFacts); len(untestable) > 0 {
+		t.untestable = append(t.untestable, untestable)
+		position = uint32(len(t.untestable))
+	}
+	t.untestableBySets[sets] = position
+	return position
 }
 
 // Result returns the counts, broken down by rule, channel, amount and advice. The caller fills in
 // the time range covered.
 func (t *Trial) Result() *apiv1.TrialResult {
-	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: t.total}, Passing: &apiv1.Count{},
-		Stopped: newChange(t.candidate.program), Released: newChange(t.active.program), Blind: t.untestableTallies()} // Blind lists the untestable rules
+	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: &apiv1.Count{}}, Passing: &apiv1.Count{},
+		Stopped: newChange(t.candidate.program), Released: newChange(t.active.program)}
 	if t.policies != nil {
 		result.Unknown = &apiv1.Count{}
 	} else {
@@ -186,30 +173,39 @@ func (t *Trial) Result() *apiv1.TrialResult {
 	if t.active.program != nil {
 		result.Version = t.active.program.Version
 	}
-	if t.own != nil {
-		result.BeforeFacts = t.own.leftOut.total.Payments
-	}
-	var stopped apiv1.Count
-	for i := range t.entries {
-		payment := &t.entries[i]
-		if payment.hasUnknownListings {
-			addPayment(result.Unknown, payment.key, payment.payeeGroup)
-			payment.candidateAdvice = payment.activeAdvice
+	untestable := make([]apiv1.Count, len(t.untestable))
+	t.visitPayments(func(p *markedPayment) {
+		if p.isLeftOut {
+			result.BeforeFacts++
+			return
 		}
-		switch {
-		case isStopping(payment.activeAdvice):
-			addPayment(&stopped, payment.key, payment.payeeGroup)
-			if !isStopping(payment.candidateAdvice) {
-				payment.addToChange(result.Released, payment.activeAdvice, t.ruleLists[payment.ruleListIndex])
-			}
-		case isStopping(payment.candidateAdvice):
-			payment.addToChange(result.Stopped, payment.candidateAdvice, t.ruleLists[payment.candidateRuleListIndex])
+		if p.untestable != 0 {
+			addPayment(&untestable[p.untestable-1], p.key, p.payeeGroup)
 		}
-	}
-	mergeCount(&result.Passing, t.total)
-	subtractCount(result.Passing, &stopped)
-	result.Examples = t.chooseExamples()
+		t.addToResult(result, p)
+	})
+	result.Blind = t.untestableTallies(untestable)
+	result.Examples = ChooseExamples(result.Examples, t.maxExamples)
 	return result
+}
+
+func (t *Trial) addToResult(result *apiv1.TrialResult, p *markedPayment) {
+	addPayment(result.Reach.Payments, p.key, p.payeeGroup)
+	isStopped := payment.Stops(p.activeAdvice)
+	if !isStopped {
+		addPayment(result.Passing, p.key, p.payeeGroup)
+	}
+	switch wouldBeStopped := payment.Stops(p.candidateAdvice); {
+	case p.hasUnknownListings:
+		addPayment(result.Unknown, p.key, p.payeeGroup)
+	case isStopped && !wouldBeStopped:
+		p.addToChange(result.Released, p.activeAdvice, t.ruleLists[p.ruleListIndex])
+	case !isStopped && wouldBeStopped:
+		p.addToChange(result.Stopped, p.candidateAdvice, t.ruleLists[p.candidateRuleListIndex])
+		if p.example != 0 {
+			result.Examples = append(result.Examples, t.completeExample(p))
+		}
+	}
 }
 
 // stoppingAdviceNames lists the advice values that stop a payment, mildest first.
@@ -232,45 +228,38 @@ func newChange(p *rules.Program) *apiv1.Change {
 
 // addToChange adds the payment to each breakdown in c. stoppedBy lists the rules that caused
 // advice.
-func (p *payment) addToChange(c *apiv1.Change, advice risk.Advice, stoppedBy []uint16) {
+func (p *markedPayment) addToChange(c *apiv1.Change, advice risk.Advice, stoppedBy []uint16) {
 	p.addTo(c.All)
 	p.addTo(c.ByAdvice[advice-risk.Observe-1])
 	p.addTo(c.ByChannel[p.channel])
-	p.addTo(c.ByAmount[p.amountBandIndex])
+	p.addTo(c.ByAmount[amountBand(p.amount, p.currency)])
 	for _, rule := range stoppedBy {
 		p.addTo(c.ByRule[rule])
 	}
 }
 
-func (t *Trial) untestableTallies() (tallies []*apiv1.Tally) {
-	for _, untestable := range t.untestable {
-		for _, r := range untestable.rules {
-			mergeTallies(&tallies, []*apiv1.Tally{{Name: r.ID, All: untestable.payments}})
+func (t *Trial) untestableTallies(counts []apiv1.Count) (tallies []*apiv1.Tally) {
+	for i, untestable := range t.untestable {
+		for _, r := range untestable {
+			mergeTallies(&tallies, []*apiv1.Tally{{Name: r.ID, All: &counts[i]}})
 		}
 	}
 	slices.SortFunc(tallies, func(a, b *apiv1.Tally) int { return cmp.Compare(a.Name, b.Name) })
 	return tallies
 }
 
-// chooseExamples returns examples of newly stopped payments. Legitimate payments come first,
-// because they expose mistakes in the rule set.
-func (t *Trial) chooseExamples() []*apiv1.TrialExample {
-	var examples []*apiv1.TrialExample
-	for _, e := range t.examples {
-		payment := &t.entries[e.position]
-		if isStopping(payment.activeAdvice) || !isStopping(payment.candidateAdvice) {
-			continue // the active set stopped this payment in another answer
-		}
-		e.Advice, e.Outcome, e.Rules = payment.candidateAdvice.String(), outcomeNames[cmp.Or(payment.finding.result, payment.authorization.result)], nil
-		for _, rule := range t.ruleLists[payment.candidateRuleListIndex] {
-			e.Rules = append(e.Rules, t.candidate.program.Rules()[rule].ID)
-		}
-		examples = append(examples, e.TrialExample)
+// completeExample returns the example of a newly stopped payment.
+func (t *Trial) completeExample(p *markedPayment) *apiv1.TrialExample {
+	e := t.examples[p.example-1]
+	e.Advice, e.Outcome, e.Rules = p.candidateAdvice.String(), cmp.Or(p.finding, p.authorization).String(), nil
+	for _, rule := range t.ruleLists[p.candidateRuleListIndex] {
+		e.Rules = append(e.Rules, t.candidate.program.Rules()[rule].ID)
 	}
-	return ChooseExamples(examples, t.maxExamples)
+	return e
 }
 
-// ChooseExamples sorts examples by usefulness and returns at most limit of them.
+// ChooseExamples sorts examples by usefulness and returns at most limit of them. Legitimate payments
+// come first, because they expose mistakes in the rule set.
 func ChooseExamples(examples []*apiv1.TrialExample, limit int) []*apiv1.TrialExample {
 	order := []string{"confirmed_good", "approved", "", "declined", "charged_back", "confirmed_fraud"}
 	slices.SortStableFunc(examples, func(a, b *apiv1.TrialExample) int {

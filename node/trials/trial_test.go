@@ -135,8 +135,8 @@ func TestPaymentWithSeveralAnswersCountsOnce(t *testing.T) {
 	active, candidate := compileRules(t, "look-up deny payment.mcc == \"7995\""), compileRules(t, "large deny payment.amount >= 500000")
 	isGambling := func(d *apiv1.Decision) { d.Payment.Mcc = "7995" }
 	result := runTrial(t, New(active, candidate, 5, withoutCounters(t)), []*apiv1.Decision{
-		newDecision(9, "T-1", 500, 1), newDecision(8, "T-1", 500, 1), newDecision(7, "T-1", 0, 1),
-		newDecision(6, "T-2", 500, 1), newDecision(5, "T-2", 0, 1, isGambling), // the active set stops this answer
+		newDecision(9, "T-1", 500, 1), newDecision(8, "T-1", 500, 1), newDecision(7, "T-1", 0, 1, inPhase("pre")),
+		newDecision(6, "T-2", 500, 1), newDecision(5, "T-2", 0, 1, inPhase("pre"), isGambling), // the active set stops this answer
 		newDecision(4, "", 500, 1), newDecision(3, "", 500, 1), // no transaction ID, so these count separately
 	})
 	if result.Reach.Payments.Payments != 4 || result.Passing.Payments != 3 || result.Stopped.All.All.Payments != 3 || len(result.Examples) != 3 {
