@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -40,7 +41,7 @@ type ruleRow struct {
 	IsShadow       bool
 	OffUntil, Hits int64
 	HitsText       string
-	Precision      string // the share of fraud among the hits whose outcome is known
+	Precision      string // empty if there are too few findings
 	Known          string // such as "5 of 6"
 	Refusals       string // outcomes of the payments that the rule refused
 }
@@ -61,8 +62,8 @@ func (h *Handlers) addOwnHits(pc *web.Page, list *ruleList, set string, isOwn bo
 		list.Periods = append(list.Periods, web.ViewLink{Title: choice.Text, URL: linkWith(pc, "hits", choice.Value), IsSelected: choice.Value == period})
 	}
 	request := &apiv1.CountHitsRequest{FromMs: pc.Now().Add(-hitPeriods[period]).UnixMilli(), Seconds: hitsTimeoutSeconds, Own: isOwn}
-	stored, _ := h.hits.LoadOrStore(set+" "+period, &memo.BackgroundValue[countedHits]{})
-	cached, maxAge := stored.(*memo.BackgroundValue[countedHits]), hitsMaxAge
+	entry, _ := h.hits.LoadOrStore(set+" "+period, &memo.BackgroundValue[countedHits]{})
+	cached, maxAge := entry.(*memo.BackgroundValue[countedHits]), hitsMaxAge
 	if cached.Value().err != nil {
 		maxAge = 0
 	}
@@ -94,27 +95,21 @@ func (list *ruleList) addHits(l web.Locale, result *apiv1.HitsResult) {
 }
 
 func (r *ruleRow) setHits(l web.Locale, hits *apiv1.RuleHits) {
-	all, fraud, good := &apiv1.Count{}, &apiv1.Count{}, &apiv1.Count{}
+	all := &apiv1.Count{}
 	for _, tally := range []*apiv1.Tally{hits.GetLive(), hits.GetShadow()} {
 		isCurrentMode := (tally == hits.GetShadow()) == r.IsShadow
 		if isCurrentMode || tally.GetAll().GetPayments() > 0 {
-			addCounts(all, tally.GetAll())
-			addCounts(fraud, tally.GetConfirmedFraud(), tally.GetChargedBack())
-			addCounts(good, tally.GetConfirmedGood())
+			all.Payments += tally.GetAll().GetPayments()
+			all.Few += tally.GetAll().GetFew()
 		}
 	}
 	r.Hits, r.HitsText = int64(all.Payments), l.Format(explain.Payments(all))
-	// A member that answers "few" has left out a part, so the share would be wrong.
-	if known := fraud.Payments + good.Payments; known > 0 && fraud.Few+good.Few == 0 {
-		r.Precision = fmt.Sprintf("%d%%", 100*fraud.Payments/known)
-		r.Known = l.Translate("{precision}%d of %d", fraud.Payments, known)
+	precision := stored.RulePrecision(hits)
+	if share, ok := precision.Share(); ok {
+		r.Precision = fmt.Sprintf("%.0f%%", 100*share)
 	}
-}
-
-func addCounts(sum *apiv1.Count, counts ...*apiv1.Count) {
-	for _, count := range counts {
-		sum.Payments += count.GetPayments()
-		sum.Few += count.GetFew()
+	if precision.Findings() > 0 {
+		r.Known = l.Translate("{precision}%d of %d", precision.Frauds, precision.Findings())
 	}
 }
 

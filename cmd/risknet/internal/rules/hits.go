@@ -16,6 +16,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/rules"
 )
@@ -36,6 +38,8 @@ type ruleHitJSON struct {
 	Live     tallyJSON   `json:"live"`
 	ByAdvice []tallyJSON `json:"by_advice"`
 	Shadow   tallyJSON   `json:"shadow"`
+
+	precision payment.Precision
 }
 
 func newRulesHitsCommand() *cobra.Command {
@@ -117,6 +121,7 @@ func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
 			newTallyJSON(rule.Live),
 			sortedTallies(rule.ByAdvice),
 			newTallyJSON(rule.Shadow),
+			stored.RulePrecision(rule),
 		})
 	}
 	return out
@@ -124,6 +129,7 @@ func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
 
 func (h *ruleMatchesJSON) print(w io.Writer) {
 	h.Print(w)
+	printCountingLimits(w)
 	var rows []table.Row
 	var rulesWithFewHits, rulesWithoutHits []string
 	for _, r := range h.Rules {
@@ -157,7 +163,17 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 		cli.Printf(w, "%s\n", explain.ExplanationOfFew)
 	}
 	h.printStaged(w)
+	h.printPrecisions(w)
 	h.printRefusals(w)
+}
+
+func (h *ruleMatchesJSON) printPrecisions(w io.Writer) {
+	for _, r := range slices.Concat(h.Rules, h.Staged) {
+		if share, ok := r.precision.Share(); ok {
+			cli.Printf(w, "precision of %s: %.0f%% (%d of %d payments with a finding were fraud or charged back)\n",
+				r.Rule, 100*share, r.precision.Frauds, r.precision.Findings())
+		}
+	}
 }
 
 // printStaged prints the payment counts for each rule that the staged set adds or changes. The

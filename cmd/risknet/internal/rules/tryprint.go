@@ -136,6 +136,7 @@ func (t *trialJSON) print(w io.Writer) {
 	if t.Institutions == 0 {
 		return
 	}
+	printCountingLimits(w)
 	cli.Printf(w, "%s\n", explain.NewlyStopped(t.result))
 	cli.Printf(w, "%s\n", explain.NewlyAllowed(t.result))
 	if unknown := explain.UnknownPayments(t.result); unknown.String() != "" {
@@ -171,6 +172,10 @@ func (t *trialJSON) print(w io.Writer) {
 		})
 	}
 	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "rules", "outcome", "id"), rows)
+}
+
+func printCountingLimits(w io.Writer) {
+	cli.Printf(w, "a payment checked at two nodes counts twice; onboarding checks and payments checked only in phase post are not counted\n")
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
