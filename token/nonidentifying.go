@@ -252,6 +252,9 @@ var separatorRemover = strings.NewReplacer("-", "", ":", "", ".", "", " ", "")
 
 // isZeros reports whether value consists of zeros, as in 0000, 0x0000 or 00:00:00.
 func isZeros(value string) bool {
+	if value == "" || value[0] > '0' && value[0] != ':' { // starts with neither a zero nor a separator
+		return false
+	}
 	digits := strings.TrimPrefix(separatorRemover.Replace(value), "0x")
 	return digits != "" && strings.Trim(digits, "0") == ""
 }
