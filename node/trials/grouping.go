@@ -77,16 +77,7 @@ func (g *grouper) groupOrder(last uint32) {
 		}
 		c := g.checks[count]
 		count++
-		parties := g.log.readCheck(&r, c)
-		if r.address == last && r.previous == 0 { // a lone check without outcomes needs no grouping
-			g.current = markedPayment{isCounted: c.IsPayment()}
-			g.emit(g.checks[:1])
-			return
-		}
-		c.Parties = g.log.appendParties(c.Parties[:0], parties)
-		c.Outcomes = c.Outcomes[:0]
-		g.attachOutcomes(c, c.Source.decision)
-		g.attachOutcomes(c, 0)
+		g.log.readCheck(&r, c)
 	}
 	g.group(g.checks[:count])
 }
@@ -113,13 +104,38 @@ func (g *grouper) attachOutcomes(c *packedCheck, decision uint32) {
 	}
 }
 
+// areRepeats reports whether each later check plainly repeats the first, as in most orders. Without
+// outcomes they are one payment, which saves unpacking their parties and the allocations of grouping.
+func areRepeats(first *packedCheck, later []*packedCheck) bool {
+	for _, c := range later {
+		isEqual := c.Source.parties == first.Source.parties && c.Amount == first.Amount && c.Currency == first.Currency
+		distance := c.PaidAtMs() - first.PaidAtMs()
+		isNear := max(distance, -distance) <= payment.RepeatWindowMillis
+		if !isEqual || !isNear || c.TransactionID == "" || c.IsRefund || !first.IsPayment() {
+			return false
+		}
+	}
+	return true
+}
+
 func (g *grouper) group(checks []*packedCheck) {
 	slices.SortFunc(checks, func(a, b *packedCheck) int {
 		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), int(int32(a.Source.decision-b.Source.decision)))
 	})
+	if len(g.outcomes) == 0 && areRepeats(checks[0], checks[1:]) {
+		g.current = markedPayment{isCounted: checks[0].IsPayment()}
+		g.emit(checks)
+		return
+	}
+	for _, c := range checks {
+		c.Parties = g.log.appendParties(c.Parties[:0], c.Source.parties)
+		c.Outcomes = c.Outcomes[:0]
+		g.attachOutcomes(c, c.Source.decision)
+		g.attachOutcomes(c, 0)
+	}
 	for _, p := range payment.GroupAll(checks) {
 		g.current = markedPayment{isCounted: p.IsCounted(), authorization: p.Authorization(), finding: p.Finding().Result}
-		g.emit(p.Others, p.Checks)
+		g.emit(p.Checks, p.Others)
 	}
 }
 

@@ -15,6 +15,7 @@ type packedCheck = payment.Check[checkDetails]
 type checkDetails struct {
 	marks
 	decision   uint32 // see decisionNumber
+	parties    uint32 // their address; set by readCheck
 	channel    uint8  // index in channelNames
 	payeeGroup uint8  // see the function payeeGroup
 }
@@ -172,11 +173,11 @@ func (l *packedLog) record(address uint32) recordReader {
 	return r
 }
 
-// readCheck overwrites c, apart from its parties and outcomes, and returns the address of the parties.
-func (l *packedLog) readCheck(r *recordReader, c *packedCheck) (parties uint32) {
-	parties = r.link()
+// readCheck overwrites c, apart from its parties and outcomes.
+func (l *packedLog) readCheck(r *recordReader, c *packedCheck) {
+	parties := r.link()
 	t := &l.traits[r.uvarint()]
-	c.Source = checkDetails{marks: t.marks, channel: t.channel, decision: r.uint32(), payeeGroup: r.uint8()}
+	c.Source = checkDetails{marks: t.marks, channel: t.channel, parties: parties, decision: r.uint32(), payeeGroup: r.uint8()}
 	c.Currency, c.Phase, c.Purpose, c.IsRefund = t.currency, t.phase, t.purpose, t.isRefund
 	c.Advice, c.IsAboveLimit = t.advice, t.isAboveLimit
 	c.TransactionID, c.TimeMs = "", 0
@@ -188,7 +189,6 @@ func (l *packedLog) readCheck(r *recordReader, c *packedCheck) (parties uint32) 
 		c.TimeMs = c.AtMs + r.varint()
 	}
 	c.Amount = int64(r.uvarint())
-	return parties
 }
 
 func (l *packedLog) appendParties(parties payment.Parties, address uint32) payment.Parties {

@@ -68,6 +68,10 @@ func randomChecks(random *rand.Rand, count int) (checks []*apiv1.Decision) {
 			d.Payment.Currency = pick("CNY", "CNY", "CNY", "RMB", "USD")
 			d.Payment.Purpose = pick("", "", "", "", "", "onboarding")
 			d.Payment.TimeMs = []int64{0, 0, d.AtMs, d.AtMs - random.Int64N(2*payment.RepeatWindowMillis)}[random.IntN(4)]
+			if len(checks) > 0 && random.IntN(2) == 0 {
+				previous := checks[len(checks)-1]
+				d.Subjects, d.Payment.Amount = previous.Subjects, previous.Payment.Amount
+			}
 			d.Answer.Advice = pick("allow", "allow", "deny")
 			if random.IntN(5) == 0 && d.Payment.Phase != "post" {
 				d.Payment.Mcc, d.Answer.Shadow = "7995", []string{"some"}

@@ -135,8 +135,9 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 		return err
 	}
 	walk.From = coveredFrom // skip the outcomes of answers that were not read
+	// Leave a tenth of the time for grouping the checks into payments.
 	keepGoing := func() bool {
-		reach.OutcomesCut = reach.OutcomesCut || throttle.step() != nil || throttle.steps%64 == 0 && hasWorkedFor(limit)
+		reach.OutcomesCut = reach.OutcomesCut || throttle.step() != nil || throttle.steps%64 == 0 && hasWorkedFor(limit*9/10)
 		return !reach.OutcomesCut
 	}
 	if err := cmp.Or(archive.Outcomes(ctx, walk, keepGoing, processor.WantsOutcome, processor.SeeOutcome), ctx.Err()); err != nil {
