@@ -54,6 +54,15 @@ type Payment struct {
 // IsFraud reports whether the payment has turned out to be a fraud.
 func (p *Payment) IsFraud() bool { return p.Label == scorecard.Fraud }
 
+// Key links a payment to its earlier attempts in [History.Declines].
+type Key struct {
+	idStart  int
+	idLength uint16
+}
+
+// Key returns the same value for all attempts of a payment.
+func (p *Payment) Key() Key { return Key{p.idStart, p.idLength} }
+
 // unlabelled marks a row without a label, until [Reader.Finish] assigns the default.
 const unlabelled scorecard.Label = math.MaxUint8
 
@@ -71,6 +80,9 @@ type extra struct {
 // History holds payments in the order of time. It is not changed once it is built.
 type History struct {
 	Payments []Payment
+	// Declines lists the declined attempts that were retried, oldest first. Only the last attempt of a
+	// payment is in Payments.
+	Declines []Payment
 	// Refunds are in the order of time too. They have positive amounts, and no labels.
 	Refunds     []Payment
 	Identifiers []Identifier

@@ -210,7 +210,7 @@ C,2026-05-02T10:00:00Z,a,5,Refused,
 C,2026-05-02T10:01:00Z,a,5,Settled,
 `}.mustRead(t)
 	first := h.Payments[0]
-	if len(h.Payments) != 8 || remarks.Repetitions != 3 || !first.IsFraud() || first.At != 1772359200000 || first.ReportedAt != 1775001600000 {
+	if len(h.Payments) != 7 || len(h.Declines) != 1 || remarks.Repetitions != 4 || !first.IsFraud() || first.At != 1772359200000 || first.ReportedAt != 1775001600000 {
 		t.Errorf("got %d payments and %d repetitions; the first is %+v", len(h.Payments), remarks.Repetitions, first)
 	}
 }

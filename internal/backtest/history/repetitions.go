@@ -28,6 +28,7 @@ func (h *History) mergeRepetitions() int {
 	before := len(h.Payments) + len(h.Refunds)
 	h.Payments = h.withoutRepetitions(h.Payments, h.mergePayments)
 	h.Refunds = h.withoutRepetitions(h.Refunds, mergeRefunds)
+	slices.SortStableFunc(h.Declines, h.compare)
 	return before - len(h.Payments) - len(h.Refunds)
 }
 
@@ -118,14 +119,17 @@ func (p *Payment) isReportedBy(fraud *Payment) bool {
 	return !p.IsFraud() && fraud.At-p.At > payment.RepeatWindowMillis
 }
 
-// mergeGroup leaves one row for each authorization attempt of a payment, because rules count the declines
-// before a retry. It returns the last attempt.
+// mergeGroup merges the rows of a payment into its last attempt, and returns that row. It moves earlier
+// attempts to h.Declines, because rules count them.
 func (h *History) mergeGroup(group *rowGroup) *Payment {
 	checks := slices.Concat(group.Checks, group.Others)
 	attempt := checks[0].Source
+	firstDecline := len(h.Declines)
 	for i, c := range checks[1:] {
 		previous := checks[i]
 		if attempt.isDeclined() && c.AtMs > max(attempt.At, previous.AtMs) && c.Phase <= previous.Phase {
+			h.Declines = append(h.Declines, *attempt)
+			attempt.At = removed
 			attempt = c.Source
 			continue
 		}
@@ -133,6 +137,11 @@ func (h *History) mergeGroup(group *rowGroup) *Payment {
 			attempt.copyValues(c.Source)
 		}
 		attempt.absorb(c.Source)
+	}
+	for i := firstDecline; i < len(h.Declines); i++ {
+		decline := &h.Declines[i]
+		decline.idStart, decline.idLength = attempt.idStart, attempt.idLength
+		decline.PayerNumber = attempt.PayerNumber // selects the simulated institution
 	}
 	attempt.Amount = group.Amount
 	return attempt

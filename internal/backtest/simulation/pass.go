@@ -23,6 +23,7 @@ type pass struct {
 	hasLostCounts bool
 	today         int64 // the simulated day, in days since the Unix epoch
 	nextRefund    int   // index in History.Refunds
+	retries       retries
 }
 
 func newPass(p *plan) *pass {
@@ -66,6 +67,9 @@ func (s *pass) replayPayments(ctx context.Context, n *network, progress *progres
 		m := members[s.institutionOf(p)]
 		if m == nil {
 			continue
+		}
+		if err := s.replayDeclinesBefore(n, p.At); err != nil {
+			return err
 		}
 		if err := s.replayRefundsBefore(n, p.At); err != nil {
 			return err
@@ -137,7 +141,7 @@ func (s *pass) noteLostCounts(n *network) {
 }
 
 func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
-	v, err := n.checkPayment(m, p)
+	last, v, err := s.checkAttempt(n, m, p)
 	if err != nil {
 		return err
 	}
@@ -153,7 +157,7 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 			return err
 		}
 	}
-	return s.awaitOutcome(n, m, p, v)
+	return s.awaitOutcome(n, m, p, last)
 }
 
 // awaitOutcome keeps a fraud or a stopped payment until its institution learns the outcome. Only in simulated payments is the

@@ -99,6 +99,7 @@ func (p *plan) measureInstitutions() {
 	p.busiestMonth, p.subjects = make([]int, p.institutions), make([]int, p.institutions)
 	p.measure(p.history.Payments)
 	p.measure(p.history.Refunds)
+	p.measure(p.history.Declines)
 }
 
 // measure adds the subjects of payments to p.subjects, and those of their busiest month to p.busiestMonth.
