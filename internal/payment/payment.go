@@ -82,16 +82,10 @@ func (p *Payment[S]) IsStopped() bool { return Stops(p.StrictestAdvice()) }
 func (p *Payment[S]) IsRefused() bool { return p.IsCounted() && p.last.IsRefused() }
 
 // PassedAfterStop reports whether a stopped payment went through after a later check allowed it, usually
-// because the payer passed verification. The stop prevented no loss.
+// because the payer passed verification. The stop prevented no loss. An approval alone does not show this,
+// because in shadow mode the old system approves payments whatever the advice is.
 func (p *Payment[S]) PassedAfterStop() bool {
 	return p.IsStopped() && !Stops(p.last.Advice) && p.IsPaid()
-}
-
-// WentThrough is like [Payment.PassedAfterStop], but also covers a payment system that verifies the payer
-// after step_up and reports the approval without another check.
-func (p *Payment[S]) WentThrough() bool {
-	wasVerified := p.IsCounted() && p.last.Advice == risk.StepUp && p.Authorization() == outcome.Approved
-	return wasVerified || p.PassedAfterStop()
 }
 
 // IsPaid reports whether money has presumably moved. Without an authorization result, that is assumed

@@ -104,7 +104,7 @@ func (h *Handlers) countWentThrough(ctx context.Context, subject *apiv1.Subject,
 	})
 	stopped, isExact := activity.Complete(ctx, h.Node, activity.Stopped(decisions), wentThroughTimeout)
 	for _, p := range stopped {
-		if p.WentThrough() {
+		if p.PassedAfterStop() {
 			total.Add(p)
 		}
 	}

@@ -45,11 +45,11 @@ type benefit struct {
 
 func (b *benefit) add(p *stored.Payment) {
 	b.stopped.Add(p)
-	if p.WentThrough() {
+	if p.PassedAfterStop() {
 		b.wentThrough.Add(p)
 	}
 	switch {
-	case p.IsFraud() && p.WentThrough():
+	case p.IsFraud() && (p.PassedAfterStop() || p.Authorization() == outcome.Approved):
 		b.missedFrauds.Add(p)
 	case p.IsFraud():
 		b.frauds.Add(p)

@@ -167,7 +167,7 @@ func (s *stoppedSummary) addCheck(decision *apiv1.Decision) {
 
 func (s *stoppedSummary) addPayment(p *stored.Payment, reasons map[string]*stopReason) {
 	s.stopped.Add(p)
-	if p.WentThrough() {
+	if p.PassedAfterStop() {
 		s.wentThrough.Add(p)
 	}
 	strictest := slices.MaxFunc(p.Checks, func(a, b *stored.Check) int { return cmp.Compare(a.Advice, b.Advice) })

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/payment/stored"
 )
 
@@ -37,7 +37,7 @@ func Sum(subject *apiv1.Subject, answers []*apiv1.Decision, limit int) *Summary 
 		s.ReadFromMs = answers[limit-1].AtMs
 	}
 	var addresses partySet
-	var payers payment.PayerSet
+	var sales []payers.Sale
 	var payments []*stored.Payment
 	for _, p := range NewestFirst(stored.GroupAll(answers)) {
 		if id := p.First().Source.Payment.GetTransactionId(); id != "" {
@@ -53,7 +53,7 @@ func Sum(subject *apiv1.Subject, answers []*apiv1.Decision, limit int) *Summary 
 		}
 		if payer := payerOf(p); payer != nil && !AreSame(payer, subject) {
 			count(s.payers.findOrAdd(payer), p)
-			payers.Add(p.Parties)
+			sales = append(sales, payers.SaleOf(p))
 		}
 		s.payees.addUnless(subject, payeeOf(p), p)
 		s.devices.addUnless(subject, DeviceOf(row), p)
@@ -62,7 +62,7 @@ func Sum(subject *apiv1.Subject, answers []*apiv1.Decision, limit int) *Summary 
 	slices.Sort(s.TransactionIds)
 	s.Tallies = tally(payments)
 	s.Payees, s.Payers = s.payees.busiest(), s.payers.busiest()
-	s.Payers.Count = uint32(payers.Len()) // the list shows each card of a payer, because each has its own page
+	s.Payers.Count = uint32(payers.Tally(sales).All) // the list shows each card of a payer, because each has its own page
 	s.Devices, s.Addresses = s.devices.busiest(), addresses.busiest()
 	return s
 }

@@ -7,25 +7,16 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 )
-
-// maxChecksPerID bounds the work if many terminals use one transaction id.
-const maxChecksPerID = 1000
-
-// Searcher searches an institution's decisions.
-type Searcher interface {
-	Decisions(context.Context, *apiv1.ListDecisionsRequest, func(*apiv1.ListDecisionsResponse) error) (next string, err error)
-}
 
 // Complete adds the checks that a search by advice or outcome has missed, such as the allow that followed a
 // step_up. It returns the payments newest first.
 //
 // Each transaction id takes one request. After the time limit or a failed request, the remaining payments are
 // returned unchanged, and isExact is false.
-func Complete(ctx context.Context, node Searcher, partial []*stored.Payment, limit time.Duration) (payments []*stored.Payment, isExact bool) {
+func Complete(ctx context.Context, node stored.Searcher, partial []*stored.Payment, limit time.Duration) (payments []*stored.Payment, isExact bool) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var ids []string
@@ -39,7 +30,7 @@ func Complete(ctx context.Context, node Searcher, partial []*stored.Payment, lim
 	}
 	isExact = true
 	for _, id := range ids {
-		whole, hasGaps, err := completeOrder(ctx, node, byID[id])
+		whole, hasGaps, err := stored.CompleteOrder(ctx, node, byID[id])
 		if err != nil {
 			isExact = false
 			break
@@ -67,44 +58,6 @@ func mostImportantFirst(payments []*stored.Payment) []*stored.Payment {
 	payments = NewestFirst(payments)
 	slices.SortStableFunc(payments, func(a, b *stored.Payment) int { return cmp.Compare(rank(a), rank(b)) })
 	return payments
-}
-
-// completeOrder completes payments that share a transaction id.
-func completeOrder(ctx context.Context, node Searcher, partial []*stored.Payment) (whole []*stored.Payment, hasGaps bool, err error) {
-	first := partial[0].First()
-	request := &apiv1.ListDecisionsRequest{TransactionId: first.TransactionID, FromMs: first.AtMs, Limit: maxChecksPerID}
-	var decisions []*apiv1.Decision
-	for _, p := range partial {
-		decisions = append(decisions, stored.Decisions(p.AllChecks())...)
-		if !p.IsCounted() {
-			request.FromMs = 0 // a check in phase post can follow its payment at any time
-		}
-	}
-	isKnown := map[string]bool{}
-	for _, d := range decisions {
-		isKnown[d.Id] = true
-		request.FromMs = max(0, min(request.FromMs, d.AtMs-payment.RepeatWindowMillis))
-		request.ToMs = max(request.ToMs, d.AtMs+payment.RepeatWindowMillis+1)
-	}
-	next, err := node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		for _, d := range page.Decisions {
-			if !isKnown[d.Id] {
-				decisions = append(decisions, d)
-			}
-		}
-		hasGaps = hasGaps || len(page.Unreachable) > 0
-		return nil
-	})
-	if err != nil {
-		return nil, false, err
-	}
-	wasFound := func(c *stored.Check) bool { return isKnown[c.Source.Id] }
-	for _, p := range stored.GroupAll(decisions) {
-		if slices.ContainsFunc(p.Checks, wasFound) || slices.ContainsFunc(p.Others, wasFound) {
-			whole = append(whole, p)
-		}
-	}
-	return whole, hasGaps || next != "", nil
 }
 
 // Stopped returns the stopped payments among decisions.

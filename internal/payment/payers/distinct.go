@@ -5,6 +5,7 @@ import (
 
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -12,6 +13,11 @@ import (
 type Sale struct {
 	Parties payment.Parties
 	IsFraud bool
+}
+
+// SaleOf converts a payment. Only a confirmed fraud counts against the payee.
+func SaleOf[S any](p *payment.Payment[S]) Sale {
+	return Sale{Parties: p.Parties, IsFraud: p.Finding().Result == outcome.ConfirmedFraud}
 }
 
 // Tally counts the distinct payers of sales, and those among them who had a fraud.

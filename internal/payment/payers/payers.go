@@ -13,7 +13,6 @@ import (
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/counted"
-	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -144,7 +143,7 @@ func (c *counter) count(from, to int64) blame.Payers {
 	var sales []Sale
 	for _, p := range c.payments() {
 		if at := p.First().PaidAtMs(); from < at && at <= to {
-			sales = append(sales, Sale{Parties: p.Parties, IsFraud: p.Finding().Result == outcome.ConfirmedFraud})
+			sales = append(sales, SaleOf(p))
 		}
 	}
 	return Tally(sales)
@@ -166,6 +165,3 @@ func makesPayer(p *payment.Payment[decisionID]) bool {
 func isCompletedPayment(c *payment.Check[decisionID]) bool {
 	return c.Phase == risk.PhasePost && counted.IsPayment(risk.PhasePre, c.Purpose, true)
 }
-
-// PaidAt returns the time of a payment, or else that of its check.
-func PaidAt(d *apiv1.Decision) int64 { return cmp.Or(d.Payment.GetTimeMs(), d.AtMs) }

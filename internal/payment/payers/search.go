@@ -1,6 +1,7 @@
 package payers
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -22,16 +23,21 @@ type Search struct {
 	allowedFromMs int64 // older allowed checks may have been deleted
 }
 
-func (s *Search) visitPages(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func([]*apiv1.Decision) error) error {
-	_, err := s.Node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
+// Decisions implements [stored.Searcher], and records the gaps in each page.
+func (s *Search) Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (string, error) {
+	return s.Node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
 		for _, name := range page.Unreachable {
 			if !slices.Contains(s.Unreachable, name) {
 				s.Unreachable = append(s.Unreachable, name)
 			}
 		}
 		s.allowedFromMs = max(s.allowedFromMs, page.AllowedFromMs)
-		return visit(page.Decisions)
+		return visit(page)
 	})
+}
+
+func (s *Search) visitPages(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func([]*apiv1.Decision) error) error {
+	_, err := s.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error { return visit(page.Decisions) })
 	return err
 }
 
@@ -57,43 +63,27 @@ func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsReq
 	return slices.Collect(maps.Values(byID)), nil
 }
 
-// maxChecksPerID limits the search for a transaction id that many terminals use.
-const maxChecksPerID = 1000
-
 // PaymentsOf returns the payments of checks, oldest first. A search by advice or outcome finds only some
 // checks of a payment, so PaymentsOf fetches the others, with one search for each transaction id.
 func (s *Search) PaymentsOf(ctx context.Context, checks []*apiv1.Decision) ([]*stored.Payment, error) {
-	isGiven := map[string]bool{}
-	times := map[string][]int64{} // by transaction id
-	for _, d := range checks {
-		isGiven[d.Id] = true
-		if id := stored.TransactionID(d); id != "" {
-			times[id] = append(times[id], d.AtMs)
-		}
+	orders := map[string][]*stored.Payment{}
+	for _, p := range stored.GroupAll(checks) {
+		id := p.First().TransactionID
+		orders[id] = append(orders[id], p)
 	}
-	all := slices.Clone(checks)
-	for id, checkedAt := range times {
-		request := &apiv1.ListDecisionsRequest{
-			TransactionId: id,
-			FromMs:        slices.Min(checkedAt) - payment.RepeatWindowMillis,
-			ToMs:          slices.Max(checkedAt) + payment.RepeatWindowMillis + 1,
-			Limit:         maxChecksPerID,
-		}
-		err := s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
-			for _, d := range page {
-				if !isGiven[d.Id] {
-					all = append(all, d)
-				}
-			}
-			return nil
-		})
+	payments := orders[""]
+	delete(orders, "")
+	for _, partial := range orders {
+		whole, _, err := stored.CompleteOrder(ctx, s, partial)
 		if err != nil {
 			return nil, err
 		}
+		payments = append(payments, whole...)
 	}
-	return slices.DeleteFunc(stored.GroupAll(all), func(p *stored.Payment) bool {
-		return !slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), func(d *apiv1.Decision) bool { return isGiven[d.Id] })
-	}), nil
+	slices.SortFunc(payments, func(a, b *stored.Payment) int {
+		return cmp.Or(cmp.Compare(a.First().AtMs, b.First().AtMs), cmp.Compare(a.First().Source.Id, b.First().Source.Id))
+	})
+	return payments, nil
 }
 
 // ConfirmedFrauds returns the payments that were confirmed as fraud. Nodes up to v0.5.0 stored a finding
