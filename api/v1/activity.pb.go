@@ -238,9 +238,10 @@ func (x *SubjectActivity) GetOwnLists() []*OwnList {
 type PaymentTally struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The start of a quarter of an hour, so that days can be made in any time zone.
-	FromMs int64  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	FromMs int64 `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	// The strictest advice of any check.
 	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The latest finding, or else the end of the authorization.
+	// The finding, or else the end of the authorization.
 	Outcome       string `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	Payments      uint32 `protobuf:"varint,5,opt,name=payments,proto3" json:"payments,omitempty"`

@@ -486,7 +486,8 @@ func (x *Facts) GetLists() []string {
 }
 
 // PaymentOutcome is a fact about a payment: the end of its authorization, or a later finding. The two
-// never replace each other. Of several outcomes about the same one, the latest counts.
+// never replace each other. Of several outcomes about the same one, the latest counts, except that
+// charged_back does not replace confirmed_fraud.
 type PaymentOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The decision that it is about, or its transaction: one of both. If answers with this
@@ -1287,6 +1288,7 @@ func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
 type FoundPayments struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// With id, time, payment and subjects. After v0.4.0 also with the advice and the latest finding.
+	// After v0.5.0 with all outcomes, which answer.decision_id indicates.
 	Answers []*Decision `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
 	// Why not all answers are here.
 	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
