@@ -27,17 +27,9 @@ type markedPayment struct {
 // payment with checks in two batches counts twice.
 const maxGroupedChecks = 20_000
 
-// visitPayments visits each payment. A value is valid until the next one is visited.
+// visitPayments visits each payment, and each group of checks outside a payment, because a rule can stop
+// those too. A value is valid until the next one is visited.
 func (p *paymentSet) visitPayments(visit func(*markedPayment)) {
-	p.visitAllGroups(func(m *markedPayment) {
-		if m.isCounted {
-			visit(m)
-		}
-	})
-}
-
-// visitAllGroups is like visitPayments, but includes the groups that only [payment.GroupAll] returns.
-func (p *paymentSet) visitAllGroups(visit func(*markedPayment)) {
 	g := &grouper{paymentSet: p, visit: visit}
 	for _, order := range p.orders.entries {
 		g.orderKey, g.visited = order.key, 0

@@ -97,7 +97,9 @@ func (h *RuleHitCounter) Result() *apiv1.HitsResult {
 		result.Rules = append(result.Rules, &apiv1.RuleHits{Rule: r.name, Mode: r.mode.String(), Live: newTally(""), Shadow: newTally(""), ByAdvice: newTallies(names)})
 	}
 	h.visitPayments(func(payment *markedPayment) {
-		addPayment(result.Reach.Payments, payment.key, payment.payeeGroup)
+		if payment.isCounted {
+			addPayment(result.Reach.Payments, payment.key, payment.payeeGroup)
+		}
 		lastRule := -1
 		for _, hitCode := range slices.Backward(h.ruleLists[payment.ruleListIndex]) { // each rule's strictest advice comes first
 			rule, advice := int(hitCode/hitCodesPerRule), hitCode%hitCodesPerRule

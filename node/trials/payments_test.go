@@ -91,7 +91,8 @@ func TestCountsAgreeWithPaymentGroup(t *testing.T) {
 	const seed = 1
 	random := rand.New(rand.NewPCG(seed, 0))
 	checks := randomChecks(random, 10_000)
-	payments, want := stored.Group(checks), newTally("")
+	payments, want := stored.GroupAll(checks), newTally("")
+	countedPayments := len(stored.Group(checks))
 	for _, p := range payments {
 		if slices.ContainsFunc(stored.Decisions(p.Checks, p.Others), func(d *apiv1.Decision) bool { return d.Payment.Mcc != "" }) {
 			(&markedPayment{authorization: p.Authorization(), finding: p.Finding().Result}).addTo(want)
@@ -121,11 +122,14 @@ func TestCountsAgreeWithPaymentGroup(t *testing.T) {
 	}
 	tried, counted := trial.Result(), hits.Result()
 	// Otherwise the hub could average out the noise on the total by asking about different rules.
-	if tried.Reach.String() != otherTrial.Result().Reach.String() || tried.Reach.String() != counted.Reach.String() {
+	if tried.Reach.String() != otherTrial.Result().Reach.String() {
 		t.Errorf("seed %d: the total or its checksum depends on the question", seed)
 	}
 	if got := tried.Reach.Payments.Payments; got != uint64(len(payments)) {
 		t.Errorf("seed %d: got %d payments, want %d", seed, got, len(payments))
+	}
+	if got := counted.Reach.Payments.Payments; got != uint64(countedPayments) {
+		t.Errorf("seed %d: hits has %d payments, want %d", seed, got, countedPayments)
 	}
 	for name, got := range map[string]*apiv1.Tally{"trial": tried.Stopped.All, "hits": counted.Rules[0].Shadow} {
 		if stripTally(got); got.String() != want.String() {

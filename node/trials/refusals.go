@@ -108,7 +108,7 @@ func (r *refusalTally) result() *apiv1.RefusalsResult {
 	for _, g := range r.groups {
 		result.Refusals = append(result.Refusals, &apiv1.Refusals{Rule: g.rule, Code: g.code, Condition: []byte(g.condition), Payments: &apiv1.Count{}, Fraud: &apiv1.Count{}, Good: &apiv1.Count{}})
 	}
-	r.visitAllGroups(func(p *markedPayment) {
+	r.visitPayments(func(p *markedPayment) {
 		// Allowed checks are not read, so a check in phase post is assumed to follow one.
 		if p.ruleListIndex == 0 || !p.isCounted && !p.hasPost {
 			return

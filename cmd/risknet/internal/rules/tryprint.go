@@ -175,7 +175,7 @@ func (t *trialJSON) print(w io.Writer) {
 }
 
 func printCountingLimits(w io.Writer) {
-	cli.Printf(w, "a payment checked at two nodes counts twice; onboarding checks and payments checked only in phase post are not counted\n")
+	cli.Printf(w, "a payment checked at two nodes counts twice; matches and trials also count checks outside a payment, such as onboarding\n")
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
