@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -102,8 +103,12 @@ func (h *History) mergePayments(checks []*rowCheck) {
 	slices.SortStableFunc(checks, func(a, b *rowCheck) int {
 		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Phase, b.Phase))
 	})
+	groups := payment.GroupAll(checks)
+	if addApprovals(groups) {
+		groups = payment.GroupAll(checks)
+	}
 	newest := map[charge]*Payment{}
-	for _, group := range payment.GroupAll(checks) {
+	for _, group := range groups {
 		startsAsFraud := group.First().Source.IsFraud()
 		p := h.mergeGroup(group)
 		key := charge{group.Payer(), p.Payee, h.Currency(p), p.Amount}
@@ -113,6 +118,27 @@ func (h *History) mergePayments(checks []*rowCheck) {
 		}
 		newest[key] = p
 	}
+}
+
+// addApprovals ends a payment at a paid row that is followed by a declined one, as after a double click. It
+// reports whether it has found any.
+func addApprovals(groups []*rowGroup) (found bool) {
+	for _, group := range groups {
+		for i := 1; i < len(group.Checks); i++ {
+			paid, next := group.Checks[i-1], group.Checks[i]
+			isPaid := paid.Source.Label != unlabelled && !paid.Source.isDeclined()
+			if isPaid && next.Source.isDeclined() && isNewAttempt(next, paid) {
+				group.AddOutcome(paid, payment.Outcome{Result: outcome.Approved, AtMs: next.AtMs})
+				found = true
+			}
+		}
+	}
+	return found
+}
+
+// isNewAttempt reports whether a row is neither a copy of the previous one nor its next phase.
+func isNewAttempt(c, previous *rowCheck) bool {
+	return c.AtMs > previous.AtMs && c.Phase <= previous.Phase
 }
 
 func (p *Payment) isReportedBy(fraud *Payment) bool {
@@ -127,7 +153,7 @@ func (h *History) mergeGroup(group *rowGroup) *Payment {
 	firstDecline := len(h.Declines)
 	for i, c := range checks[1:] {
 		previous := checks[i]
-		if attempt.isDeclined() && c.AtMs > max(attempt.At, previous.AtMs) && c.Phase <= previous.Phase {
+		if attempt.isDeclined() && c.AtMs > attempt.At && isNewAttempt(c, previous) {
 			h.Declines = append(h.Declines, *attempt)
 			attempt.At = removed
 			attempt = c.Source
