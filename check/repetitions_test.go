@@ -144,3 +144,17 @@ func TestChecksAtTheSameMomentPassALimitOneByOne(t *testing.T) {
 		}
 	}
 }
+
+// Terminals number their payments from 1, so many of them use one id at the same time.
+func TestMerchantsWithOneIDKeepTheirAttempts(t *testing.T) {
+	now := startTime
+	c := newCountingChecker(t, NewVelocityCounters(1000), limitRules, &now)
+	for _, step := range []string{"pre 600", "in 500"} {
+		for n := range 40 {
+			now += 100
+			if v := mustCheck(t, c, orderCheck(fmt.Sprintf("%s card=%c merchant=%[2]c", step, 'A'+n))); v.Advice != risk.Allow {
+				t.Fatalf("%s at merchant %d got %s, because the payment was counted twice", step, n, v.Advice)
+			}
+		}
+	}
+}

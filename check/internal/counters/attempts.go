@@ -263,14 +263,14 @@ func (m *match) isOpenAttemptOf(c *Check, ending Ending) bool {
 }
 
 // matchStored finds the attempt of a stored answer: the one that began at c.Now, or else an open one.
-func (s *attemptSet) matchStored(c *Check, ending Ending, now int64) match {
+func (r *attemptRun) matchStored(c *Check, ending Ending, now int64) match {
 	c.IsLater = true
-	all := s.match(c, now)
+	all := r.match(c, now)
 	if all.repeated != nil && all.repeated.at() == c.Now {
 		return all
 	}
 	c.IsLater = false
-	if open := s.match(c, now); open.isOpenAttemptOf(c, ending) {
+	if open := r.match(c, now); open.isOpenAttemptOf(c, ending) {
 		return open
 	}
 	c.IsLater = true
