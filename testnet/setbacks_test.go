@@ -172,3 +172,23 @@ func TestFraudOfAnOldRowCountsOnceIfBothAreSentAgain(t *testing.T) {
 		t.Errorf("got the frauds %v, want one in 7 days", got)
 	}
 }
+
+// After a restart, a node gets its sibling's last minute again, which has the decline but not the retry.
+func TestRestartDoesNotFreeAnApprovedRetry(t *testing.T) {
+	n := startCountingNetwork(t, setbackRules)
+	p := shopPayment{&habitPayment{habitNetwork: n, institution: "hub"}}
+	for step := range strings.SplitSeq("n1 in 900, n1 declined, n2 in 900, n1 approved", ", ") {
+		p.step(step)
+	}
+	n.must(n.Kill("n2"))
+	clear(n.clients)
+	n.must(n.Start("n2"))
+	n.must(n.AwaitReady(n.ctx, "n2"))
+	n.waitUntil("n2 has loaded its counters", func() bool { return len(p.facts("n2").Count) > 0 })
+	n.awaitFeeds()
+	for _, name := range habitNodes {
+		if got, want := p.counts(name), "1 attempts, 900 paid, 1 declined, 0 frauds, 0 refunded"; got != want {
+			t.Errorf("%s has %s, want %s", name, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package counters
 import (
 	"crypto/rand"
 	"errors"
+	"slices"
 	"sort"
 	"sync"
 
@@ -13,6 +14,8 @@ import (
 // from other nodes are not passed on. An event has a position, which counts from 0.
 type Feed struct {
 	ID uint64 // differs between processes, because positions start again; never 0
+
+	store *Store
 
 	mu     sync.Mutex
 	events [][eventBytes]byte // a ring
@@ -46,7 +49,7 @@ func (s *Store) StartFeed(bytes int64) *Feed {
 	if s.feed.Load() == nil {
 		var random [8]byte
 		_, _ = rand.Read(random[:]) // never fails
-		f := &Feed{ID: byteOrder.Uint64(random[:]) | 1, events: make([][eventBytes]byte, max(1, bytes/eventBytes))}
+		f := &Feed{ID: byteOrder.Uint64(random[:]) | 1, store: s, events: make([][eventBytes]byte, max(1, bytes/eventBytes))}
 		s.uniqueKeys.Add(f.ID) // so that two nodes make different keys
 		s.feed.CompareAndSwap(nil, f)
 	}
@@ -155,6 +158,33 @@ func (f *Feed) Wait(position uint64) <-chan struct{} {
 		f.wake = make(chan struct{})
 	}
 	return f.wake
+}
+
+// DropSuperseded removes the declines and denials of payments that count as paid by now. A feed lacks the retry
+// that another node has answered, so replaying them to that node would free the amount again.
+func (f *Feed) DropSuperseded(events []byte) []byte {
+	kept := events[:0]
+	for encoded := range slices.Chunk(events, eventBytes) {
+		if !f.store.isSuperseded(encoded) {
+			kept = append(kept, encoded...)
+		}
+	}
+	return kept
+}
+
+func (s *Store) isSuperseded(encoded []byte) bool {
+	switch kind, p := decodeEvent(encoded); {
+	case kind == eventEnding:
+		c, isRefused := decodeCheck(encoded)
+		run := s.attempts.lock(c.Order)
+		defer run.unlock()
+		a := run.find(c.Order, c.Hash, c.Now)
+		return isRefused && a != nil && a.has(attemptApproved)
+	case kind == eventCorrection+event(Declined), kind == eventAnswerAgain && p.IsDenied:
+		counted := s.payments.find(&p)
+		return counted.isCounted && counted.marks().isPaid()
+	}
+	return false
 }
 
 var errBadEvents = errors.New("the payments of the other node have an invalid format")

@@ -114,6 +114,9 @@ func (s *sender) send(portion *apiv1.FollowPaymentsResponse, isCopying bool) err
 			return errOverflowed
 		}
 		s.position = next
+		if isCopying {
+			payments = s.feed.DropSuperseded(payments)
+		}
 		resp := &apiv1.FollowPaymentsResponse{Feed: s.feed.ID, Position: next, Payments: payments, Copying: isCopying}
 		if next >= end {
 			resp.Portion, resp.AtMs = portion.GetPortion(), portion.GetAtMs()
