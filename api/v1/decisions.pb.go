@@ -54,7 +54,10 @@ type Decision struct {
 	// From the header traceparent of a single check: 32 hex digits.
 	TraceId string `protobuf:"bytes,14,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	// The check was a look-up. Only GetDecision finds it, and it takes no outcome.
-	LookUp        bool `protobuf:"varint,15,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
+	LookUp bool `protobuf:"varint,15,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
+	// Whether the check was a row of a file of past payments. If the field is absent, assume that it was
+	// if payment.time_ms is more than a minute before at_ms. Nodes up to v0.5.0 never set it.
+	Past          *bool `protobuf:"varint,16,opt,name=past,proto3,oneof" json:"past,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -190,6 +193,13 @@ func (x *Decision) GetTraceId() string {
 func (x *Decision) GetLookUp() bool {
 	if x != nil {
 		return x.LookUp
+	}
+	return false
+}
+
+func (x *Decision) GetPast() bool {
+	if x != nil && x.Past != nil {
+		return *x.Past
 	}
 	return false
 }
@@ -1345,7 +1355,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xe9\x04\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x8b\x05\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1362,10 +1372,12 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\x12?\n" +
 	"\town_facts\x18\r \x03(\v2\".risknet.v1.Decision.OwnFactsEntryR\bownFacts\x12\x19\n" +
 	"\btrace_id\x18\x0e \x01(\tR\atraceId\x12\x17\n" +
-	"\alook_up\x18\x0f \x01(\bR\x06lookUp\x1a;\n" +
+	"\alook_up\x18\x0f \x01(\bR\x06lookUp\x12\x17\n" +
+	"\x04past\x18\x10 \x01(\bH\x00R\x04past\x88\x01\x01\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe7\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
+	"\x05_past\"\xe7\x06\n" +
 	"\x05Facts\x12\x14\n" +
 	"\x05about\x18\x01 \x01(\tR\x05about\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12\x18\n" +
@@ -1545,6 +1557,7 @@ func file_risknet_v1_decisions_proto_init() {
 		return
 	}
 	file_risknet_v1_check_proto_init()
+	file_risknet_v1_decisions_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -48,6 +48,18 @@ func (m *Decision) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Past != nil {
+		i--
+		if *m.Past {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.LookUp {
 		i--
 		if m.LookUp {
@@ -1416,6 +1428,9 @@ func (m *Decision) SizeVT() (n int) {
 	if m.LookUp {
 		n += 2
 	}
+	if m.Past != nil {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2450,6 +2465,27 @@ func (m *Decision) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.LookUp = bool(v != 0)
+		case 16:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Past", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			b := bool(v != 0)
+			m.Past = &b
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -31,7 +31,7 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 	var p *Payment[S]
 	var checks []*Check[S]
 	if reported.isAuthorization() && slices.ContainsFunc(candidates, (*Payment[S]).IsCounted) {
-		answered := answeredCheck(candidates, reported)
+		answered := answeredCheck(plausible(candidates, reported), reported)
 		p = candidates[slices.IndexFunc(candidates, func(p *Payment[S]) bool { return slices.Contains(p.Checks, answered) })]
 		checks = slices.DeleteFunc(slices.Clone(p.Checks), func(c *Check[S]) bool {
 			return reported.Result == outcome.Declined && c.eventMs() > answered.eventMs()
@@ -45,6 +45,16 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 		return Assignment[S]{Payment: original, Checks: original.AllChecks(), IsStale: true}
 	}
 	return Assignment[S]{Payment: p, Checks: slices.Concat(checks, p.Others)}
+}
+
+// plausible keeps an approval away from a refused attempt, as long as another one may have been paid and has no
+// result yet.
+func plausible[S any](candidates []*Payment[S], reported Outcome) []*Payment[S] {
+	isOpen := func(p *Payment[S]) bool { return p.IsCounted() && p.IsPaid() && p.Authorization() == outcome.None }
+	if reported.Result != outcome.Approved || !slices.ContainsFunc(candidates, isOpen) {
+		return candidates
+	}
+	return slices.DeleteFunc(slices.Clone(candidates), func(p *Payment[S]) bool { return p.IsRefused() && !p.IsPaid() })
 }
 
 // answeredCheck returns the last check before an authorization.
@@ -89,7 +99,8 @@ func (p *Payment[S]) fitOfFinding(reported Outcome) int {
 	isNewDispute := hasTime && p.hasResult(reported.Result)
 	continuesDispute := p.Finding().Result != outcome.None && !isNewDispute
 	clearsFraud := reported.Result == outcome.ConfirmedGood && p.IsFraud()
-	return rank(isRepeat, existed, clearsFraud, p.Authorization() == outcome.Approved, continuesDispute, p.IsCounted())
+	isPossible := reported.Result != outcome.ChargedBack || p.IsPaid()
+	return rank(isRepeat, existed, clearsFraud, p.Authorization() == outcome.Approved, isPossible, continuesDispute, p.IsCounted())
 }
 
 // isStale detects a redelivery. Without a time, it would look like the newest outcome.
@@ -102,8 +113,13 @@ func isStale[S any](candidates []*Payment[S], p *Payment[S], reported Outcome) b
 		wasDeclined := func(other *Payment[S]) bool { return other.hasResult(outcome.Declined) }
 		return p.Authorization() == outcome.Approved && slices.ContainsFunc(candidates, wasDeclined)
 	case outcome.Approved:
-		isApproved := func(other *Payment[S]) bool { return other.Authorization() == outcome.Approved }
-		return p.Authorization() == outcome.Declined && slices.ContainsFunc(candidates, isApproved)
+		// In shadow mode a refused attempt can be approved too, so the other approval must have followed it.
+		isOriginal := func(other *Payment[S]) bool {
+			isLater := func(o Outcome) bool { return o.Result == outcome.Approved && o.AtMs > p.Last().AtMs }
+			return other.Authorization() == outcome.Approved &&
+				(p.Authorization() == outcome.Declined || slices.ContainsFunc(other.Outcomes, isLater))
+		}
+		return !p.IsPaid() && slices.ContainsFunc(candidates, isOriginal)
 	case outcome.ChargedBack:
 		return p.WasChargedBack() && p.Finding().Result == outcome.ConfirmedGood
 	default:

@@ -38,6 +38,7 @@ type Check[S any] struct {
 	Phase    risk.Phase
 	Purpose  risk.Purpose
 	IsRefund bool
+	IsPast   bool // a row of a file of past payments
 
 	Advice       risk.Advice
 	IsAboveLimit bool // the amount exceeds the limit of a matching rule
@@ -85,21 +86,18 @@ func (c *Check[S]) IsRowOf(earlier *Check[S]) bool {
 		!c.Parties.Differ(earlier.Parties)
 }
 
-// isBackdated reports whether the check looks like a row of a file of past payments. A stored decision
-// has no flag for that, so its payment time decides.
-func (c *Check[S]) isBackdated() bool { return c.AtMs-c.PaidAtMs() > minuteMillis }
-
 // eventMs returns the time with which the time of an outcome is compared.
 func (c *Check[S]) eventMs() int64 {
-	if c.isBackdated() {
-		return c.TimeMs
+	if c.IsPast {
+		return min(c.PaidAtMs(), c.AtMs)
 	}
 	return c.AtMs
 }
 
 // isWithinDayOf compares the payment times if both checks have one, and otherwise accepts either time.
+// A row of a file without a time matches any.
 func (c *Check[S]) isWithinDayOf(other *Check[S]) bool {
-	if distance(c.PaidAtMs(), other.PaidAtMs()) <= RepeatWindowMillis {
+	if c.IsPast && c.TimeMs == 0 || distance(c.PaidAtMs(), other.PaidAtMs()) <= RepeatWindowMillis {
 		return true
 	}
 	return (c.TimeMs == 0 || other.TimeMs == 0) && distance(c.AtMs, other.AtMs) <= RepeatWindowMillis

@@ -188,7 +188,7 @@ func (p *Payment[S]) authorizationBefore(c *Check[S]) Outcome {
 // endedBefore reports whether the payment was approved before c, which makes c a new payment.
 func (p *Payment[S]) endedBefore(c *Check[S]) bool {
 	approval := p.authorizationBefore(c)
-	if approval.Result != outcome.Approved || c.isBackdated() {
+	if approval.Result != outcome.Approved || c.IsPast {
 		return false
 	}
 	// A time that was truncated to the day or to the second does not prove that the approval came first.
@@ -198,7 +198,7 @@ func (p *Payment[S]) endedBefore(c *Check[S]) bool {
 }
 
 func (p *Payment[S]) add(c *Check[S]) {
-	if c.IsPayment() {
+	if isReview := c.IsPast && p.isLive; c.IsPayment() && !isReview {
 		p.Checks = append(p.Checks, c)
 		p.applyAdvice(c)
 	} else {
@@ -217,14 +217,14 @@ func (p *Payment[S]) add(c *Check[S]) {
 // applyAdvice updates the last advice and the amounts.
 func (p *Payment[S]) applyAdvice(c *Check[S]) {
 	earlier := p.authorizationBefore(c)
-	if c.isBackdated() && (p.isLive || earlier.Result != outcome.None) {
+	if c.IsPast && earlier.Result != outcome.None {
 		return
 	}
 	if earlier.Result == outcome.Declined && (p.last.has(earlier) || earlier.AtMs > p.last.AtMs) {
 		p.isReleased = true
 	}
 	p.last = c
-	p.isLive = !c.isBackdated()
+	p.isLive = !c.IsPast
 	switch {
 	case c.Amount == p.CountedAmount:
 		p.isReleased = c.IsRefused()

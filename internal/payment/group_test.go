@@ -60,6 +60,8 @@ func parseCheck(words []string) *testCheck {
 			epoch = uint32(number)
 		case "at":
 			c.TimeMs = startMs + number*10*secondMillis + 1
+		case "file":
+			c.IsPast = true
 		case "onboarding":
 			c.Purpose = risk.PurposeOnboarding
 		}
@@ -105,19 +107,22 @@ func expectPayments(t *testing.T, cases map[string]string) {
 
 func TestChecksFoldIntoPayments(t *testing.T) {
 	expectPayments(t, map[string]string{
-		"pre 600 phone=1 card=1, pre 600 phone=1 card=2":              "600, 600",
-		"pre 600 phone=1, in 600 phone=1 card=2":                      "600",
-		"pre 600 card=1 device=1 ip=1, pre 600 card=1 device=2 ip=2":  "600",
-		"pre 600 merchant=1, pre 600 merchant=2":                      "600, 600",
-		"pre 600 card=1, in 600 epoch=2 card=9":                       "600",
+		"pre 600 phone=1 card=1, pre 600 phone=1 card=2":             "600, 600",
+		"pre 600 phone=1, in 600 phone=1 card=2":                     "600",
+		"pre 600 card=1 device=1 ip=1, pre 600 card=1 device=2 ip=2": "600",
+		"pre 600 merchant=1, pre 600 merchant=2":                     "600, 600",
+		"pre 600 card=1, in 600 epoch=2 card=9":                      "600",
+		"pre 600, approved, hours 48, pre 600 deny file, approved":   "600 approved",
+		"pre 600 file, declined, pre 600 file":                       "600 declined",
+		"pre 600 at=-30, approved, pre 600 at=-30, declined":         "600 approved, 600 declined",
 		"pre 600, pre 700":                                            "600, 700",
 		"pre 520, in 500, in 400":                                     "500, 400",
 		"pre 500, in 900 deny":                                        "500 stopped",
 		"pre 600, pre 600 currency=USD":                               "600, 600",
 		"pre 600, hours 25, pre 600":                                  "600, 600",
 		"pre 600, approved, pre 600":                                  "600 approved, 600",
-		"pre 600, approved, hours 48, pre 600 at=1":                   "600 approved",
-		"pre 600, declined, hours 2, pre 600 at=1":                    "600 declined",
+		"pre 600, approved, hours 48, pre 600 at=1 file":              "600 approved",
+		"pre 600, declined, hours 2, pre 600 at=1 file":               "600 declined",
 		"pre 600 step_up, pre 600, approved":                          "600 approved verified",
 		"pre 600 step_up, pre 600, declined":                          "600 declined stopped",
 		"pre 600, hours 48, post 600 deny, confirmed_fraud":           "600 confirmed_fraud",
@@ -142,6 +147,10 @@ func TestOutcomesReachOnePayment(t *testing.T) {
 		"pre 900, declined, pre 900, approved, declined":               "900 approved",
 		"pre 900, declined at=1, pre 900, declined at=1":               "900",
 		"pre 900, pre 900, declined at=1":                              "900",
+		"pre 900, declined, pre 900, approved at=-999":                 "900 approved",
+		"pre 600, pre 700 deny, approved, approved":                    "600 approved, 700 stopped",
+		"pre 600, pre 700 deny, charged_back":                          "600 charged_back, 700 stopped",
+		"pre 600, approved, pre 700 deny, approved":                    "600 approved, 700 approved stopped",
 		"pre 900, approved, declined":                                  "900 declined",
 		"pre 900, in 900, approved at=1":                               "900 approved",
 		"pre 900, in 900, declined at=-999":                            "900 declined",

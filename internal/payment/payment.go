@@ -13,8 +13,8 @@ import (
 type Payment[S any] struct {
 	// Checks lists the checks before or during authorization, oldest first.
 	Checks []*Check[S]
-	// Others lists the checks in phase post, and screenings with the payment's id. Their outcomes count,
-	// but their advice came too late to stop the payment.
+	// Others lists the checks in phase post, screenings with the payment's id, and file rows that repeat a live
+	// check. Their outcomes count, but their advice came too late to stop the payment.
 	Others []*Check[S]
 	// Refunds lists the refunds with the payment's id, without repeats.
 	Refunds []*Check[S]
@@ -30,7 +30,7 @@ type Payment[S any] struct {
 	last         *Check[S]
 	secondAmount int64 // of an in that followed a pre; the first amount until then
 	hasIn        bool
-	isLive       bool // a check was not backdated
+	isLive       bool // a check was not a row of a file
 	isReleased   bool // CountedAmount was refused or declined
 }
 
@@ -50,7 +50,7 @@ func (p *Payment[S]) First() *Check[S] {
 }
 
 // Last returns the check with the last advice. A row of a file does not replace the advice for a payment
-// that was checked live or already had an authorization result.
+// that already had an authorization result.
 func (p *Payment[S]) Last() *Check[S] {
 	if p.IsCounted() {
 		return p.last
@@ -101,8 +101,12 @@ func (p *Payment[S]) IsPaid() bool {
 }
 
 // Authorization returns Approved, Declined or None. A retry after a decline has no result until its own
-// is reported.
+// is reported, and once it is approved, no decline of an earlier check changes that.
 func (p *Payment[S]) Authorization() outcome.Result {
+	own := lastIndex(p.Outcomes, func(o Outcome) bool { return o.isAuthorization() && p.Last().has(o) })
+	if own >= 0 && p.Outcomes[own].Result == outcome.Approved {
+		return outcome.Approved
+	}
 	for _, o := range slices.Backward(p.Outcomes) {
 		if !o.isAuthorization() {
 			continue

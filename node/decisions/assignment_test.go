@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/stored"
 )
 
 // tryCard stores a check of order 42, and then reports its result unless that is empty.
@@ -109,5 +111,20 @@ func TestFindingSeesAnApprovalInItsOwnBatch(t *testing.T) {
 	}, "acme", PeerAnswers{Answers: [][]*apiv1.Decision{found[0].Answers, found[1].Answers}})
 	if err != nil || len(results[1].PeerAnswers) != 1 || results[1].PeerAnswers[0].Id != paid {
 		t.Errorf("got %+v, %v; want the chargeback forwarded to %s", results, err, paid)
+	}
+}
+
+func TestRowOfAFileRepeatsAnApprovedPayment(t *testing.T) {
+	for isPast, want := range map[bool]int{true: 1, false: 2} {
+		node := newTestNode(t, "n1")
+		orderedAt := startTime - 300_000
+		node.recordCheck(t, startTime, func(q *check.Query) { q.Payment.Time = orderedAt })
+		node.now = startTime + 100
+		node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"})
+		node.recordCheck(t, startTime+5000, func(q *check.Query) { q.Payment.Time, q.IsPast = orderedAt, isPast })
+		node.now = startTime + 10_000
+		if got := len(stored.Group(node.list(t, &apiv1.ListDecisionsRequest{}).Decisions)); got != want {
+			t.Errorf("past is %v: got %d payments, want %d", isPast, got, want)
+		}
 	}
 }

@@ -108,9 +108,9 @@ func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) e
 		} else {
 			result.Decisions++
 		}
-		if isCounted(c) {
-			result.LastCheckAt = max(result.LastCheckAt, c.AtMs)
-		}
+	}
+	if last := r.lastCheck(); last != nil {
+		result.LastCheckAt = last.AtMs
 	}
 	b.archive.updateCounters(r)
 	return nil
@@ -140,6 +140,20 @@ type outcomeReport struct {
 }
 
 func (r *outcomeReport) isLocal(c *stored.Check) bool { return slices.Contains(r.local, c.Source) }
+
+// lastCheck returns the last counted check that gets the outcome, or nil. Rows of a file that was checked again
+// are no retries.
+func (r *outcomeReport) lastCheck() (last *stored.Check) {
+	for _, c := range r.Payment.Checks {
+		if isCounted(c) && slices.Contains(r.Checks, c) {
+			last = c
+		}
+		if c == r.Payment.Last() {
+			break
+		}
+	}
+	return last
+}
 
 // current returns the payment's authorization result or its finding, whichever the report is about.
 func (r *outcomeReport) current() outcome.Result {

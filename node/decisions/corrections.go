@@ -37,10 +37,12 @@ func isCounted(c *stored.Check) bool {
 }
 
 func (a *Archive) reportAuthorization(r *outcomeReport) {
-	if a.OnAuthorization == nil || !r.isCurrent() {
+	// Without a transaction id, a retry cannot be found, so a repeat may be out of date.
+	isUncertainRepeat := len(r.added) == 0 && r.Payment.First().TransactionID == ""
+	if a.OnAuthorization == nil || !r.isCurrent() || isUncertainRepeat {
 		return
 	}
-	for _, c := range r.Payment.Checks { // each may name other subjects
+	for _, c := range filter(r.Payment.AllChecks(), isCounted) { // each may name other subjects
 		if r.isLocal(c) && r.Payment.HasAmount(c.Amount) {
 			d := proto.CloneOf(c.Source)
 			d.AtMs = r.Payment.First().AtMs
@@ -52,11 +54,10 @@ func (a *Archive) reportAuthorization(r *outcomeReport) {
 // reportDecline counts a decline if this node has the last check before it. An outcome that another node has
 // forwarded names the time of that check in PaidFromMs.
 func (a *Archive) reportDecline(r *outcomeReport) {
-	checks := filter(r.Checks, isCounted)
-	if a.OnReport == nil || r.result != outcome.Declined || len(checks) == 0 {
+	last := r.lastCheck()
+	if a.OnReport == nil || r.result != outcome.Declined || last == nil {
 		return
 	}
-	last := checks[len(checks)-1]
 	isForLaterCheck := r.reported.DecisionId != "" && last.AtMs < r.reported.PaidFromMs
 	if !r.isLocal(last) || isForLaterCheck || last.IsRefused() || !slices.Contains(r.added, last) {
 		return
@@ -75,7 +76,7 @@ func countDeclines(d *apiv1.Decision) int {
 func (a *Archive) reportFinding(r *outcomeReport) {
 	finding := r.current().String()
 	if a.OnFinding != nil {
-		local := prefer(filter(r.Checks, r.isLocal), (*stored.Check).IsPayment)
+		local := prefer(filter(r.Checks, r.isLocal), func(c *stored.Check) bool { return slices.Contains(r.Payment.Checks, c) })
 		a.OnFinding(local[len(local)-1].Source, finding)
 	}
 	if a.OnPaymentFinding != nil && slices.ContainsFunc(r.Payment.Checks, isCounted) {
@@ -105,7 +106,7 @@ func (a *Archive) reportFraud(r *outcomeReport) {
 		At:          cmp.Or(r.oldFraudSinceMs, p.FraudSinceMs()),
 		IsWithdrawn: wasFraud,
 	}
-	for _, c := range filter(p.Checks, isCounted) { // each may name other subjects
+	for _, c := range filter(p.AllChecks(), isCounted) { // each may name other subjects
 		a.OnReport(c.Source, report)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -63,6 +64,14 @@ func (e *encoder) writeNumber(field protowire.Number, n uint64) {
 func (e *encoder) writeFlag(field protowire.Number, value bool) {
 	if value {
 		e.writeNumber(field, 1)
+	}
+}
+
+// writePast writes the field only if the payment time would mislead readers.
+func (e *encoder) writePast(q *check.Query, checkedMs int64) {
+	if q.IsPast != stored.LooksPast(q.Payment.Time, checkedMs) {
+		e.writeTag(16, protowire.VarintType)
+		e.data = binary.AppendUvarint(e.data, protowire.EncodeBool(q.IsPast))
 	}
 }
 

@@ -142,13 +142,18 @@ func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, ins
 // summaryForPeer returns the fields of an answer that another node needs to record an outcome. The decision id
 // in its Answer tells that node that the summary has all outcomes.
 func summaryForPeer(d *apiv1.Decision) *apiv1.Decision {
-	answer := &apiv1.CheckResponse{DecisionId: d.Id, Advice: d.Answer.GetAdvice(), OtherInstitution: d.Answer.GetOtherInstitution()}
+	answer := &apiv1.CheckResponse{
+		DecisionId: d.Id, Advice: d.Answer.GetAdvice(), Unenforced: d.Answer.GetUnenforced(), OtherInstitution: d.Answer.GetOtherInstitution(),
+	}
 	for _, r := range d.Answer.GetReasons() {
 		if r.LimitAmount != nil {
 			answer.Reasons = append(answer.Reasons, &apiv1.Reason{LimitAmount: r.LimitAmount})
 		}
 	}
-	summary := &apiv1.Decision{Id: d.Id, AtMs: d.AtMs, Institution: d.Institution, Node: d.Node, Payment: d.Payment, Subjects: d.Subjects, Answer: answer}
+	summary := &apiv1.Decision{
+		Id: d.Id, AtMs: d.AtMs, Institution: d.Institution, Node: d.Node,
+		Payment: d.Payment, Subjects: d.Subjects, Answer: answer, Past: d.Past,
+	}
 	for _, o := range d.Outcomes {
 		summary.Outcomes = append(summary.Outcomes, &apiv1.PaymentOutcome{Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: o.PaidFromMs})
 	}

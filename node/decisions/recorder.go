@@ -142,6 +142,7 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 	} else {
 		e.writeDecision(caller, q, answer)
 		e.writeText(14, req.TraceID)
+		e.writePast(q, id.Time())
 		keys[0] = id.Key()
 	}
 	if readers&(checklog.Decisions|checklog.Refunds) != 0 {

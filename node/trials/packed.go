@@ -44,11 +44,11 @@ type packedLog struct {
 type traits struct {
 	currency string
 	marks
-	phase                                  risk.Phase
-	purpose                                risk.Purpose
-	advice                                 risk.Advice
-	channel                                uint8
-	hasID, hasTime, isRefund, isAboveLimit bool
+	phase                                          risk.Phase
+	purpose                                        risk.Purpose
+	advice                                         risk.Advice
+	channel                                        uint8
+	hasID, hasTime, isRefund, isPast, isAboveLimit bool
 }
 
 const (
@@ -131,7 +131,7 @@ const (
 func (l *packedLog) internTraits(c *packedCheck) uint32 {
 	t := traits{
 		currency: c.Currency, marks: c.Source.marks, phase: c.Phase, purpose: c.Purpose, advice: c.Advice, channel: c.Source.channel,
-		hasID: c.TransactionID != "", hasTime: c.TimeMs != 0, isRefund: c.IsRefund, isAboveLimit: c.IsAboveLimit,
+		hasID: c.TransactionID != "", hasTime: c.TimeMs != 0, isRefund: c.IsRefund, isPast: c.IsPast, isAboveLimit: c.IsAboveLimit,
 	}
 	if t == l.traits[l.lastTraits] {
 		return l.lastTraits
@@ -179,7 +179,7 @@ func (l *packedLog) readCheck(r *recordReader, c *packedCheck) {
 	t := &l.traits[r.uvarint()]
 	c.Source = checkDetails{marks: t.marks, channel: t.channel, parties: parties, decision: r.uint32(), payeeGroup: r.uint8()}
 	c.Currency, c.Phase, c.Purpose, c.IsRefund = t.currency, t.phase, t.purpose, t.isRefund
-	c.Advice, c.IsAboveLimit = t.advice, t.isAboveLimit
+	c.Advice, c.IsAboveLimit, c.IsPast = t.advice, t.isAboveLimit, t.isPast
 	c.TransactionID, c.TimeMs = "", 0
 	if t.hasID {
 		c.TransactionID = "id" // any text will do, because each order is grouped separately

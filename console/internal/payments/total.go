@@ -16,15 +16,18 @@ type Total struct {
 }
 
 // Add counts a payment and its amount.
-func (t *Total) Add(p *stored.Payment) {
+func (t *Total) Add(p *stored.Payment) { t.AddAmount(p, p.Amount) }
+
+// AddAmount counts a payment with another amount, such as the one that was refused.
+func (t *Total) AddAmount(p *stored.Payment, amount int64) {
 	t.Count++
-	if p.Amount == 0 {
+	if amount == 0 {
 		return
 	}
 	if t.Amounts == nil {
 		t.Amounts = map[string]int64{}
 	}
-	t.Amounts[p.First().Currency] += p.Amount
+	t.Amounts[p.First().Currency] += amount
 }
 
 // Stat returns the total as a figure for a page.

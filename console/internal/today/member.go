@@ -216,8 +216,8 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 		if row.Order == "" {
 			row.Order = pc.Translate("no order number")
 		}
-		if p.Amount != 0 {
-			row.Amount = pc.FormatMoney(p.Amount, p.First().Currency)
+		if p.Last().Amount != 0 {
+			row.Amount = pc.FormatMoney(p.Last().Amount, p.First().Currency)
 		}
 		page.Refusals = append(page.Refusals, row)
 	}

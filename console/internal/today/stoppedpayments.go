@@ -180,7 +180,7 @@ func (s *stoppedSummary) addPayment(p *stored.Payment, reasons map[string]*stopR
 	if !p.IsRefused() {
 		return
 	}
-	s.refused.Add(p)
+	s.refused.AddAmount(p, p.Last().Amount)
 	if len(s.newestRefused) < maxRefusalRows {
 		s.newestRefused = append(s.newestRefused, p)
 	}

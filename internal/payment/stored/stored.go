@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment"
@@ -78,6 +79,7 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 		TimeMs:        p.GetTimeMs(),
 		Parties:       appendParties(c.Parties[:0], d.Subjects),
 		Phase:         parse(p.GetPhase(), risk.ParsePhase),
+		IsPast:        isPast(d),
 		IsRefund:      p.GetRefund(),
 		Advice:        parse(d.Answer.GetAdvice(), risk.ParseAdvice),
 		IsUnenforced:  d.Answer.GetUnenforced(),
@@ -95,6 +97,18 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 
 // noPurpose is stored for a check that names no purpose.
 var noPurpose = risk.Purpose(0).String()
+
+func isPast(d *apiv1.Decision) bool {
+	if d.Past != nil {
+		return *d.Past
+	}
+	return LooksPast(d.Payment.GetTimeMs(), d.AtMs)
+}
+
+// LooksPast reports whether a decision without the field past is read as a row of a file.
+func LooksPast(paymentMs, checkedMs int64) bool {
+	return paymentMs != 0 && checkedMs-paymentMs > time.Minute.Milliseconds()
+}
 
 // OutcomeOf converts an outcome.
 func OutcomeOf(o *apiv1.PaymentOutcome) payment.Outcome {
