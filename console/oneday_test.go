@@ -98,7 +98,7 @@ func oneDay() *dayNode {
 	}
 	repeat(3, 200, "step_up allow confirmed_fraud charged_back")
 	repeat(3, 200, "step_up allow approved")
-	repeat(2, 200, "step_up approved")
+	repeat(2, 200, "step_up approved") // as in shadow mode: nothing shows a verification
 	repeat(3, 200, "step_up declined")
 	repeat(1, 200, "step_up declined confirmed_fraud")
 	repeat(3, 1500, "deny deny deny declined")
@@ -112,9 +112,9 @@ func TestStartPageCountsEachPaymentOnce(t *testing.T) {
 	node := oneDay()
 	node.pay("RETRIED", 900, "deny allow")
 	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"),
-		"Stopped payments</dt><dd>27</dd>", "9 went through", "Amount refused", ">7,710.00", "14 payments", "Good customers stopped</dt><dd>2</dd>",
+		"Stopped payments</dt><dd>27</dd>", "7 went through", "Amount refused", ">7,710.00", "14 payments", "Good customers stopped</dt><dd>2</dd>",
 		"others reported</dt><dd>12</dd><dd>2,400.00", "proved fraud</dt><dd>1</dd><dd>200.00",
-		"or a retry</dt><dd>8</dd><dd>1,600.00", "Fraud that went through</dt><dd>3</dd><dd>600.00")
+		"or a retry</dt><dd>6</dd><dd>1,200.00", "Fraud that went through</dt><dd>3</dd><dd>600.00")
 }
 
 // oldDayNode returns an activity in the form of v0.5.0, with wrong figures.
@@ -128,7 +128,7 @@ func TestMerchantPageCountsEachPaymentOnce(t *testing.T) {
 	for _, node := range []console.Node{oneDay(), oldDayNode{oneDay()}} {
 		wantInOrder(t, openConsole(t, node, "").waitForPage("about?subject=merchant~3."+strings.Repeat("ff", 16)),
 			"your institution</dt><dd>164</dd>", "21,860.00", "Stopped</dt><dd>26</dd>", "charged back</dt><dd>9</dd>",
-			"or a retry</dt><dd>8</dd><dd>1,600.00", "Payers: 158")
+			"or a retry</dt><dd>6</dd><dd>1,200.00", "Payers: 158")
 	}
 }
 

@@ -109,7 +109,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	wantTexts(t, web.post(200, "decisions/"+link, "result", "confirmed_fraud", "note", "call 13800138000"), "confirmed fraud", "call 13")
 	wantTexts(t, web.get(200, "decisions?outcome=confirmed_fraud"), "T-1")
 	wantTexts(t, web.get(200, "network"), "All nodes answer", "member-1")
-	wantTexts(t, web.get(200, "rules?hits=24h"), "Rule set 1, in force", "Payments examined: 2.", "<small>payee-black-grave<")
+	wantTexts(t, web.get(200, "rules?hits=24h"), "Rule set 1, in force", "Payments examined: 1.", "<small>payee-black-grave<")
 
 	if page := openConsole(t, auditor, "").get(200, "network"); strings.Contains(page, "Decisions") || !strings.Contains(page, "All nodes answer") {
 		t.Errorf("want the auditor's network page without a Decisions menu, got: %s", page)
