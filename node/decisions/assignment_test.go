@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"cmp"
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -115,16 +116,29 @@ func TestFindingSeesAnApprovalInItsOwnBatch(t *testing.T) {
 }
 
 func TestRowOfAFileRepeatsAnApprovedPayment(t *testing.T) {
-	for isPast, want := range map[bool]int{true: 1, false: 2} {
+	const orderedAt = startTime - 300_000
+	for name, c := range map[string]struct {
+		checkedAt, paidAt int64
+		isPast            bool
+		payments          int
+	}{
+		"a row with its time":              {startTime + 5000, orderedAt, true, 1},
+		"a row without a time, days later": {startTime + 3*dayMillis, 0, true, 1},
+		"a live check with an old time":    {startTime + 5000, orderedAt, false, 2},
+	} {
 		node := newTestNode(t, "n1")
-		orderedAt := startTime - 300_000
-		node.recordCheck(t, startTime, func(q *check.Query) { q.Payment.Time = orderedAt })
-		node.now = startTime + 100
+		record := func(checkedAt, paidAt int64, isPast bool) {
+			node.recordCheck(t, checkedAt, func(q *check.Query) {
+				q.Payment.Time, q.IsPast = paidAt, isPast
+				q.Facts().Payment.Time = cmp.Or(paidAt, checkedAt)
+			})
+			node.now = checkedAt + 100
+		}
+		record(startTime, orderedAt, false)
 		node.mustReport(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"})
-		node.recordCheck(t, startTime+5000, func(q *check.Query) { q.Payment.Time, q.IsPast = orderedAt, isPast })
-		node.now = startTime + 10_000
-		if got := len(stored.Group(node.list(t, &apiv1.ListDecisionsRequest{}).Decisions)); got != want {
-			t.Errorf("past is %v: got %d payments, want %d", isPast, got, want)
+		record(c.checkedAt, c.paidAt, c.isPast)
+		if got := len(stored.Group(node.list(t, &apiv1.ListDecisionsRequest{}).Decisions)); got != c.payments {
+			t.Errorf("%s: got %d payments, want %d", name, got, c.payments)
 		}
 	}
 }

@@ -84,6 +84,9 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 		Advice:        parse(d.Answer.GetAdvice(), risk.ParseAdvice),
 		IsUnenforced:  d.Answer.GetUnenforced(),
 	}
+	if c.IsPast && c.TimeMs >= c.AtMs { // the row had no time, so the node has stored its own
+		c.TimeMs = 0
+	}
 	if p.GetPurpose() != noPurpose { // the error for an unknown name is slow to build
 		c.Purpose = parse(p.GetPurpose(), risk.ParsePurpose)
 	}
