@@ -24,7 +24,7 @@ const (
 // Generate makes a seed's scenario: one kind of fault, again and again, each time
 // for a while, and after each time the network must be well.
 func Generate(seed uint64) *Scenario {
-	g := &generator{rand.New(rand.NewPCG(seed, 6)), &strings.Builder{}, 3, 3, 0}
+	g := &generator{rand.New(rand.NewPCG(seed, 6)), &strings.Builder{}, 3, 3, 0, false}
 	kind, length, load := "mixed", Short, 2.0
 	if seed >= FirstLong {
 		kind, length, load = Kinds[seed%uint64(len(Kinds))], Long, []float64{0.05, 0.2, 0.5}[g.IntN(3)]
@@ -51,6 +51,7 @@ type generator struct {
 	text          *strings.Builder
 	nodes, voters int
 	at            time.Duration
+	hasFault      bool // in this episode, so there may be no leader or no follower
 }
 
 func (g *generator) between(low, high int) time.Duration {
@@ -63,10 +64,12 @@ func (g *generator) say(format string, args ...any) {
 
 // node names one, often by its part, because leaders have most to lose.
 func (g *generator) node() string {
-	switch g.IntN(4) {
-	case 0:
+	switch choice := g.IntN(4); {
+	case choice < 2 && g.hasFault:
+		return fmt.Sprintf("n%d", 1+choice)
+	case choice == 0:
 		return "leader"
-	case 1:
+	case choice == 1:
 		return "follower"
 	default:
 		return fmt.Sprintf("n%d", 1+g.IntN(g.nodes))
@@ -85,7 +88,8 @@ func (g *generator) episode(kind string) {
 	if kind == "mixed" {
 		faults = 1 + g.IntN(3)
 	}
-	for range faults {
+	for i := range faults {
+		g.hasFault = i > 0
 		one := kind
 		if kind == "mixed" {
 			one = Kinds[1+g.IntN(len(Kinds)-1)]
