@@ -117,6 +117,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 }
 
 func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	t.peers.transfers.release(string(id)) // raft gets here only after its replication requests were served
 	return t.NetworkTransport.TimeoutNow(id, dialTarget(id, target), args, resp)
 }
 

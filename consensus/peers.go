@@ -31,6 +31,7 @@ type peers struct {
 	appendTimes  map[string]appendTimes
 	changed      chan struct{} // closed at the next change
 	faults       faultLog
+	transfers    transferGuard
 }
 
 func newPeers() *peers {
@@ -66,6 +67,7 @@ func (p *peers) storesFasterThan(id string, term uint64, limit time.Duration) bo
 func (p *peers) nextSequence() uint64 { return p.lastSequence.Add(1) }
 
 func (p *peers) recordContact(id string, c contact) {
+	p.transfers.recordAck(id, c)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.seen[id]

@@ -201,7 +201,6 @@ type Replica struct {
 	readRequests  chan chan error
 	reconcileLock chan struct{} // held by the running call of Reconcile
 
-	lastTransfers  lastTransfers
 	openHeartbeats sync.Map // ids of the voters that startHeartbeat is waiting for
 
 	// firstElection ensures that only one election starts if both Start and Bootstrap call

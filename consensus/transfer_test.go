@@ -53,3 +53,24 @@ func TestRepeatedTransfersToAServerThatIsDownBlockNoProposal(t *testing.T) {
 		n.leader(down)
 	})
 }
+
+// The second transfer starts at the instant when the first times out. Each round has another goroutine order.
+func TestTransferAtTheTimeoutOfAnotherBlocksNoProposal(t *testing.T) {
+	for range 10 {
+		withFaultyLinks(t, func(t *testing.T, n *network, _ *links) {
+			n.startVoters(3)
+			leader := n.leader()
+			down := withoutServer(n.servers, leader)[0]
+			down.gate.Cut()
+			n.sleep(time.Second)
+			n.publish(leader, "before")
+			n.sleep(time.Second)
+			for range 2 {
+				go func() { _ = leader.transferToFirst([]Server{down.Server}) }()
+				time.Sleep(leader.raft.ReloadableConfig().ElectionTimeout)
+			}
+			n.sleep(time.Second)
+			n.publish(leader, "after")
+		})
+	}
+}

@@ -82,7 +82,7 @@ var bugs = map[string]bug{
 		"if in.store.hasEntry(in.at.Index, in.at.Term) {", "if false {",
 		"consensus", "LateImage"},
 	"a repeated transfer of leadership blocks the leader": {"consensus/transfer.go",
-		"return logEnd.Term != term || seen.matched >= logEnd.Index", "return logEnd.Term != term || seen.matched >= 0",
+		"earlier.acks < acksUntilDrained {", "earlier.acks < 0 {",
 		"consensus", "RepeatedTransfers"},
 	"a vote is sent before the new term is reported for saving": {"consensus/terms.go",
 		"if term <= t.reportedTerm || t.onTerm == nil {", "if true {",
