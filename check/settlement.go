@@ -72,7 +72,7 @@ func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
 	weight, last := w.view.policy.Weigh(w.now, list), len(w.verdict.Weights)-1
 	result := &w.verdict.Weights[last].Prepayments
 	for i, detail := range list {
-		if adviceOf(detail, w.now, w.phase, min(maxAdvice, weight.AtMost)) < risk.StepUp {
+		if adviceOf(detail, w.now, w.phase, min(maxAdvice, w.view.supportFor(detail, weight, w.now).AtMost)) < risk.StepUp {
 			continue
 		}
 		result.WarnsPayer = true

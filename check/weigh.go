@@ -53,14 +53,26 @@ func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden boo
 		for _, f := range found {
 			advice := risk.Allow
 			if !isOverridden || authorityMayDeny {
-				advice = adviceOf(f.ListingDetail, w.now, w.phase, weight.AtMost)
-				w.addListing(s, f.ListingDetail, advice, &weight)
+				support := w.view.supportFor(f.ListingDetail, weight, w.now)
+				if isProtected {
+					support.AtMost = min(support.AtMost, risk.StepUp)
+				}
+				advice = adviceOf(f.ListingDetail, w.now, w.phase, support.AtMost)
+				w.addListing(s, f.ListingDetail, advice, &support)
 			}
 			w.addReason(listingReason(f, s.Role, advice, weight.StateOf(f.ListingDetail, w.now)))
 		}
 	}
 	clear(w.matching)
 	w.matching = w.matching[:0]
+}
+
+// supportFor returns the weight behind one listing, given the total weight of its subject's listings.
+func (v *View) supportFor(detail *risk.ListingDetail, total risk.Weight, now int64) risk.Weight {
+	if detail.Corroborates() {
+		return total
+	}
+	return v.policy.Weigh(now, []*risk.ListingDetail{detail})
 }
 
 // StrictestAdvice returns the strictest advice that one token's listings can cause in any phase. It
@@ -73,7 +85,7 @@ func (v *View) StrictestAdvice(kind risk.Kind, token risk.Token, listings []*ris
 		if !detail.ActiveAt(now) {
 			continue
 		}
-		maxAdvice := weight.AtMost
+		maxAdvice := v.supportFor(detail, weight, now).AtMost
 		lookup := risk.TokenLookup{Kind: kind, Scope: detail.Listing.Item.Scope, Token: token}
 		if authorityMayDeny := weight.Authority && maxAdvice == risk.Deny; !authorityMayDeny && v.protections.Lookup(&lookup, now) != nil {
 			maxAdvice = min(maxAdvice, risk.StepUp)

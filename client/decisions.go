@@ -69,16 +69,15 @@ func (c *Client) Decisions(
 	return next, nil
 }
 
-// listDecisions asks again without with_refunds if the request is refused, because a node of v0.4.0 does not
-// know the field.
+// listDecisions asks again if an older node refuses the request.
 func listDecisions(ctx context.Context, node apiv1.DecisionsClient, request *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
 	page, err := node.ListDecisions(ctx, request)
-	if !request.WithRefunds || status.Code(err) != codes.InvalidArgument {
-		return page, err
+	if status.Code(err) == codes.InvalidArgument {
+		if older := stored.ForOlderNode(request); older != nil {
+			return node.ListDecisions(ctx, older)
+		}
 	}
-	request = proto.CloneOf(request)
-	request.WithRefunds = false
-	return node.ListDecisions(ctx, request)
+	return page, err
 }
 
 // Activity adds up the institution's newest payments of a subject. The error wraps [errors.ErrUnsupported] if its

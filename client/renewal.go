@@ -312,6 +312,11 @@ var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
 // currentOriginByFormer maps a list's former origins to its current origin.
 type currentOriginByFormer map[risk.Origin]risk.Origin
 
+// sourceMarks returns the marks of a reporter's list under all open keys, the newest first.
+func sourceMarks(keys *Keyring, reporter risk.ID, source string) []risk.ID {
+	return keys.ring.Marks(reporter.String() + "/" + source)
+}
+
 // markSource sets the list's mark as the origin of its reports, unless the user specified an
 // origin. Marks are keyed hashes and change when the key is rotated, so older marks are recorded in
 // run.sources.
@@ -320,7 +325,7 @@ func (run *importRun) markSource() {
 		return
 	}
 	run.sources = currentOriginByFormer{}
-	marks := run.Keys.ring.Marks(run.Reporter.String() + "/" + run.Source)
+	marks := sourceMarks(run.Keys, run.Reporter, run.Source)
 	current := risk.Origin{Kind: risk.OriginOwn, Ref: marks[0]}
 	for _, mark := range marks[1:] {
 		run.sources[risk.Origin{Kind: risk.OriginOwn, Ref: mark}] = current

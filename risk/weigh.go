@@ -26,22 +26,36 @@ type Weight struct {
 
 // reportWeight is the contribution of one report.
 type reportWeight struct {
-	reporter    ID
-	origin      Origin
-	weight      int64
-	isByHub     bool
-	isNameOnly  bool
-	isLink      bool
-	isPlace     bool // about a skimming point or a place where stolen cards are used
-	isSuspicion bool
+	reporter   ID
+	origin     Origin
+	weight     int64
+	isByHub    bool
+	isNameOnly bool
+	isLink     bool
+	isPlace    bool // about a skimming point or a place where stolen cards are used
+	strength   reportStrength
 }
+
+// reportStrength says what a report can add to other reports.
+type reportStrength uint8
+
+const (
+	// observation adds nothing. It is a suspicion, or asks only for observe.
+	observation reportStrength = iota
+	// tentative has tier 1 and asks only for step_up. It helps to reach step_up, but nothing stricter.
+	tentative
+	firm
+)
 
 // Weigh computes the confidence in a subject's listings at time now. The slice all must contain
 // every listing of the subject, whatever its state, because expired listings still show when a case
 // began. Each institution counts once, with its strongest report, and each origin counts once.
 // Copied lists count only if there are no other reports, because they may merely repeat those
-// reports. All copies together count as one origin. Only the strongest suspicion counts, because stolen
-// cards make every institution suspect a large merchant.
+// reports. All copies together count as one origin.
+//
+// A report of tier 1 that asks only for step_up never contributes to stricter advice. Listings that do
+// not corroborate count only if there are no others, and then only the strongest does; see
+// [ListingDetail.Corroborates].
 //
 // One origin can advise step_up at most. Stricter advice needs a second, independent origin, or an
 // authority. An authority counts as such only if the hub reported the listing, because any member
@@ -68,40 +82,78 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 			continue
 		}
 		if s.Listing.isUnansweredAt(now) || report.Listing.isUnansweredAt(now) {
-			unansweredWeight = max(unansweredWeight, p.weighReport(now, report, precision))
+			if s.Corroborates() {
+				unansweredWeight = max(unansweredWeight, p.weighReport(now, report, precision))
+			}
 			continue
 		}
 		isLink := s.Listing.IsMerchantLink()
 		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weighReport(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
-			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse, report.isSuspicion()}
+			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse, s.strength()}
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
 		}
 		weights = append(weights, v)
 	}
-	p.combine(&w, weights)
-	w.AtMost = p.strictestAdviceFor(&w)
-	w.AtMost = p.capAdviceForPlaces(&w, weights)
+	w = p.combineByStrength(w, weights)
 	if unansweredWeight >= int64(p.StepUp) {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
 	return w
 }
 
-// isSuspicion reports whether a report has the lowest tier. An authority's report has the highest, whatever it states.
-func (s *ListingDetail) isSuspicion() bool {
-	return s.Body.Tier == 0 && (!s.ByHub || s.Listing.Item.Origin.Kind != OriginAuthority)
+// combineByStrength completes base. It adds weaker reports only if the firm ones stop no payment.
+func (p *Policy) combineByStrength(base Weight, weights []reportWeight) Weight {
+	slices.SortFunc(weights, func(a, b reportWeight) int { return cmp.Compare(b.strength, a.strength) })
+	var counts [firm + 1]int
+	for _, v := range weights {
+		counts[v.strength]++
+	}
+	combineFirst := func(count int) Weight {
+		w := base
+		p.combine(&w, weights[:count])
+		w.AtMost = p.strictestAdviceFor(&w)
+		w.AtMost = p.capAdviceForPlaces(&w, weights[:count])
+		return w
+	}
+	if counts[observation] == len(weights) {
+		return combineFirst(len(weights))
+	}
+	w := combineFirst(counts[firm])
+	if w.AtMost < StepUp && counts[tentative] > 0 {
+		w = combineFirst(counts[firm] + counts[tentative])
+		w.AtMost = min(w.AtMost, StepUp)
+	}
+	return w
+}
+
+// Corroborates reports whether a listing can confirm other listings, and be confirmed by them. A suspicion
+// cannot, because stolen cards make every institution suspect a large merchant. Nor can a listing that asks
+// only for observe, such as a watchlist entry.
+func (s *ListingDetail) Corroborates() bool { return s.strength() != observation }
+
+func (s *ListingDetail) strength() reportStrength {
+	switch report := s.Report(); {
+	case report.effectiveTier() == 0 || s.Body.Action <= Observe:
+		return observation
+	case report.effectiveTier() == 1 && s.Body.Action == StepUp:
+		return tentative
+	}
+	return firm
+}
+
+func (s *ListingDetail) effectiveTier() Tier {
+	switch {
+	case s.ByHub && s.Listing.Item.Origin.Kind == OriginAuthority:
+		return MaxTier
+	case s.Body.Part == CaseRoleLinked:
+		return 0 // the subject is only linked to a suspect, not accused
+	}
+	return s.Body.Tier
 }
 
 // weighReport returns the weight of one report, per mille.
 func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16) int64 {
-	tier := s.Body.Tier
-	if s.Body.Part == CaseRoleLinked {
-		tier = 0 // the subject is only linked to a suspect, not accused
-	}
-	if s.ByHub && s.Listing.Item.Origin.Kind == OriginAuthority {
-		tier = MaxTier
-	}
 	shares := []uint16{precision, p.Kinds[s.Listing.Item.Kind]}
 	if s.Listing.Item.Origin.Kind == OriginCopy {
 		shares = append(shares, p.Copied)
@@ -109,7 +161,7 @@ func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16) int6
 	if s.Body.Category == CategoryName {
 		shares = append(shares, p.Name)
 	}
-	weight := int64(p.Tiers[tier])
+	weight := int64(p.Tiers[s.effectiveTier()])
 	for _, share := range shares {
 		weight = weight * int64(share) / 1000
 	}
@@ -214,13 +266,13 @@ func (p *Policy) combine(w *Weight, weights []reportWeight) {
 	})
 	var counted []ID
 	var origins []Origin
-	doubt, hasLink, hasSuspicion := int64(1000), false, false
+	doubt, hasLink := int64(1000), false
 	w.Named = len(weights) > 0
 	onlyCopies := !slices.ContainsFunc(weights, func(v reportWeight) bool { return v.origin.Kind != OriginCopy })
 	for _, v := range weights {
 		w.Named = w.Named && v.isNameOnly
 		w.Authority = w.Authority || v.isByHub && v.origin.Kind == OriginAuthority
-		if slices.Contains(counted, v.reporter) || v.isLink && hasLink || v.isSuspicion && hasSuspicion {
+		if slices.Contains(counted, v.reporter) || v.isLink && hasLink || v.strength == observation && len(origins) > 0 {
 			continue
 		}
 		counted = append(counted, v.reporter)
@@ -232,7 +284,6 @@ func (p *Policy) combine(w *Weight, weights []reportWeight) {
 		}
 		if !slices.Contains(origins, v.origin) {
 			origins, hasLink = append(origins, v.origin), hasLink || v.isLink
-			hasSuspicion = hasSuspicion || v.isSuspicion
 			doubt = doubt * (1000 - v.weight) / 1000
 		}
 	}

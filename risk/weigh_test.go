@@ -47,6 +47,8 @@ func TestWeightOfReports(t *testing.T) {
 	copied := OriginNamed(OriginCopy, "a list")
 	court := OriginNamed(OriginAuthority, "a court")
 	hubSays := func(s *ListingDetail) { s.ByHub = true }
+	watches := func(s *ListingDetail) { s.Body.Action = Observe }
+	verifies := func(s *ListingDetail) { s.Body.Action = StepUp }
 	named := func(s *ListingDetail) { s.Body.Category = CategoryName }
 	wrong := func(s *ListingDetail) { s.Reputation = Reputation{Reported: 10_000, Errors: 10_000} }
 	for _, c := range []struct {
@@ -61,9 +63,16 @@ func TestWeightOfReports(t *testing.T) {
 		{"one report", []testReport{{by: "a", tier: 1}}, 1, 300, Observe},
 		{"one established case", []testReport{{by: "a", tier: 2}}, 1, 500, StepUp},
 		{"one confession", []testReport{{by: "a", tier: 3}}, 1, 800, StepUp},
-		{"a report and a suspicion", []testReport{{by: "a", tier: 1}, {by: "b"}}, 2, 335, Observe},
+		{"a report and a suspicion", []testReport{{by: "a", tier: 1}, {by: "b"}}, 1, 300, Observe},
 		{"many suspicions", []testReport{{by: "a"}, {by: "b"}, {by: "c"}, {by: "d"}, {by: "e"}, {by: "f"}, {by: "g"}, {by: "h"}, {by: "i"}, {by: "j"}}, 1, 50, Observe},
-		{"a case and several suspicions", []testReport{{by: "a", tier: 2}, {by: "b"}, {by: "c"}, {by: "d"}}, 2, 525, HoldFunds},
+		{"a case and several suspicions", []testReport{{by: "a", tier: 2}, {by: "b"}, {by: "c"}, {by: "d"}}, 1, 500, StepUp},
+		{"a case and a watchlist entry", []testReport{{by: "a", tier: 2}, {by: "b", tier: 3, change: watches}}, 1, 500, StepUp},
+		{"a report and a watchlist entry", []testReport{{by: "a", tier: 1}, {by: "b", tier: 2, change: watches}}, 1, 300, Observe},
+		{"two watchlist entries", []testReport{{by: "a", tier: 2, change: watches}, {by: "b", tier: 2, change: watches}}, 1, 500, StepUp},
+		{"one tentative report", []testReport{{by: "a", tier: 1, change: verifies}}, 1, 300, Observe},
+		{"three tentative reports", []testReport{{by: "a", tier: 1, change: verifies}, {by: "b", tier: 1, change: verifies}, {by: "c", tier: 1, change: verifies}}, 3, 657, StepUp},
+		{"a case and a tentative report", []testReport{{by: "a", tier: 2}, {by: "b", tier: 1, change: verifies}}, 1, 500, StepUp},
+		{"two cases and a tentative report", []testReport{{by: "a", tier: 2}, {by: "b", tier: 2}, {by: "c", tier: 1, change: verifies}}, 2, 750, Deny},
 		{"two reports", []testReport{{by: "a", tier: 1}, {by: "b", tier: 1}}, 2, 510, HoldFunds},
 		{"three reports", []testReport{{by: "a", tier: 1}, {by: "b", tier: 1}, {by: "c", tier: 1}}, 3, 657, Deny},
 		{"two established cases", []testReport{{by: "a", tier: 2}, {by: "b", tier: 2}}, 2, 750, Deny},
@@ -74,7 +83,7 @@ func TestWeightOfReports(t *testing.T) {
 		{"a reporter that names many sources", []testReport{{by: "a", tier: 3, origin: copied}, {by: "a", tier: 3, origin: OriginNamed(OriginCopy, "x")},
 			{by: "a", tier: 3, origin: OriginNamed(OriginCopy, "y")}, {by: "a", tier: 3}}, 1, 800, StepUp},
 		{"a case and a copy by another", []testReport{{by: "a", tier: 2}, {by: "b", tier: 3, origin: copied}}, 1, 500, StepUp},
-		{"a suspicion and a copy", []testReport{{by: "a"}, {by: "b", tier: 3, origin: copied}}, 1, 50, Observe},
+		{"a suspicion and a copy", []testReport{{by: "a"}, {by: "b", tier: 3, origin: copied}}, 1, 400, StepUp},
 		{"copies of different lists", []testReport{{by: "a", tier: 2, origin: copied}, {by: "b", tier: 3, origin: OriginNamed(OriginCopy, "x")}}, 1, 400, StepUp},
 		{"a reporter that names an authority", []testReport{{by: "a", tier: 3, origin: court}}, 1, 800, StepUp},
 		{"a reporter that has a case and names authorities", []testReport{{by: "a", tier: 2}, {by: "a", tier: 3, origin: court}, {by: "a", tier: 3, origin: OriginNamed(OriginAuthority, "z")}}, 1, 800, StepUp},

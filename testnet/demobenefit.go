@@ -86,7 +86,7 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
 	d.printLine("Each day a false shop opens, and delivers only one order in ten. Half of its victims complain, about a day later.")
-	d.printLine("One account a day is stolen too, and used at honest merchants. Both rows have the same payments and the same rules.")
+	d.printLine("Three accounts a day are stolen too, and used at honest merchants. Both rows have the same payments and the same rules.")
 	d.printLine("A payment counts as stopped if the advice was to verify the payer, or anything stricter.")
 	d.printLine("")
 	tableWriter := table.NewWriter()

@@ -11,7 +11,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/risk"
 )
@@ -124,13 +123,17 @@ func (sim *simulation) learnOutcomes(ctx context.Context) error {
 	if err := sim.recordOutcomes(ctx, known); err != nil {
 		return err
 	}
-	for _, p := range known {
+	frauds := slices.DeleteFunc(known, func(p checkedPayment) bool { return !p.IsFraud })
+	for _, p := range frauds {
+		sim.story.addFraud(p.Payment)
+	}
+	for _, p := range frauds {
 		if err := sim.examineMerchant(ctx, p); err != nil {
 			return err
 		}
 	}
-	for _, p := range known {
-		if p.IsFraud && !p.isStopped && sim.story.customersOf(p.Payment).isReported && institutionOfPayer(p.Payer) == wallet {
+	for _, p := range frauds {
+		if !p.isStopped && sim.story.customersOf(p.Payment).report.Tier > 0 && institutionOfPayer(p.Payer) == wallet {
 			sim.story.cheatedAtWallet = append(sim.story.cheatedAtWallet, p.Payment)
 		}
 	}
@@ -160,24 +163,25 @@ func (sim *simulation) recordOutcomes(ctx context.Context, payments []checkedPay
 	return calls.Wait()
 }
 
-// examineMerchant has the payer's institution report the merchant of a fraud, if `risknet decision report` would blame it.
+// examineMerchant has the payer's institution report the merchant of a fraud by the thresholds of `risknet decision report`.
+// To keep the demo's ledger short, it sends no suspicions, and extends a report only from a higher row.
 func (sim *simulation) examineMerchant(ctx context.Context, p checkedPayment) error {
-	payers := sim.story.customersOf(p.Payment)
-	if !p.IsFraud || payers.isReported {
+	c, now := sim.story.customersOf(p.Payment), sim.now()
+	template := client.NewReport(risk.KindMerchant, now)
+	reason := sim.story.histories[institutionOfPayer(p.Payer)].Count(c.sales, now.UnixMilli()).Judge()
+	report := reason.Report(now.UnixMilli(), template.Item.Expiry-now.UnixMilli())
+	if report.Tier == 0 || c.report.Until > report.MadeAt && !report.Outranks(c.report) {
 		return nil
 	}
-	payers.defrauded[p.Payer] = true
-	if reason, _ := blame.JudgeOnlineMerchant(blame.Payers{Defrauded: len(payers.defrauded), All: len(payers.all)}); reason != blame.ManyVictims {
-		return nil
+	if report.Tier > 1 { // this code also delays the settlement
+		template.Item.Code = cheatingCode
 	}
-	template := client.NewReport(risk.KindMerchant, sim.now())
-	if err := template.Set("code", fmt.Sprint(cheatingCode)); err != nil {
-		return err
-	}
+	template.Item.Expiry, template.Item.SourceDate = report.Until, report.MadeAt
+	template.Body.Tier, template.Body.Action = report.Tier, reason.Advice(risk.Deny)
 	result, err := sim.importValues(ctx, institutionOfPayer(p.Payer), template, []string{p.Merchant.Number()})
 	if err != nil {
 		return err
 	}
-	payers.isReported = true
+	c.report = report
 	return sim.net.awaitSize(ctx, result.Size)
 }

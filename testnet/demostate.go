@@ -3,6 +3,9 @@ package testnet
 import (
 	"time"
 
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/risk"
 )
@@ -14,7 +17,8 @@ type story struct {
 	upcoming       []demostory.Payment
 	withoutOutcome []checkedPayment
 	customers      map[merchantAt]*customers
-	refused        map[string]bool // by order
+	histories      map[string]*payers.History // by institution
+	refused        map[string]bool            // by order
 
 	newestRefused demostory.Payment
 	// cheatedAtWallet has the frauds that passed and of which the wallet has heard, the newest last.
@@ -33,14 +37,23 @@ type merchantAt struct {
 
 // customers has the payers of one merchant at one institution.
 type customers struct {
-	all, defrauded map[int]bool
-	isReported     bool
+	sales       []payers.Sale // in the order of time
+	saleByOrder map[string]int
+	report      blame.Report
+}
+
+func saleOf(p demostory.Payment) payers.Sale {
+	return payers.Sale{AtMs: p.At.UnixMilli(), Parties: payment.Parties{
+		{Hash: uint64(p.Payer), Role: risk.RolePayer, Kind: risk.KindAccount},
+		{Hash: uint64(p.Merchant), Role: risk.RolePayee, Kind: risk.KindMerchant},
+	}}
 }
 
 func newStory(now time.Time) *story {
 	year, month, day := now.Date()
 	start := time.Date(year, month, day-checkedDays, 0, 0, 0, 0, now.Location())
-	return &story{start: start, customers: map[merchantAt]*customers{}, refused: map[string]bool{}}
+	histories := map[string]*payers.History{wallet: {FromMs: start.UnixMilli()}, bank: {FromMs: start.UnixMilli()}}
+	return &story{start: start, histories: histories, customers: map[merchantAt]*customers{}, refused: map[string]bool{}}
 }
 
 // institutionOfPayer returns the profile of the institution where a payer has his account.
@@ -75,7 +88,7 @@ func (s *story) next(end time.Time) []demostory.Payment {
 func (s *story) customersOf(p demostory.Payment) *customers {
 	key := merchantAt{institutionOfPayer(p.Payer), p.Merchant}
 	if s.customers[key] == nil {
-		s.customers[key] = &customers{all: map[int]bool{}, defrauded: map[int]bool{}}
+		s.customers[key] = &customers{saleByOrder: map[string]int{}}
 	}
 	return s.customers[key]
 }
@@ -84,12 +97,23 @@ func (s *story) customersOf(p demostory.Payment) *customers {
 func (s *story) addAnswer(advice risk.Advice) {
 	p := s.upcoming[0]
 	s.upcoming = s.upcoming[1:]
-	s.customersOf(p).all[p.Payer] = true
+	if c := s.customersOf(p); advice != risk.Deny && !blame.IsTiny(p.Amount) {
+		c.saleByOrder[p.Order], c.sales = len(c.sales), append(c.sales, saleOf(p))
+	}
 	if advice == risk.Deny {
 		s.refused[p.Order], s.newestRefused = true, p
 	}
 	// An institution examines each payment that it has stopped. Otherwise it needs a complaint to learn of a fraud.
 	if isStopped := advice >= risk.StepUp; isStopped || !p.IsSilent {
 		s.withoutOutcome = append(s.withoutOutcome, checkedPayment{p, isStopped})
+	}
+}
+
+// addFraud notes that the payer's institution has confirmed a fraud.
+func (s *story) addFraud(p demostory.Payment) {
+	s.histories[institutionOfPayer(p.Payer)].AddFraud(saleOf(p))
+	c := s.customersOf(p)
+	if i, isSale := c.saleByOrder[p.Order]; isSale {
+		c.sales[i].IsFraud = true
 	}
 }

@@ -687,6 +687,8 @@ type ListDecisionsRequest struct {
 	// pre, in or post.
 	Phase string `protobuf:"bytes,8,opt,name=phase,proto3" json:"phase,omitempty"`
 	// Payments with this end of their authorization, or this later finding; "none" finds payments that have neither.
+	// "withdrawn_fraud" finds those whose confirmed_fraud was taken back. A node up to v0.5.0 refuses that value,
+	// and as a sibling it adds all its confirmed_good payments.
 	Outcome string `protobuf:"bytes,9,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// The cursor of the page before.
 	After string `protobuf:"bytes,10,opt,name=after,proto3" json:"after,omitempty"`

@@ -1,4 +1,4 @@
-// Command sharing measures the benefit of sharing, and writes docs/results/sharing.md with its plot:
+// Command sharing measures the benefit of sharing, and writes docs/results/sharing.md with its charts:
 //
 //	go build ./cmd/risknet && go run ./bench/sharing ./risknet SETS APRIL MAY JUNE JULY
 //
@@ -23,6 +23,7 @@ import (
 const (
 	pageFile    = "docs/results/sharing.md"
 	plotFile    = "docs/results/worth.svg"
+	sizesFile   = "docs/results/sizes.svg"
 	resultsFile = "bench/sharing/results.json"
 )
 
@@ -31,6 +32,7 @@ type results struct {
 	Runs    []run  `json:"runs"`
 
 	Suggestions []suggestion `json:"suggestions"`
+	Sizes       []sizeRun    `json:"sizes"`
 }
 
 // run is one replay. Its last fields are read from the program's output.
@@ -74,7 +76,11 @@ func measure(ctx context.Context, args []string) error {
 	if len(args) != 6 {
 		return errors.New("give the risknet program, the folder of the public sets, and the files of April, May, June and July")
 	}
-	all := results{Machine: runtime.GOOS + "/" + runtime.GOARCH, Runs: plannedRuns(args[1], args[2:])}
+	sizes, err := measureSizes(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	all := results{Sizes: sizes, Machine: runtime.GOOS + "/" + runtime.GOARCH, Runs: plannedRuns(args[1], args[2:])}
 	for i := range all.Runs {
 		if err := all.Runs[i].replay(ctx, args[0]); err != nil {
 			return fmt.Errorf("%s: %w", all.Runs[i].Name, err)
@@ -95,7 +101,7 @@ func measure(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.WriteFile(resultsFile, append(raw, '\n'), 0o600), os.WriteFile(pageFile, page, 0o600))
+	return errors.Join(plotSizes(sizes, sizesFile), os.WriteFile(resultsFile, append(raw, '\n'), 0o600), os.WriteFile(pageFile, page, 0o600))
 }
 
 func (r *run) replay(ctx context.Context, program string) error {

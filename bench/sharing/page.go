@@ -16,6 +16,7 @@ var pageTemplate string
 func (r results) page() ([]byte, error) {
 	functions := template.FuncMap{
 		"n":       explain.FormatNumber[int],
+		"share":   func(s share) string { return fmt.Sprintf("%s (%.2f%%)", explain.FormatNumber(s.Stopped), s.percent()) },
 		"sets":    func() []publicSet { return publicSets },
 		"percent": func(part, all int) string { return fmt.Sprintf("%.1f%%", 100*float64(part)/float64(all)) },
 	}

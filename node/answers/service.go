@@ -17,6 +17,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/decisions"
@@ -156,16 +157,15 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 	return merged, nil
 }
 
-// listAtSibling asks again without with_refunds if the request is refused. A node of v0.4.0 does not know
-// the field, and stores no refunds.
+// listAtSibling asks again if an older node refuses the request.
 func listAtSibling(ctx context.Context, c apiv1.DecisionsClient, req *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
 	page, err := c.ListDecisions(ctx, req)
-	if !req.WithRefunds || status.Code(err) != codes.InvalidArgument {
-		return page, err
+	if status.Code(err) == codes.InvalidArgument {
+		if older := stored.ForOlderNode(req); older != nil {
+			return c.ListDecisions(ctx, older)
+		}
 	}
-	req = proto.CloneOf(req)
-	req.WithRefunds = false
-	return c.ListDecisions(ctx, req)
+	return page, err
 }
 
 // validateAndTokenize rejects unknown fields and replaces the request's identifier with its keyed

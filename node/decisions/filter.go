@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -39,7 +40,7 @@ type Filter struct {
 	advice        risk.Advice
 	limit         int
 	requiredTexts [][]byte // substrings that every matching record contains
-	tokens        [][]byte // hashes of the subject; a record must contain one
+	tokens        tokenSet // hashes of the subject; a record must contain one
 	keys          searchedKeys
 }
 
@@ -68,9 +69,7 @@ func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, 
 			f.requiredTexts = append(f.requiredTexts, []byte(text))
 		}
 	}
-	for _, t := range req.Subject.GetTokens() {
-		f.tokens = append(f.tokens, t.Token)
-	}
+	f.tokens = newTokenSet(req.Subject.GetTokens())
 	f.keys = searchedKeysOf(req.Subject)
 	return f, nil
 }
@@ -86,7 +85,7 @@ func (f *Filter) parseCriteria() (err error) {
 			return err
 		}
 	}
-	if outcome := f.req.Outcome; outcome != "" && outcome != noOutcome {
+	if outcome := f.req.Outcome; outcome != "" && outcome != noOutcome && outcome != stored.WithdrawnFraud {
 		if err := validateResult("outcome", outcome); err != nil {
 			return problem.Errorf("%w, or none", err)
 		}
@@ -132,7 +131,7 @@ func (f *Filter) hasRequiredTexts(record []byte) bool {
 }
 
 func (f *Filter) mayHaveSubject(record []byte) bool {
-	return len(f.tokens) == 0 || slices.ContainsFunc(f.tokens, func(t []byte) bool { return bytes.Contains(record, t) })
+	return f.req.Subject == nil || f.tokens.occursIn(record)
 }
 
 // matches reports whether a decision matches the filter. It ignores the filter's outcome.
@@ -173,7 +172,7 @@ func (f *Filter) matchesSubject(subjects []*apiv1.Subject) bool {
 	}
 	return slices.ContainsFunc(subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == wanted.Kind && (wanted.Role == "" || s.Role == wanted.Role) && slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {
-			return slices.ContainsFunc(f.tokens, func(token []byte) bool { return bytes.Equal(token, t.Token) })
+			return f.tokens.has(t.Token)
 		})
 	})
 }

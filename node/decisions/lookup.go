@@ -12,6 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/node/internal/recordlog"
@@ -278,8 +280,11 @@ func (s *search) decode(record []byte) *apiv1.Decision {
 
 // matchesOutcome reports whether the payment has the outcome of the filter.
 func (s *search) matchesOutcome(d *apiv1.Decision) bool {
-	if s.req.Outcome == noOutcome {
+	switch s.req.Outcome {
+	case noOutcome:
 		return len(d.Outcomes) == 0
+	case stored.WithdrawnFraud:
+		return stored.IsWithdrawnFraud(d)
 	}
 	return d.HasOutcome(s.req.Outcome)
 }
@@ -309,8 +314,12 @@ func (s *search) findByKey(ctx context.Context, key uint64, from, to int64) (isC
 // rare outcome such as fraud. If too many outcomes match, it returns false and the caller must scan
 // by time instead. With so many matches, a scan soon fills a page.
 func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error) {
+	result := s.req.Outcome
+	if result == stored.WithdrawnFraud {
+		result = outcome.ConfirmedFraud.String()
+	}
 	ids, recordCount := map[string]ID{}, 0
-	err = s.archive.logs.Outcomes.FindBetween(ctx, resultKey(s.req.Outcome), s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
+	err = s.archive.logs.Outcomes.FindBetween(ctx, resultKey(result), s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
 		recordCount++
 		if o := readOutcome(record); o != nil && (s.belowID == "" || o.DecisionId < s.belowID) {
 			if id, err := ParseID(o.DecisionId); err == nil && s.from <= id.Time() && id.Time() < s.to {

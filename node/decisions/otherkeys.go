@@ -21,7 +21,9 @@ func searchedKeysOf(subject *apiv1.Subject) (keys searchedKeys) {
 		if t.Epoch == 0 {
 			return searchedKeys{}
 		}
-		keys.epochs = append(keys.epochs, risk.Epoch(t.Epoch))
+		if !slices.Contains(keys.epochs, risk.Epoch(t.Epoch)) {
+			keys.epochs = append(keys.epochs, risk.Epoch(t.Epoch))
+		}
 	}
 	return keys
 }

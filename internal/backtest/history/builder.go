@@ -25,7 +25,7 @@ type Builder struct {
 // NewBuilder returns a builder without payments.
 func NewBuilder() *Builder {
 	return &Builder{
-		history:       History{fields: map[string]bool{}},
+		history:       History{fields: map[string]bool{}, payeeNames: map[ID]string{}},
 		idsByToken:    map[risk.Token]ID{},
 		detailIndexes: map[risk.Payment]uint32{},
 		factIndexes:   map[risk.Fact]uint32{},
@@ -123,7 +123,6 @@ func (b *Builder) Build() *History {
 	var roles [risk.Roles]bool
 	for i := range h.Payments {
 		p := &h.Payments[i]
-		h.HasPlaces = h.HasPlaces || p.IsAtPlace
 		h.Subjects(p, func(role risk.Role, _ ID) { roles[role] = true })
 	}
 	for role, isPresent := range roles {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,7 +19,8 @@ import (
 
 // results has the words that listfile.ParsePaymentResult lacks, and what they stand for.
 var results = indexWords(map[string]string{
-	"confirmed_fraud": "1 1.0 true t yes y wahr vrai 是 真 second_chargeback notification_of_fraud",
+	"confirmed_fraud": "1 1.0 true t yes y wahr vrai 是 真 notification_of_fraud",
+	"charged_back":    "second_chargeback",
 	"confirmed_good":  "0 0.0 false f no n falsch faux 否 假 legit normal non_fraud nonfraud no_fraud 正常",
 	"approved":        "authorised authorized accept accepted allow allowed pass captured sent_for_settle settled_externally refunded_externally chargeback_reversed 放行",
 	"declined":        "deny denied reject block blocked error expired 拦截",
@@ -62,6 +64,19 @@ func parseLabel(text string) (label scorecard.Label, isFinding bool, err error) 
 		return scorecard.LabelOf(result), result.IsFinding(), nil
 	}
 	return 0, false, problem.Errorf("fraud: %.40q is not known; write 1 or 0, or an outcome such as Chargeback, Settled or Refused", mask.Text(text))
+}
+
+var chargebackTitle = regexp.MustCompile(`(?i)charge.?.?back|cbk|dispute|拒付|退单`)
+
+// isChargeback reports whether a fraud's label, or else the title of its column, means a chargeback. A fraud
+// without a label may be one too.
+func isChargeback(label string, columns []listfile.Column) bool {
+	if label == "" || resultOf(label) == outcome.ChargedBack.String() {
+		return true
+	}
+	return slices.ContainsFunc(columns, func(c listfile.Column) bool {
+		return c.Field == fieldFraud && chargebackTitle.MatchString(c.Name)
+	})
 }
 
 func parseOldDecision(text string) (scorecard.OldDecision, error) {

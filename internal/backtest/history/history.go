@@ -1,5 +1,6 @@
 // Package history reads an institution's past payments and their labels from tables, and keeps them in
-// memory in the order of time. It keeps hashes of the identifiers, and about 80 bytes for each payment.
+// memory in the order of time. It keeps about 80 bytes for each payment. Identifiers are hashed, and only
+// terminals, stores and merchants also keep their names.
 package history
 
 import (
@@ -91,12 +92,14 @@ type History struct {
 	Institutions int
 	// IsSimulated is set if the table has the simulation's column of scenarios.
 	IsSimulated bool
-	HasPlaces   bool
+	// AssumedCurrency is the currency of the payments for which neither the table nor the user names one.
+	AssumedCurrency string
 	// Zone is that of the times that name none. UTCOffset is its offset at the last payment.
 	Zone      *time.Location
 	UTCOffset time.Duration
 
 	fields         map[string]bool // see HasField
+	payeeNames     map[ID]string   // see PayeeName
 	details        []risk.Payment  // without id, time and amount
 	facts          []risk.Fact
 	extras         []extra
@@ -106,6 +109,9 @@ type History struct {
 // HasField reports whether any payment has a value for a field, such as mcc or facts.score. A role or
 // a kind of identifier is a field too.
 func (h *History) HasField(field string) bool { return h.fields[field] }
+
+// PayeeName returns a terminal, store or merchant as the table names it. For other identifiers, it returns "".
+func (h *History) PayeeName(id ID) string { return h.payeeNames[id] }
 
 // Details returns a payment as rules see it.
 func (h *History) Details(p *Payment) risk.Payment {

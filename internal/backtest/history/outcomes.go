@@ -44,6 +44,7 @@ func (r *Reader) ReadOutcomes(rows *listfile.RowReader) error {
 	}
 	rows.SetDefaultZone(r.zone)
 	columns := indexColumns(rows.Columns)
+	labelColumns := slices.Concat(columns[fieldFraud], columns[fieldResult])
 	outcomes := map[string]*outcomeRow{}
 	err := forEachRow(rows, func(row *listfile.Row) error {
 		id := firstFilled(row.Cells, columns[fieldID])
@@ -52,6 +53,9 @@ func (r *Reader) ReadOutcomes(rows *listfile.RowReader) error {
 			return nil
 		}
 		next, err := readOutcome(row.Cells, columns, rows.Zone())
+		if next.label == scorecard.Fraud && !r.remarks.HasChargebacks {
+			r.remarks.HasChargebacks = isChargeback(firstFilled(row.Cells, labelColumns), rows.Columns)
+		}
 		if earlier := outcomes[id]; earlier == nil || next.replaces(earlier) {
 			outcomes[strings.Clone(id)] = next
 		}

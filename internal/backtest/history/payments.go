@@ -22,6 +22,7 @@ const maxInstitutions = 500
 type paymentTable struct {
 	*Reader
 	file     uint16
+	columns  []listfile.Column
 	zone     *time.Location
 	currency string // for rows without one
 
@@ -70,7 +71,7 @@ func (r *Reader) ReadPayments(name string, rows *listfile.RowReader, progress fu
 func (r *Reader) newPaymentTable(rows *listfile.RowReader) *paymentTable {
 	columns := indexColumns(rows.Columns)
 	t := &paymentTable{
-		Reader: r, file: uint16(len(r.builder.history.Files)), zone: rows.Zone(),
+		Reader: r, file: uint16(len(r.builder.history.Files)), columns: rows.Columns, zone: rows.Zone(),
 		currency: cmp.Or(r.options.Currency, DefaultCurrency), subjects: findSubjectColumns(rows.Columns),
 		id: columns[fieldID], time: columns[fieldTime], amount: columns[fieldAmount], amountDecimal: columns[fieldAmountDecimal],
 		label: slices.Concat(columns[fieldFraud], columns[fieldResult]), reported: columns[fieldReported],
@@ -205,6 +206,9 @@ func (t *paymentTable) readLabels(p *Payment, cells []string) (err error) {
 		if p.Label, _, err = parseLabel(label); err != nil {
 			return err
 		}
+	}
+	if p.IsFraud() && !t.remarks.HasChargebacks {
+		t.remarks.HasChargebacks = isChargeback(firstFilled(cells, t.label), t.columns)
 	}
 	if scenario := firstFilled(cells, t.scenario); scenario != "" {
 		t.builder.history.IsSimulated = true

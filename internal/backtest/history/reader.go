@@ -27,9 +27,10 @@ type Remarks struct {
 	// AssumedCurrency is set if some rows have no currency, and the user has named none.
 	AssumedCurrency  string         `json:"assumed_currency,omitempty"`
 	HasLabels        bool           `json:"has_labels"`
-	Refunds          int            `json:"refunds"`          // replayed, but no payments
-	RefundsLeftOut   int            `json:"refunds_left_out"` // without an amount or a readable time
-	Repetitions      int            `json:"repetitions"`      // merged into an earlier row
+	HasChargebacks   bool           `json:"chargebacks_as_fraud"` // some frauds are, or may be, only chargebacks
+	Refunds          int            `json:"refunds"`              // replayed, but no payments
+	RefundsLeftOut   int            `json:"refunds_left_out"`     // without an amount or a readable time
+	Repetitions      int            `json:"repetitions"`          // merged into an earlier row
 	ReportedTooEarly int            `json:"reported_before_payment"`
 	Rounded          int            `json:"rounded"`
 	WithoutAmount    int            `json:"without_amount"`
@@ -167,6 +168,7 @@ func (r *Reader) Finish() (*History, Remarks, error) {
 		delete(r.remarks.NotOfKind, fieldTerminal) // they are numbered
 	}
 	h.fields[fieldCurrency] = h.fields[fieldCurrency] || r.options.Currency != ""
+	h.AssumedCurrency = r.remarks.AssumedCurrency
 	h = r.builder.Build()
 	r.remarks.Repetitions = h.mergeRepetitions()
 	r.applyOutcomes(h)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -81,6 +82,9 @@ func (c *subjectColumn) identify(b *Builder, text string) subject {
 	value, isOfKind := c.normalise(text)
 	if value != "" {
 		s = subject{b.Identify(c.kind, value), !isOfKind}
+		if names := b.history.payeeNames; blame.HasPayers(c.kind) && (names[s.id] == "" || text < names[s.id]) {
+			names[s.id] = strings.Clone(text) // the same spelling for any order of the rows
+		}
 	}
 	if len(c.known) == maxKnownSubjects {
 		clear(c.known)

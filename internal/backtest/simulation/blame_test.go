@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,7 +18,7 @@ func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
 	plan := mustPlan(t, world.Generate(), defaultOptions())
-	replayReports := func(applyFlags func(*blame.Finding)) (*Tally, error) {
+	replayReports := func(applyFlags func(*risk.Item, *risk.ListingBody)) (*Tally, error) {
 		sim := newPass(plan)
 		sim.reporter.applyFlags = applyFlags
 		return sim.tally, sim.run(t.Context(), plan.allInstitutions(), &progress{})
@@ -35,12 +34,12 @@ func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 		code, tier int // -1 means that the flag is not given
 	}{{99, 2}, {99, -1}, {28, -1}, {-1, 1}, {-1, 2}, {-1, 3}} {
 		group.Go(func() error {
-			withFlags, err := replayReports(func(f *blame.Finding) {
+			withFlags, err := replayReports(func(item *risk.Item, body *risk.ListingBody) {
 				if flags.code >= 0 {
-					f.Code = uint16(flags.code)
+					item.Code = uint16(flags.code)
 				}
 				if flags.tier >= 0 {
-					f.EvidenceTier = risk.Tier(flags.tier)
+					body.Tier = risk.Tier(flags.tier)
 				}
 			})
 			if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/heap"
 	"iter"
+	"math"
 
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/payment/blame"
@@ -13,13 +14,12 @@ import (
 type checkedPayment struct {
 	*history.Payment
 	knownAt    int64 // when its institution learns the outcome
-	unusual    bool  // the amount was unusual for the customer
 	stop       blame.Stop
 	hasPassed  bool // the payment was not stopped
 	makesPayer bool // see [fraudReporter.addPayer]
 
-	isRenewal bool // the fraud is known already, and knownAt is when its report must be renewed
-	order     int  // in the queue
+	isReview bool // the fraud is known already, and knownAt is when its payee is due for review
+	order    int  // in the queue
 }
 
 // fraudQueue holds the frauds and stopped payments whose outcome their institutions do not know yet.
@@ -43,6 +43,14 @@ func (q *fraudQueue) knownBy(at int64) iter.Seq[checkedPayment] {
 			}
 		}
 	}
+}
+
+// nextTime returns when the next fraud becomes known.
+func (q *fraudQueue) nextTime() int64 {
+	if len(q.frauds) == 0 {
+		return math.MaxInt64
+	}
+	return q.frauds[0].knownAt
 }
 
 // fraudHeap implements [heap.Interface].

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/binary"
@@ -222,7 +223,7 @@ func (n *network) publish(m *member, payee history.ID, item risk.Item, body risk
 	if item.Origin.Kind == 0 {
 		item.Origin.Kind = risk.OriginOwn
 	}
-	body.Token, body.Epoch, body.Part, body.Action, body.Purposes = lookup.Token, lookup.Epoch, risk.CaseRoleSuspect, risk.Deny, risk.AllPurposes
+	body.Token, body.Epoch, body.Part, body.Action, body.Purposes = lookup.Token, lookup.Epoch, risk.CaseRoleSuspect, cmp.Or(body.Action, risk.Deny), risk.AllPurposes
 	data, err := body.Encode()
 	if err != nil {
 		return err

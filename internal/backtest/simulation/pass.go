@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/payment"
@@ -44,6 +45,9 @@ func (s *pass) run(ctx context.Context, institutions []uint32, progress *progres
 	}
 	if err == nil {
 		err = s.replayPayments(ctx, n, progress)
+	}
+	if s.scorer != nil {
+		s.scorer.payees.addReports(s.reporter.reported)
 	}
 	s.reporter, s.reportFraud = nil, nil // other passes need the memory
 	return errors.Join(err, n.close())
@@ -106,29 +110,44 @@ func (s *pass) advanceTo(n *network, at int64) error {
 	return s.reporter.reportCleanPlaces(n)
 }
 
+// actOnOutcomesUntil records all outcomes of one moment before it reports any, as the nightly run does.
 func (s *pass) actOnOutcomesUntil(n *network, at int64) error {
-	for fraud := range s.reporter.due.knownBy(at) {
-		n.now = max(n.now, fraud.knownAt)
-		if err := s.actOn(n, fraud); err != nil {
-			return err
+	for due := &s.reporter.due; due.nextTime() <= at; {
+		n.now = max(n.now, due.nextTime())
+		known := slices.Collect(due.knownBy(due.nextTime()))
+		for _, p := range known {
+			if m := n.members[s.institutionOf(p.Payment)]; !p.isReview {
+				n.recordOutcome(m, p)
+				s.learnFraud(n, m, p)
+			}
+		}
+		for _, p := range known {
+			if err := s.report(n, p); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-func (s *pass) actOn(n *network, fraud checkedPayment) error {
-	m := n.members[s.institutionOf(fraud.Payment)]
-	if fraud.isRenewal {
-		return s.reporter.publishOnlinePayee(n, m, fraud.Payment)
-	}
-	n.recordOutcome(m, fraud)
-	if !fraud.IsFraud() {
-		return nil
+func (s *pass) learnFraud(n *network, m *member, p checkedPayment) {
+	if !p.IsFraud() {
+		return
 	}
 	if s.neededFacts.ReadsSetbacks() {
-		n.countFraud(m, fraud)
+		n.countFraud(m, p)
 	}
-	return s.reportFraud(n, m, fraud)
+	s.reporter.learnFraud(m, p)
+}
+
+func (s *pass) report(n *network, p checkedPayment) error {
+	switch m := n.members[s.institutionOf(p.Payment)]; {
+	case p.isReview:
+		return s.reporter.reportFraud(n, m, p)
+	case p.IsFraud():
+		return s.reportFraud(n, m, p)
+	}
+	return nil
 }
 
 func (s *pass) noteLostCounts(n *network) {
@@ -165,7 +184,7 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.Verdict) error {
 	checked := checkedPayment{
 		Payment: p, knownAt: p.KnownAt(s.options.Delay),
-		hasPassed: !payment.Stops(v.Advice), stop: stopReasons(m.checker, v), unusual: s.reporter.isUnusual(m, v),
+		hasPassed: !payment.Stops(v.Advice), stop: stopReasons(m.checker, v),
 	}
 	checked.makesPayer = s.reporter.addPayer(m, p, v)
 	isKnown := s.history.IsSimulated && !checked.hasPassed && identifiesPayer(p)
@@ -179,19 +198,12 @@ func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.V
 	if p.Label == scorecard.Neither {
 		n.recordDecline(m, v, &s.neededFacts)
 	}
-	if checked.unusual && (!isKnown || p.IsFraud()) {
-		if err := s.reporter.recordSuspicion(n, m, p); err != nil {
-			return err
-		}
-	}
 	switch {
 	case p.Label == scorecard.Good && !checked.hasPassed && !s.history.IsSimulated: // its label teaches the habit
 		s.reporter.due.add(checked)
 	case !p.IsFraud():
 	case isKnown:
-		if s.neededFacts.ReadsSetbacks() {
-			n.countFraud(m, checked)
-		}
+		s.learnFraud(n, m, checked)
 		return s.reportFraud(n, m, checked)
 	default:
 		s.reporter.due.add(checked)

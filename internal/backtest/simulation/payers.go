@@ -16,9 +16,7 @@ type customers struct {
 	payments    []*history.Payment        // in the order of time
 	frauds      map[*history.Payment]bool // the known ones
 	newestFraud int64
-
-	lastCount  blame.Payers
-	validUntil int64 // of lastCount
+	nextCountAt int64 // see largePayments
 }
 
 // largePayments is the number of payments in a period above which a payee's payers are counted only once
@@ -33,8 +31,11 @@ func (d *fraudReporter) countsPayers(payee history.ID) bool {
 
 // addPayer keeps a checked payment if it makes a payer of its payee, and reports whether it does.
 func (d *fraudReporter) addPayer(m *member, p *history.Payment, v *risk.Verdict) bool {
+	if d.histories[m.reporter] == nil {
+		d.histories[m.reporter] = &payers.History{FromMs: p.At}
+	}
 	isPaid := p.Label != scorecard.Neither && !isRefused(v, p.Amount)
-	if !d.countsPayers(p.Payee) || !isPaid || blame.IsTiny(p.Amount) && d.history.HasField(fieldAmount) {
+	if !d.countsPayers(p.Payee) || !isPaid || d.isTiny(p) {
 		return false
 	}
 	payee := reportedPlace{m.reporter, p.Payee}
@@ -45,7 +46,15 @@ func (d *fraudReporter) addPayer(m *member, p *history.Payment, v *risk.Verdict)
 	return true
 }
 
+// isTiny is false if the currency is only assumed, because 0.5 may then be half a bitcoin.
+func (d *fraudReporter) isTiny(p *history.Payment) bool {
+	return blame.IsTiny(p.Amount) && d.history.HasField(fieldAmount) && d.history.Currency(p) != d.history.AssumedCurrency
+}
+
 func (d *fraudReporter) addVictim(m *member, fraud checkedPayment) {
+	if d.options.Code == 0 {
+		d.histories[m.reporter].AddFraud(payers.Sale{Parties: d.appendParties(nil, fraud.Payment), AtMs: fraud.At, IsFraud: true})
+	}
 	if fraud.makesPayer {
 		c := d.customers[reportedPlace{m.reporter, fraud.Payee}]
 		c.frauds[fraud.Payment] = true
@@ -58,34 +67,29 @@ func (d *fraudReporter) countPayers(payee reportedPlace, now int64) blame.Payers
 	if c == nil || len(c.frauds) == 0 {
 		return blame.Payers{}
 	}
-	if now < c.validUntil {
-		return c.lastCount
-	}
 	from, to := blame.Period(c.newestFraud, now)
 	after := func(at int64) int {
 		return sort.Search(len(c.payments), func(i int) bool { return c.payments[i].At > at })
 	}
 	inPeriod := c.payments[after(from):after(to)]
 	sales := make([]payers.Sale, len(inPeriod))
-	identifiers := make(payment.Parties, 0, len(inPeriod))
+	identifiers := make(payment.Parties, 0, 2*len(inPeriod))
 	for i, p := range inPeriod {
 		start := len(identifiers)
-		identifiers = d.appendPayer(identifiers, p)
-		sales[i] = payers.Sale{Parties: identifiers[start:], IsFraud: p.IsFraud() && c.frauds[p]}
+		identifiers = d.appendParties(identifiers, p)
+		sales[i] = payers.Sale{Parties: identifiers[start:], AtMs: p.At, IsFraud: p.IsFraud() && c.frauds[p]}
 	}
-	c.lastCount = payers.Tally(sales)
 	if len(inPeriod) > largePayments {
-		c.validUntil = (now/day + 1) * day
+		c.nextCountAt = (now/day + 1) * day
 	}
-	return c.lastCount
+	return d.histories[payee.by].Count(sales, now)
 }
 
-// appendPayer appends all identifiers of a payment's payer.
-func (d *fraudReporter) appendPayer(parties payment.Parties, p *history.Payment) payment.Parties {
+// appendParties appends all identifiers of a payment.
+func (d *fraudReporter) appendParties(parties payment.Parties, p *history.Payment) payment.Parties {
 	d.history.Subjects(p, func(role risk.Role, id history.ID) {
-		if kind := d.history.Identifiers[id].Lookup.Kind; payment.RoleOf(role, kind) == risk.RolePayer {
-			parties = append(parties, payment.Identifier{Hash: uint64(id), Role: risk.RolePayer, Kind: kind})
-		}
+		kind := d.history.Identifiers[id].Lookup.Kind
+		parties = append(parties, payment.Identifier{Hash: uint64(id), Role: payment.RoleOf(role, kind), Kind: kind})
 	})
 	return parties
 }

@@ -54,7 +54,7 @@ func TestStolenCardsDoNotGetALargeMerchantListed(t *testing.T) {
 	}
 }
 
-// A terminal with one fraud is listed unless twenty other payments add payers.
+// A terminal with three victims is listed unless twenty other payments add payers.
 func TestWhichPaymentsAddPayers(t *testing.T) {
 	for name, c := range map[string]struct {
 		column, cells string // of the twenty payments
@@ -69,7 +69,10 @@ func TestWhichPaymentsAddPayers(t *testing.T) {
 		for i := range 20 {
 			lines = append(lines, fmt.Sprintf("t%d,2026-03-01 10:%02d,0102/T1,%s,0", i, i, fmt.Sprintf(c.cells, i)))
 		}
-		lines = append(lines, "fraud,2026-03-01 11:00,0102/T1,stolen,,80,1", "later,2026-03-10 11:00,0102/T1,good,,80,0")
+		for i := range 3 {
+			lines = append(lines, fmt.Sprintf("fraud%d,2026-03-01 11:00,0102/T1,stolen%[1]d,,80,1", i))
+		}
+		lines = append(lines, "later,2026-03-10 11:00,0102/T1,good,,80,0")
 		o := oneInstitution()
 		o.OwnRules = []byte(strings.NewReplacer("huge", "limit", "advice: step_up", "advice: limit, limit: 100000").Replace(string(o.Rules)))
 		if _, stopped := mustRun(t, readHistory(t, lines...), o); slices.Contains(stopped, "later") != c.isListed {

@@ -45,7 +45,7 @@ func (d *fraudReporter) recordStopped(m *member, p *history.Payment, verdict *ri
 	place := reportedPlace{m.reporter, p.Payee}
 	d.stopped[place] = append(d.stopped[place], stoppedAtTerminal{
 		StoppedPayment: blame.StoppedPayment{At: p.At, HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)},
-		payer:          d.appendPayer(nil, p),
+		payer:          d.appendParties(nil, p),
 		isFraud:        p.IsFraud(),
 		outcomeKnownAt: outcomeKnownAt,
 	})
@@ -101,7 +101,7 @@ func (d *fraudReporter) reportCleanPlaces(n *network) error {
 func (d *fraudReporter) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
 	terminals := map[uint32]bool{}
 	for place, f := range d.reported {
-		terminals[place.terminal] = terminals[place.terminal] || f.Code == blame.PlaceCode
+		terminals[place.terminal] = terminals[place.terminal] || f.code == blame.PlaceCode
 	}
 	findings[m.reporter] = nil
 	for _, terminal := range slices.Sorted(maps.Keys(terminals)) {

@@ -14,6 +14,8 @@ type Result struct {
 	Policies     map[string]*Tally
 	// Card is about the policy Default.
 	Card scorecard.Card
+	// Payees has all payees that were reported under that policy. Those that cost the most good payments come first.
+	Payees []*ReportedPayee
 	// HasAmountRule is set if the rule [AmountRule] has run.
 	HasAmountRule bool
 	// CannotMatch has the fields that a rule lacks, by its id.

@@ -28,12 +28,13 @@ type scorer struct {
 	*plan
 	card           scorecard.Card
 	defaultedFacts map[string]int
+	payees         payeeTable
 	answer         Answer
 }
 
 // newScorer returns a scorer whose card has a row for the listings and for each rule.
 func newScorer(p *plan) *scorer {
-	s := &scorer{plan: p, defaultedFacts: map[string]int{}}
+	s := &scorer{plan: p, defaultedFacts: map[string]int{}, payees: payeeTable{}}
 	s.card.Row(scorecard.Cause{Rule: scorecard.Listings, Mode: scorecard.Stops})
 	for _, program := range p.programs() {
 		for _, r := range program.Rules() {
@@ -60,6 +61,7 @@ func (s *scorer) add(p *history.Payment, q *check.Query, v *risk.Verdict) error 
 		Amount: p.Amount, Currency: s.history.Currency(p), Label: p.Label, Old: p.Old,
 		IsStopped: payment.Stops(v.Advice), Causes: s.answer.Causes,
 	})
+	s.payees.addVerdict(p, v)
 	if facts := q.ReadOwnFacts(); facts != nil {
 		for set := facts.Missing | facts.Unreadable; set != 0; set &= set - 1 {
 			s.defaultedFacts[facts.Declared()[bits.TrailingZeros64(set)].Name]++

@@ -11,12 +11,19 @@ import (
 // Payers counts the payers of a terminal, store or merchant in a [Period].
 type Payers struct {
 	Defrauded int
+	Elsewhere int  // the defrauded payers who also had a fraud at another payee within [Window]
 	All       int  // includes the defrauded payers
+	IsNew     bool // see [IsNewPayee]
 	AreMore   bool // the count has ended early, and All is a lower limit
 }
 
-// payersPerVictim is the most payers for each defrauded one at which a payee is still to blame.
-const payersPerVictim = 10
+const (
+	// payersPerVictim is the most payers for each defrauded one at which a payee is still to blame.
+	payersPerVictim = 10
+	// chanceVictims is the number of victims that any payee can have through bad luck. Without this margin,
+	// small institutions reach a tenth by chance, and their reports then confirm each other.
+	chanceVictims = 2
+)
 
 // maxTinyAmount is in minor units: one yuan or one euro.
 const maxTinyAmount = 100
@@ -40,30 +47,36 @@ func Period(newestFraud, now int64) (from, to int64) {
 // AreTooMany reports whether less than a tenth of the payers had a fraud. Further payers cannot change that.
 func (p Payers) AreTooMany() bool { return p.Defrauded*payersPerVictim < p.All }
 
-// HoldBack lowers a finding about a place to a suspicion, if too few of its payers had a fraud.
-func (f Finding) HoldBack(p Payers) Finding {
-	if f.EvidenceTier > 0 && (p.Defrauded == 0 || p.AreTooMany()) {
-		f.Reason, f.EvidenceTier = FewVictims, FewVictims.tier()
-	}
-	return f
+// IsNewPayee reports whether all of a payee's payers came in the last week. Every payee looks new to an
+// institution without history, so its payments must be known from a week before the first payer.
+func IsNewPayee(firstPayerAt, historyFrom, now int64) bool {
+	return firstPayerAt > now-week && historyFrom <= firstPayerAt-week
 }
 
-// JudgeOnlineMerchant decides whether a merchant that is no place is to blame for its frauds.
-func JudgeOnlineMerchant(p Payers) (Reason, risk.Tier) {
-	reason := ManyVictims
-	switch {
-	case p.Defrauded == 0 || p.AreTooMany():
-		reason = FewVictims
-	case p.Defrauded == 1:
-		reason = OneVictim
+// Judge applies the reporting thresholds in docs/desk/frauds.md. A victim with a fraud elsewhere counts
+// half, because the account may be stolen.
+func (p Payers) Judge() Reason {
+	switch halves := 2*p.Defrauded - p.Elsewhere; {
+	case p.Defrauded == 0:
+		return FewVictims
+	case (halves-2*chanceVictims)*payersPerVictim >= 2*p.All:
+		return ManyVictims
+	case p.IsNew && p.Defrauded >= 2 && !p.AreTooMany():
+		return NewPayee
+	case 3*halves >= 2*p.All:
+		return SomeVictims
 	}
-	return reason, reason.tier()
+	return FewVictims
 }
 
-// Text states both numbers.
+// Text states the numbers.
 func (p Payers) Text() i18n.Text {
+	text := i18n.Textf("payers of 28 days with a fraud: %d of %d", p.Defrauded, p.All)
 	if p.AreMore {
-		return i18n.Textf("payers of 28 days with a fraud: %d of at least %d", p.Defrauded, p.All)
+		text = i18n.Textf("payers of 28 days with a fraud: %d of at least %d", p.Defrauded, p.All)
 	}
-	return i18n.Textf("payers of 28 days with a fraud: %d of %d", p.Defrauded, p.All)
+	if p.Elsewhere == 0 {
+		return text
+	}
+	return i18n.Textf("%s (%d also defrauded elsewhere)", text, p.Elsewhere)
 }

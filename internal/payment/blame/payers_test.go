@@ -6,23 +6,42 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestATenthOfThePayersDecides(t *testing.T) {
-	for _, c := range []struct {
-		payers        Payers
-		place, online risk.Tier
-	}{
-		{Payers{}, 0, 0},
-		{Payers{Defrauded: 1, All: 1}, 2, 0},
-		{Payers{Defrauded: 1, All: 10}, 2, 0},
-		{Payers{Defrauded: 1, All: 11}, 0, 0},
-		{Payers{Defrauded: 2, All: 20}, 2, 2},
-		{Payers{Defrauded: 2, All: 21}, 0, 0},
+func TestReportingThresholds(t *testing.T) {
+	for payers, want := range map[Payers]Reason{
+		{}:                                                 FewVictims,
+		{Defrauded: 3, All: 10}:                            ManyVictims,
+		{Defrauded: 3, All: 11}:                            FewVictims,
+		{Defrauded: 12, All: 100}:                          ManyVictims,
+		{Defrauded: 11, All: 100}:                          FewVictims,
+		{Defrauded: 4, Elsewhere: 2, All: 10}:              ManyVictims,
+		{Defrauded: 4, Elsewhere: 3, All: 10}:              FewVictims,
+		{Defrauded: 3, All: 10, IsNew: true}:               ManyVictims,
+		{Defrauded: 2, Elsewhere: 2, All: 20, IsNew: true}: NewPayee,
+		{Defrauded: 2, All: 21, IsNew: true}:               FewVictims,
+		{Defrauded: 1, All: 4, IsNew: true}:                FewVictims,
+		{Defrauded: 2, All: 2}:                             SomeVictims,
+		{Defrauded: 1, All: 3}:                             SomeVictims,
+		{Defrauded: 1, Elsewhere: 1, All: 1}:               SomeVictims,
+		{Defrauded: 1, Elsewhere: 1, All: 2}:               FewVictims,
 	} {
-		place := Find([]Fraud{{At: 1}}, false, 0).HoldBack(c.payers)
-		_, online := JudgeOnlineMerchant(c.payers)
-		if place.EvidenceTier != c.place || place.Code != PlaceCode || online != c.online {
-			t.Errorf("%+v: a place gets %+v and an online merchant tier %d; want tiers %d and %d", c.payers, place, online, c.place, c.online)
+		if got := payers.Judge(); got != want {
+			t.Errorf("%+v: got %s, want %s", payers, got.Text(), want.Text())
 		}
+	}
+}
+
+func TestEachRowOutranksTheNext(t *testing.T) {
+	var above Report
+	for i, want := range []Report{{2, 0, 30 * day}, {2, 0, week}, {1, 0, week}, {0, 0, 30 * day}} {
+		row := ManyVictims + Reason(i)
+		got := row.Report(0, 30*day)
+		if got != want || (row.Advice(risk.Deny) == risk.StepUp) != (row == SomeVictims) {
+			t.Errorf("%s: got %+v and %s", row.Text(), got, row.Advice(risk.Deny))
+		}
+		if i > 0 && (!above.Outranks(got) || got.Outranks(above) || !above.Replaces(got) || row.Report(day, 30*day).Replaces(above)) {
+			t.Errorf("%s does not rank below the row above", row.Text())
+		}
+		above = got
 	}
 }
 

@@ -5,56 +5,56 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Reason explains why a fraud is blamed on the card or on the place (the shop or terminal).
+// Reason determines the tier, the lifetime and the advice of a report.
 type Reason uint8
 
+// The first four reasons are the rows of the reporting thresholds; see [Payers.Judge].
 const (
-	// AmountUnusual blames the card: the amount was far above the cardholder's usual amounts.
-	AmountUnusual Reason = iota
-	// MisusedElsewhere blames the card: it was also misused at another place, and no other
-	// institution has reported this place.
-	MisusedElsewhere
-	// RecordsDeleted blames the place, with less certainty. The node has deleted the records of
-	// some of the card's other payments.
-	RecordsDeleted
-	// MisusedOnlyHere blames the place: the card had no fraudulent or unusual payment anywhere
-	// else.
-	MisusedOnlyHere
-	// ReportedByOthers blames the place, because another institution reports it too.
-	ReportedByOthers
-	// FewVictims blames nobody: less than a tenth of the payers had a fraud.
+	ManyVictims Reason = iota + 1
+	NewPayee
+	SomeVictims
 	FewVictims
-	// OneVictim blames nobody: only one payer of an online merchant had a fraud.
-	OneVictim
-	// ManyVictims blames an online merchant: a tenth of its payers had a fraud, and at least two.
-	ManyVictims
+	// Involved is for a subject that one fraud is enough to list, such as the account that got the money.
+	Involved
+	// Withdrawn means that the subject has no confirmed fraud left.
+	Withdrawn
 )
 
-// tier returns the strength of the evidence for a report with this reason, from 0 (suspicion) to 2
-// (established).
-func (r Reason) tier() risk.Tier {
+// Tier returns the strength of the evidence, from 0 (suspicion) to 2 (established).
+func (r Reason) Tier() risk.Tier {
 	switch r {
-	case MisusedOnlyHere, ReportedByOthers, ManyVictims:
+	case ManyVictims, NewPayee, Involved:
 		return 2
-	case RecordsDeleted:
+	case SomeVictims:
 		return 1
 	}
 	return 0
 }
 
-var reasons = [...]i18n.Text{
-	AmountUnusual:    i18n.Textf("the card is to blame: the amount was unusual for the payer"),
-	MisusedElsewhere: i18n.Textf("the card is to blame: it was misused elsewhere too, and no other institution has reported this place"),
-	RecordsDeleted:   i18n.Textf("the place is probably to blame: no other misuse of the card is known, but some of its payment records were deleted"),
-	MisusedOnlyHere:  i18n.Textf("the place is to blame: no other misuse of the card is known"),
-	ReportedByOthers: i18n.Textf("the place is to blame: another institution has also reported it"),
-	FewVictims:       i18n.Textf("only a suspicion: less than a tenth of the payers had a fraud"),
-	OneVictim:        i18n.Textf("only a suspicion: a single payer had a fraud"),
-	ManyVictims:      i18n.Textf("the merchant is to blame: at least a tenth of its payers had a fraud"),
+// Advice returns the advice that a report asks for, given the usual advice.
+func (r Reason) Advice(usual risk.Advice) risk.Advice {
+	if r == SomeVictims {
+		return min(usual, risk.StepUp)
+	}
+	return usual
 }
 
-// String returns the reason in English.
-func (r Reason) String() string { return reasons[r].String() }
+// Report returns a report made at now, given the usual lifetime in milliseconds.
+func (r Reason) Report(now, lifetime int64) Report {
+	if r == NewPayee || r == SomeVictims {
+		lifetime = min(lifetime, week)
+	}
+	return Report{Tier: r.Tier(), MadeAt: now, Until: now + lifetime}
+}
 
-// Chinese returns the reason in Chinese.
-func (r Reason) Chinese() string { return reasons[r].Chinese() }
+var reasons = [...]i18n.Text{
+	ManyVictims: i18n.Textf("row 1 (victims are a tenth of the payers plus two)"),
+	NewPayee:    i18n.Textf("row 2 (a new payee with two or more victims)"),
+	SomeVictims: i18n.Textf("row 3 (victims are a third of the payers; step_up needs a second institution)"),
+	FewVictims:  i18n.Textf("row 4 (too few victims; only a suspicion)"),
+	Involved:    i18n.Textf("involved in a confirmed fraud"),
+	Withdrawn:   i18n.Textf("no confirmed fraud is left"),
+}
+
+// Text describes the reason.
+func (r Reason) Text() i18n.Text { return reasons[r] }

@@ -12,34 +12,28 @@ import (
 // Sale is a payment at the payee whose payers are counted.
 type Sale struct {
 	Parties payment.Parties
+	AtMs    int64
 	IsFraud bool
 }
 
 // SaleOf converts a payment. Only a confirmed fraud counts against the payee.
 func SaleOf[S any](p *payment.Payment[S]) Sale {
-	return Sale{Parties: p.Parties, IsFraud: p.Finding().Result == outcome.ConfirmedFraud}
+	first := p.First()
+	return Sale{
+		Parties: p.Parties,
+		AtMs:    min(first.PaidAtMs(), first.AtMs), // the terminal's clock may be ahead
+		IsFraud: p.Finding().Result == outcome.ConfirmedFraud,
+	}
 }
 
 // Tally counts the distinct payers of sales, and those among them who had a fraud.
-func Tally(sales []Sale) (count blame.Payers) {
-	isSeen, isDefrauded := make([]bool, len(sales)), make([]bool, len(sales))
-	for i, payer := range Identify(sales) {
-		if !isSeen[payer] {
-			isSeen[payer] = true
-			count.All++
-		}
-		if sales[i].IsFraud && !isDefrauded[payer] {
-			isDefrauded[payer] = true
-			count.Defrauded++
-		}
-	}
-	return count
-}
+func Tally(sales []Sale) blame.Payers { return new(History).tally(sales) }
 
 // Identify returns the payer of each sale, as a number below len(sales). It follows [payment.PayerSet],
 // but ignores placeholders.
-func Identify(sales []Sale) []int {
-	placeholders := findPlaceholders(sales)
+func Identify(sales []Sale) []int { return identify(sales, findPlaceholders(sales)) }
+
+func identify(sales []Sale, placeholders map[payment.Identifier]bool) []int {
 	isPlaceholder := func(id payment.Identifier) bool { return placeholders[id] }
 	var set payment.PayerSet
 	numbers := make([]int, len(sales))

@@ -18,9 +18,9 @@ import (
 
 // oldNode searches like a node of v0.5.0, where the last finding hides the earlier ones.
 type oldNode struct {
-	decisions   []*apiv1.Decision
-	unreachable []string
-	nowMs       int64
+	decisions         []*apiv1.Decision
+	unreachable       []string
+	nowMs, keptFromMs int64
 }
 
 const till = "payee.terminal=T"
@@ -38,20 +38,26 @@ func (n *oldNode) DecisionSubject(_ context.Context, field, value string) (*apiv
 }
 
 func (n *oldNode) Decisions(_ context.Context, r *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (string, error) {
-	var found []*apiv1.Decision
+	isWanted := func(s *apiv1.Subject) bool {
+		return s.Kind == r.Subject.Kind && slices.ContainsFunc(r.Subject.Tokens, func(t *apiv1.AskedToken) bool { return proto.Equal(t, s.Tokens[0]) })
+	}
+	page := &apiv1.ListDecisionsResponse{Unreachable: n.unreachable, KeptFromMs: n.keptFromMs}
 	for _, d := range slices.Backward(n.decisions) {
 		hasOutcome := r.Outcome == "" || len(d.Outcomes) > 0 && d.Outcomes[len(d.Outcomes)-1].Result == r.Outcome
-		hasSubject := r.Subject == nil || slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool { return proto.Equal(s, r.Subject) })
-		if hasOutcome && hasSubject && (r.TransactionId == "" || r.TransactionId == d.Payment.TransactionId) {
-			found = append(found, d)
+		hasSubject := r.Subject == nil || slices.ContainsFunc(d.Subjects, isWanted)
+		isInRange := (r.After == "" || d.Id < r.After) && (r.ToMs == 0 || d.AtMs < r.ToMs)
+		if hasOutcome && hasSubject && isInRange && (r.TransactionId == "" || r.TransactionId == d.Payment.TransactionId) {
+			page.Decisions = append(page.Decisions, d)
+		}
+		if len(page.Decisions) == 100 {
+			page.Next = d.Id
+			if err := visit(page); err != nil {
+				return "", err
+			}
+			page.Decisions, page.Next = nil, ""
 		}
 	}
-	for page := range slices.Chunk(found, 100) {
-		if err := visit(&apiv1.ListDecisionsResponse{Decisions: page, Unreachable: n.unreachable}); err != nil {
-			return "", err
-		}
-	}
-	return "", nil
+	return "", visit(page)
 }
 
 func (n *oldNode) check(order string, subjects ...string) *apiv1.Decision {
@@ -200,6 +206,74 @@ func TestCopiedFindingBelongsToTheCardThatPaid(t *testing.T) {
 		n.report("confirmed_fraud", n.decisions...)
 		if frauds := n.frauds(t); len(frauds) != 1 || frauds[0].First().Source != n.decisions[payingCard] {
 			t.Errorf("%v: got %v, want only card %d", results, frauds, payingCard)
+		}
+	}
+}
+
+func TestPayeesShareOneScan(t *testing.T) {
+	n := newOldNode()
+	search := &Search{Node: n}
+	var payees []*Payee
+	for i := range payeesPerScan + 5 {
+		name := fmt.Sprint("payee.terminal=", i)
+		for payer := range 1 + i%3 {
+			n.check(fmt.Sprint(i, "-", payer), name, fmt.Sprint("payer.card=", payer))
+		}
+		payees = append(payees, search.NewPayee(parseSubject(name), nil, 0))
+	}
+	if err := search.ReadPayers(t.Context(), payees); err != nil {
+		t.Fatal(err)
+	}
+	for i, p := range payees {
+		if got := p.Count(&History{}).All; got != 1+i%3 {
+			t.Errorf("payee %d has %d payers", i, got)
+		}
+	}
+}
+
+func TestHistoryFrom(t *testing.T) {
+	n := newOldNode()
+	n.sell(100 * (sampledPages + 2))
+	want := func(what string, fromMs int64) {
+		t.Helper()
+		search := &Search{Node: n}
+		if got, err := search.HistoryFrom(t.Context(), n.nowMs-28*day); err != nil || got != fromMs {
+			t.Errorf("%s: got %d, %v; want %d", what, got, err, fromMs)
+		}
+	}
+	want("live checks", n.decisions[0].AtMs)
+	n.decisions[0].Payment.TimeMs = n.nowMs - 9*day
+	want("history loaded first", n.nowMs-9*day)
+	n.decisions[len(n.decisions)-150].Payment.TimeMs = n.nowMs - 20*day
+	want("history loaded later", n.nowMs-20*day)
+	n.keptFromMs = n.decisions[50].AtMs
+	want("deleted checks", n.keptFromMs)
+}
+
+func TestVictimsWithAFraudElsewhere(t *testing.T) {
+	fraudOn := func(days int64, subjects string) Sale {
+		var parsed []*apiv1.Subject
+		for s := range strings.FieldsSeq(subjects) {
+			parsed = append(parsed, parseSubject(s))
+		}
+		return Sale{Parties: stored.PartiesOf(parsed), AtMs: days * day, IsFraud: true}
+	}
+	here := fraudOn(100, till+" payee.merchant=M payer.card=A payer.phone=P payer.device=D")
+	for name, c := range map[string]struct {
+		other Sale
+		want  int
+	}{
+		"13 days before":                {fraudOn(87, "payee.merchant=N payer.card=A"), 1},
+		"15 days after":                 {fraudOn(115, "payee.merchant=N payer.card=A"), 0},
+		"another card of the payer":     {fraudOn(101, "payee.merchant=N payer.card=B payer.phone=P"), 1},
+		"a shared device":               {fraudOn(101, "payee.merchant=N payer.card=B payer.device=D"), 0},
+		"the merchant's other terminal": {fraudOn(101, "payee.terminal=U payee.merchant=M payer.card=A"), 0},
+	} {
+		var h History
+		h.AddFraud(here)
+		h.AddFraud(c.other)
+		if got := h.Count([]Sale{here}, 120*day); got.Defrauded != 1 || got.Elsewhere != c.want {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -12,6 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // Search finds checks and payments in an institution's stored decisions.
@@ -19,9 +21,15 @@ type Search struct {
 	Node Node
 	// Unreachable lists the nodes whose decisions were missing from any result so far.
 	Unreachable []string
+	// CompleteFromMs is the time before which checks were deleted, or cannot be found with our token keys.
+	CompleteFromMs int64
 
-	allowedFromMs int64 // older allowed checks may have been deleted
+	allowedFromMs               int64 // older allowed checks may have been deleted
+	oldestPaidMs, newestCheckMs int64 // in any result so far
 }
+
+// Now returns the current time in Unix milliseconds, by the node's clock if that is known to be ahead.
+func (s *Search) Now() int64 { return max(wallclock.Now().UnixMilli(), s.newestCheckMs) }
 
 // Decisions implements [stored.Searcher], and records the gaps in each page.
 func (s *Search) Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (string, error) {
@@ -32,6 +40,11 @@ func (s *Search) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 			}
 		}
 		s.allowedFromMs = max(s.allowedFromMs, page.AllowedFromMs)
+		s.CompleteFromMs = max(s.CompleteFromMs, page.KeptFromMs, page.SearchedFromMs)
+		for _, d := range page.Decisions {
+			s.oldestPaidMs = min(cmp.Or(s.oldestPaidMs, d.AtMs), d.AtMs, cmp.Or(d.Payment.GetTimeMs(), d.AtMs))
+			s.newestCheckMs = max(s.newestCheckMs, d.AtMs)
+		}
 		return visit(page)
 	})
 }
@@ -61,6 +74,21 @@ func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsReq
 		}
 	}
 	return slices.Collect(maps.Values(byID)), nil
+}
+
+// WithdrawnChecks returns the checks that match filter, were confirmed as fraud, and no longer are.
+func (s *Search) WithdrawnChecks(ctx context.Context, filter *apiv1.ListDecisionsRequest) (checks []*apiv1.Decision, err error) {
+	request := proto.CloneOf(filter)
+	request.Outcome, request.Limit = stored.WithdrawnFraud, math.MaxUint32
+	err = s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
+		for _, d := range page {
+			if stored.IsWithdrawnFraud(d) { // older nodes return more
+				checks = append(checks, d)
+			}
+		}
+		return nil
+	})
+	return checks, err
 }
 
 // PaymentsOf returns the payments of checks, oldest first. A search by advice or outcome finds only some

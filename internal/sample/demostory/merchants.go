@@ -57,8 +57,11 @@ func Merchants() []Merchant {
 	return all
 }
 
+// IsHonest is false for a false shop.
+func (m Merchant) IsHonest() bool { return m < honestMerchants }
+
 func (m Merchant) trade() trade {
-	if m >= honestMerchants {
+	if !m.IsHonest() {
 		return falseTrades[int(m)%len(falseTrades)]
 	}
 	return honestTrades[int(m)/len(brands)]

@@ -1,7 +1,7 @@
 // Package demostory makes up what the demo shows: institutions, merchants, payments and notes.
 //
 // Most payments go to honest merchants. Each day a false shop opens, and cheats customers
-// of all institutions. One account is stolen each day, and used at honest merchants. The package
+// of all institutions. Three accounts are stolen each day, and used at honest merchants. The package
 // says only what happens. Which payments are stopped is left to the nodes.
 package demostory
 
@@ -35,7 +35,6 @@ const (
 
 	honestPaymentsPerDay = 2500
 
-	falseShopDays           = 8
 	falseShopPaymentsPerDay = 15
 	// deliveredShare is the share of orders that a false shop delivers. These are good payments.
 	deliveredShare = 0.1
@@ -56,17 +55,37 @@ const PrintedCodeChannel = "qr_static"
 // Channels lists the channels of the payments, the online ones first.
 var Channels = []string{"app", "mini_program", "web", PrintedCodeChannel}
 
+// World has the parameters in which measurements differ from the demo.
+type World struct {
+	Seed                 uint64
+	FalseShopDays        int // how long a false shop trades
+	StolenAccountsPerDay int
+	// FriendlyFraudsPerDay is the number of payments at honest merchants that the payer wrongly disputes.
+	FriendlyFraudsPerDay int
+}
+
+// DemoWorld returns the world of the demo.
+func DemoWorld() World { return World{Seed: seed, FalseShopDays: 8, StolenAccountsPerDay: 3} }
+
+// Day returns a day of [DemoWorld].
+func Day(start time.Time, number int) []Payment { return DemoWorld().Day(start, number) }
+
 // Day returns the payments of a day in the order of time. Day 0 begins at start, and earlier days are
 // negative. The same number always gives the same payments, at the same times of day.
-func Day(start time.Time, number int) []Payment {
-	d := &day{midnight: start.AddDate(0, 0, number), random: rand.New(rand.NewPCG(seed, uint64(number)))}
+func (w World) Day(start time.Time, number int) []Payment {
+	d := &day{midnight: start.AddDate(0, 0, number), random: rand.New(rand.NewPCG(w.Seed, uint64(number)))}
 	for range honestPaymentsPerDay {
 		d.add(d.honestMerchant(), honestAmount, Channels)
 	}
-	for opened := number - falseShopDays + 1; opened <= number; opened++ {
+	for opened := number - w.FalseShopDays + 1; opened <= number; opened++ {
 		d.addFalseShop(falseShop(opened))
 	}
-	d.addStolenAccount()
+	for range w.StolenAccountsPerDay {
+		d.addStolenAccount()
+	}
+	for range w.FriendlyFraudsPerDay {
+		d.add(d.honestMerchant(), honestAmount, Channels).IsFraud = true
+	}
 	slices.SortStableFunc(d.payments, func(a, b Payment) int { return a.At.Compare(b.At) })
 	for i := range d.payments {
 		d.payments[i].Order = fmt.Sprintf("D%s-%04d", d.midnight.Format("0102"), i+1)

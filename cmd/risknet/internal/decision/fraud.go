@@ -38,7 +38,7 @@ type fraudSubjectJSON struct {
 	Subject        string `json:"subject"`
 	Report         bool   `json:"report"`         // the subject will be reported
 	WhyNotReported string `json:"left,omitempty"` // why the subject is not reported; empty if it is
-	Cause          string `json:"why,omitempty"`  // for a terminal or shop: the likely cause of the fraud
+	Cause          string `json:"why,omitempty"`  // the evidence for the report
 
 	whyNotInChinese, causeInChinese string
 }
@@ -48,6 +48,9 @@ type fraudReportJSON struct {
 	Subjects  []fraudSubjectJSON `json:"subjects"`
 	NotInFile []string           `json:"not_in_file"` // transaction ids of frauds missing from the file
 	Import    *shared.ImportJSON `json:"import,omitempty"`
+
+	WithdrawnNotInFile []string `json:"withdrawn_not_in_file,omitempty"`
+	HistoryFrom        string   `json:"history_from,omitempty"` // set if the stored decisions cover less than 28 days
 }
 
 func newDecisionReportCommand() *cobra.Command {
@@ -64,21 +67,23 @@ file of payments. Use the same format as for "risknet check --file", and include
 column. Only the fields that you select with --subject are reported, because the payer is often the
 victim.
 
-For card fraud at a terminal or in a shop, the command uses your stored checks and outcomes to judge
-whether the place is to blame. If so, it reports the place with risk type 44 (stolen cards were used
-there) and evidence tier 2 (established). If the card was stolen elsewhere, it reports the place
-with tier 0 (suspicion). Use --code and --tier to set other values. The payer in such a fraud is
-presumed to be the victim, and is skipped unless you also pass --role.
+Stolen cards are used at honest merchants too. So a terminal, store or merchant is reported by the
+number of victims among your payers of 28 days. The first matching row applies:
 
-Stolen cards are used at honest merchants too. So without --code and --tier, a terminal, store or
-merchant is only a suspicion while less than a tenth of its payers of 28 days had a fraud. An online
-merchant also needs two such payers. Refused attempts and amounts up to 1.00 make no payers.
+  row 1  a tenth of the payers plus two: tier 2 for 30 days
+  row 2  a tenth, and at least two, at a payee that is new this week: tier 2 for 7 days
+  row 3  a third: tier 1 for 7 days, which leads to step_up only with a second institution
+  row 4  fewer: tier 0, a suspicion that stops no payment
 
-The command shows what it will report before it sends anything. It skips subjects that you have
-already reported since the fraud was confirmed, so you can run it every night. Flags that describe
-the listing, such as --level and --expires, work as in "risknet list import".`,
+In rows 1 and 3, a victim who also had a fraud at another payee within 14 days counts half. Any
+other subject, such as the payee's account, is listed after one fraud. Card fraud at a terminal or
+in a shop gets risk type 44, and its payer is skipped unless you pass --role.
+
+Run the command every night. It previews its reports, skips those already made, and lowers its own
+after confirmed_good. With --code or --tier, it bypasses the table for every fraud in the file, and
+no nightly run lowers those reports. Other flags, such as --level, work as in "risknet list import".`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
-			"  risknet decision report --file payments.csv --subject payee.merchant --code 12 --dry-run\n" +
+			"  risknet decision report --file investigated.csv --subject payee.merchant --code 12 --dry-run\n" +
 			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes",
 		Args: cobra.NoArgs,
 	}
@@ -123,7 +128,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		if err != nil {
 			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 		}
-		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, UserFields: map[string]bool{}}
+		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, Template: &template, UserFields: map[string]bool{}}
 		for _, f := range shared.ReportFlags {
 			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
 		}
@@ -195,6 +200,12 @@ func findFraudSubjects(
 	if finder.Unread > 0 {
 		cli.Note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
 	}
+	if finder.HistoryFrom != 0 {
+		out.HistoryFrom = cli.TimeText(finder.HistoryFrom)
+		cli.Note(cmd, "warning: your stored decisions begin at %s and cover less than the 28 days, so payers and victims may be missing; if older decisions were deleted, raise decisions.bytes",
+			cli.LocalTime(finder.HistoryFrom))
+	}
+	out.WithdrawnNotInFile = finder.MissingWithdrawn()
 	out.NotInFile = append([]string{}, finder.Missing()...)
 	return out, err
 }
@@ -218,18 +229,18 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	if n := len(out.NotInFile); n > 0 {
 		cli.Printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, cli.MaxShownErrors)], ", "))
 	}
+	if ids := out.WithdrawnNotInFile; len(ids) > 0 {
+		cli.Printf(w, "confirmed as good since, but not in the file: %s; add their rows to lower any reports, or use risknet list lift\n",
+			strings.Join(ids[:min(len(ids), cli.MaxShownErrors)], ", "))
+	}
 }
-
-// fraudSource is the name of the list that receives the subjects of confirmed frauds. The list is
-// separate so that running `list import --sync` on another list does not remove them.
-const fraudSource = "confirmed-frauds"
 
 func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
 	started := time.Now()
 	records := finder.Rows().Bytes()
 	request := usecase.Import{Template: template, NamesOwnPayees: true, Input: usecase.Input{
 		Open: func() (io.Reader, error) { return bytes.NewReader(records), nil },
-		Name: fraudSource, ModTime: started, Options: client.RowOptions{Format: client.FormatNDJSON},
+		Name: finder.Source(), ModTime: started, Options: client.RowOptions{Format: client.FormatNDJSON},
 	}}
 	var rejectErrs []error
 	watcher := usecase.ImportWatcher{Reject: func(r client.Reject) error {

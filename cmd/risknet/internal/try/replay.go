@@ -45,7 +45,8 @@ Identifiers may be any text. These fields exist in addition:
 A row with a negative amount, or with true in the column is_refund, is a refund. Rules can read the
 refunds before a payment, but the tables count only payments.
 
-A label acts only once it is known. Then the payer's institution reports the payee. The first table
+A label acts only once it is known. Then the payer's institution reports the payee, as "risknet
+decision report" does. The replay assumes that a stopped fraud still gets its label. The first table
 compares these policies:
 
   alone             stop a payment if the payer's own institution has reported the payee

@@ -35,6 +35,7 @@ type replayJSON struct {
 	CannotMatch           map[string][]string `json:"cannot_match"`
 	DefaultedFacts        map[string]int      `json:"defaulted_facts"`
 	HasLostCounts         bool                `json:"counts_too_low"`
+	Payees                reportedPayees      `json:"payees"`
 
 	first, last int64 // the times of From and To
 }
@@ -66,6 +67,7 @@ func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Op
 		IsSimulated: h.IsSimulated, Scenarios: countsByScenarioName(r.Frauds), ByPolicy: map[string]policyTally{},
 		FraudsCaught: r.Card.Stopped.Frauds.Payments, GenuineStopped: r.Card.Stopped.Good.Payments,
 		Input: remarks, Card: r.Card, CannotMatch: r.CannotMatch, DefaultedFacts: r.DefaultedFacts, HasLostCounts: r.HasLostCounts,
+		Payees: newReportedPayees(h, r.Payees),
 	}
 	out.From, out.To = cli.TimeText(out.first), cli.TimeText(out.last)
 	for name, t := range r.Policies {

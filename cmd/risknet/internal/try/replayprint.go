@@ -26,6 +26,7 @@ func (out *replayJSON) print(w io.Writer) {
 	card := out.Card
 	card.Rows = slices.DeleteFunc(slices.Clone(card.Rows), isIdleRule)
 	shared.PrintScorecard(w, &card)
+	out.Payees.print(w)
 	out.printIdleRules(w)
 }
 
@@ -51,6 +52,9 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	default:
 		cli.Printf(w, "labels: a fraud is known when it was reported, and %s without that time after %v h\n",
 			cli.FormatCount(out.Frauds-out.FraudsWithReportTime), out.DelayHours)
+	}
+	if out.Input.HasChargebacks {
+		cli.Printf(w, "labels: chargebacks are treated as confirmed fraud; risknet decision report acts only on confirmed_fraud\n")
 	}
 	shared.PrintHistoryRemarks(w, &out.Input)
 	if out.IsSimulated {

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/csv"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/internal/sample/demostory"
+)
+
+const (
+	generatedDays   = 36
+	fullHistoryDays = 28
+)
+
+var (
+	generatedWorld = demostory.World{Seed: 1, FalseShopDays: 4, StolenAccountsPerDay: 10, FriendlyFraudsPerDay: 10}
+	generatedStart = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	networkSizes   = []int{1, 3, 10, 30, 100}
+)
+
+// sizeRun is a replay of the generated payments in a network of one size. It counts payments by their payee, not
+// by their label, because stopping a friendly fraud at an honest merchant is no success.
+type sizeRun struct {
+	Institutions int   `json:"institutions"`
+	Scam         share `json:"scam"`
+	Honest       share `json:"honest"`
+	// HonestLater is the part of Honest after fullHistoryDays.
+	HonestLater share `json:"honest_later"`
+}
+
+type share struct {
+	Stopped int `json:"stopped"` // by a listing
+	All     int `json:"all"`
+}
+
+func (s *share) add(isStopped bool) {
+	s.All++
+	if isStopped {
+		s.Stopped++
+	}
+}
+
+func (s *share) percent() float64 { return 100 * float64(s.Stopped) / float64(s.All) }
+
+func measureSizes(ctx context.Context, program string) (runs []sizeRun, err error) {
+	dir, err := os.MkdirTemp("", "risknet-sharing-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	payments, answers := filepath.Join(dir, "payments.csv"), filepath.Join(dir, "answers.csv")
+	table, isHonest := generatePayments()
+	if err := os.WriteFile(payments, table, 0o600); err != nil {
+		return nil, err
+	}
+	for _, size := range networkSizes {
+		r := run{input: []string{payments, "--institutions", strconv.Itoa(size), "--answers", answers}}
+		if err := r.replay(ctx, program); err != nil {
+			return nil, err
+		}
+		result := sizeRun{Institutions: size}
+		if err := result.countAnswers(answers, isHonest); err != nil {
+			return nil, err
+		}
+		runs = append(runs, result)
+	}
+	return runs, nil
+}
+
+// generatePayments returns a CSV table, and for each transaction id whether its merchant is honest.
+func generatePayments() (table []byte, isHonest map[string]bool) {
+	table, isHonest = []byte("transaction_id,time,payer,payee,amount_decimal,currency,fraud,reported\n"), map[string]bool{}
+	for day := range generatedDays {
+		for _, p := range generatedWorld.Day(generatedStart, day) {
+			isHonest[p.Order] = p.Merchant.IsHonest()
+			table = fmt.Appendf(table, "%s,%s,%d,%s,%d.%02d,CNY,%t,%s\n", p.Order, p.At.Format(time.RFC3339), p.Payer,
+				p.Merchant.Number(), p.Amount/100, p.Amount%100, p.IsFraud && !p.IsSilent, p.KnownAt.Format(time.RFC3339))
+		}
+	}
+	return table, isHonest
+}
+
+func (r *sizeRun) countAnswers(path string, isHonest map[string]bool) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	if err != nil {
+		return err
+	}
+	id, at, stoppedBy := slices.Index(rows[0], "transaction_id"), slices.Index(rows[0], "time"), slices.Index(rows[0], "stopped_by")
+	later := generatedStart.AddDate(0, 0, fullHistoryDays).Format(time.DateOnly)
+	for _, row := range rows[1:] {
+		isStopped := slices.Contains(strings.Fields(row[stoppedBy]), scorecard.Listings)
+		if !isHonest[row[id]] {
+			r.Scam.add(isStopped)
+			continue
+		}
+		r.Honest.add(isStopped)
+		if row[at] >= later {
+			r.HonestLater.add(isStopped)
+		}
+	}
+	return nil
+}

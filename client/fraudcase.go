@@ -1,0 +1,146 @@
+package client
+
+import (
+	"context"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/risk"
+)
+
+// fraudCase is a subject with its frauds and our earlier reports about it.
+type fraudCase struct {
+	*fraudSubject
+	fraudTimes, withdrawnTimes []int64 // payment times; the first are sorted
+	confirmedAt                int64   // of the latest fraud
+	isPlace                    bool    // the newest fraud was at a terminal or in a shop
+
+	listings []*apiv1.Listing // ours on the same list, including ended ones
+	// current is the listing that an automatic report would revise, or nil.
+	current *apiv1.Listing
+	// payee is nil if the payers are not counted.
+	payee *payers.Payee
+}
+
+// openCase returns nil if the subject needs no report, whatever its payers are.
+func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase, error) {
+	searched, err := j.Client.DecisionSubject(ctx, s.lines[0].Field, s.value)
+	if err != nil {
+		return nil, err
+	}
+	listings, err := j.Client.listingsOf(ctx, j.keys, s.identifier)
+	if err != nil {
+		return nil, err
+	}
+	c := &fraudCase{fraudSubject: s}
+	frauds := j.evidence.fraudsOf(searched)
+	c.addFrauds(frauds)
+	c.listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool {
+		return l.Reporter != j.Reporter.String() || l.List != j.template.Item.List.String()
+	})
+	for _, l := range c.listings {
+		if j.isAutomatic() && j.wouldRevise(l) && (c.current == nil || l.Epoch > c.current.Epoch || l.Epoch == c.current.Epoch && l.Tier > c.current.Tier) {
+			c.current = l
+		}
+	}
+	if c.current == nil && !isConfirmedFraud(s.newestLine(true).payment) {
+		return nil, nil
+	}
+	if ended := j.findEndedReport(c); ended != nil {
+		s.leaveOut(alreadyReported(ended))
+		return nil, nil
+	}
+	if s.hasPayers() {
+		c.payee = j.evidence.search.NewPayee(searched, frauds, max(c.current.GetSourceDateMs(), c.current.GetOccurredToMs()))
+	}
+	return c, nil
+}
+
+// addFrauds adds the frauds whose checks name the subject, and those whose rows do.
+func (c *fraudCase) addFrauds(checked []*stored.Payment) {
+	all, newest := slices.Clone(checked), int64(0)
+	for _, line := range c.lines {
+		all = append(all, line.payment)
+	}
+	for _, p := range all {
+		sale := payers.SaleOf(p)
+		if !sale.IsFraud {
+			c.withdrawnTimes = append(c.withdrawnTimes, sale.AtMs)
+			continue
+		}
+		c.fraudTimes = append(c.fraudTimes, sale.AtMs)
+		c.confirmedAt = max(c.confirmedAt, p.Finding().AtMs)
+		if sale.AtMs > newest {
+			newest, c.isPlace = sale.AtMs, c.hasPayers() && isCardPresent(p)
+		}
+	}
+	slices.Sort(c.fraudTimes)
+}
+
+// isStored reports whether our nodes still have a confirmed or withdrawn fraud with this payment time.
+func (c *fraudCase) isStored(paidAtMs int64) bool {
+	return slices.Contains(c.fraudTimes, paidAtMs) || slices.Contains(c.withdrawnTimes, paidAtMs)
+}
+
+func (j *fraudJudge) hasEnded(l *apiv1.Listing) bool {
+	return l.EndedAtMs != 0 || l.ExpiresAtMs <= j.now
+}
+
+func (j *fraudJudge) isUnderNewestKey(l *apiv1.Listing) bool {
+	return l.Epoch == uint32(j.keys.ring.Newest())
+}
+
+// isAutomaticReport reports whether a listing comes from a run without --code and --tier.
+func (j *fraudJudge) isAutomaticReport(l *apiv1.Listing) bool {
+	return slices.ContainsFunc(j.automaticMarks, func(mark risk.ID) bool { return mark.String() == l.OriginRef })
+}
+
+// wouldRevise reports whether an automatic report would overwrite a listing. That can be an analyst's, if it
+// names no list or has the origin that the user chose.
+func (j *fraudJudge) wouldRevise(l *apiv1.Listing) bool {
+	item := &j.template.Item
+	c, _, err := claimAndKey(l)
+	if err != nil || j.hasEnded(l) || c.code != item.Code && c.code != blame.PlaceCode {
+		return false
+	}
+	return c.origin == item.Origin || c.origin == unnamedOrigin && item.Origin.Kind == risk.OriginOwn ||
+		item.Origin == unnamedOrigin && j.isAutomaticReport(l)
+}
+
+// covers reports whether a listing was made, or lifted, when all the frauds were known.
+func (j *fraudJudge) covers(l *apiv1.Listing, c *fraudCase) bool {
+	if !j.isAutomaticReport(l) || l.EndedAtMs != 0 || j.UserFields["found"] || j.hasUserDates() {
+		return l.ChangedAtMs >= c.confirmedAt
+	}
+	// An outcome can be dated before the run that preceded it, so the listing's own dates are more exact.
+	return l.FoundMs >= c.confirmedAt && (len(c.fraudTimes) == 0 || l.OccurredToMs >= slices.Max(c.fraudTimes))
+}
+
+// findEndedReport returns a listing that has expired or was lifted, and must not come back without a new fraud.
+func (j *fraudJudge) findEndedReport(c *fraudCase) *apiv1.Listing {
+	if c.current != nil {
+		return nil
+	}
+	for _, l := range c.listings {
+		wasMoved := slices.ContainsFunc(c.listings, func(other *apiv1.Listing) bool { return other.Epoch > l.Epoch && other.Code == l.Code })
+		canBeRaised := !j.isAutomatic() && l.EndedAtMs == 0 && (j.isAutomaticReport(l) || l.Tier < uint32(j.template.Body.Tier))
+		if j.hasEnded(l) && j.covers(l, c) && !wasMoved && !canBeRaised {
+			return l
+		}
+	}
+	return nil
+}
+
+// findAnalystReport returns an analyst's listing that makes a report of this tier unnecessary.
+func (j *fraudJudge) findAnalystReport(c *fraudCase, tier risk.Tier) *apiv1.Listing {
+	for _, l := range c.listings {
+		isComparable := !j.isAutomaticReport(l) && !j.hasEnded(l) && j.isUnderNewestKey(l)
+		if isComparable && l.Tier >= uint32(tier) && j.covers(l, c) {
+			return l
+		}
+	}
+	return nil
+}

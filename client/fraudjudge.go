@@ -1,0 +1,217 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+// fraudJudge decides what one run reports about each subject.
+type fraudJudge struct {
+	*FraudFinder
+	template       Report
+	policy         *risk.Policy
+	automaticMarks []risk.ID
+	lifetimes      map[uint16]int64 // the usual lifetime that the network allows, by risk code
+	now            int64
+}
+
+// judge adds the records for the subjects to f.rows, and explains the result in their lines.
+func (f *FraudFinder) judge(ctx context.Context, subjects []*fraudSubject) error {
+	if len(subjects) == 0 {
+		return nil
+	}
+	j, err := f.newJudge(ctx)
+	if err != nil {
+		return err
+	}
+	var cases []*fraudCase
+	var payees []*payers.Payee
+	for _, s := range subjects {
+		c, err := j.openCase(ctx, s)
+		if err != nil {
+			return err
+		}
+		if c == nil {
+			continue
+		}
+		if cases = append(cases, c); c.payee != nil {
+			payees = append(payees, c.payee)
+		}
+	}
+	isShort, err := f.evidence.readPayers(ctx, payees)
+	if err != nil {
+		return err
+	}
+	if isShort {
+		f.HistoryFrom = f.evidence.history.FromMs
+	}
+	for _, c := range cases {
+		if f.isAutomatic() {
+			j.reportByEvidence(c)
+		} else {
+			j.reportAsAnalyst(c)
+		}
+	}
+	return nil
+}
+
+func (f *FraudFinder) newJudge(ctx context.Context) (j *fraudJudge, err error) {
+	now := wallclock.Now()
+	j = &fraudJudge{
+		FraudFinder: f, template: NewReport(0, now), now: now.UnixMilli(), lifetimes: map[uint16]int64{},
+		automaticMarks: sourceMarks(f.keys, f.Reporter, SourceOf(automaticFraudSource)),
+	}
+	if f.Template != nil {
+		j.template = *f.Template
+	}
+	if j.policy, err = f.Client.Policy(ctx); err != nil {
+		return nil, fmt.Errorf("read the policy: %w", err)
+	}
+	for _, code := range []uint16{j.template.Item.Code, blame.PlaceCode} {
+		fitted := j.template
+		fitted.Item.Code = code
+		if err := f.Client.FitLife(ctx, &fitted, false); err != nil {
+			return nil, err
+		}
+		j.lifetimes[code] = fitted.Item.Expiry - j.now
+	}
+	return j, nil
+}
+
+func (j *fraudJudge) reportAsAnalyst(c *fraudCase) {
+	if earlier := j.findAnalystReport(c, j.template.Body.Tier); earlier != nil {
+		c.leaveOut(alreadyReported(earlier))
+		return
+	}
+	line := c.newestLine(true)
+	j.addRecord(c, line, j.recordOf(c, blame.Involved, j.reportFor(c, blame.Involved)))
+	if c.payee != nil && j.evidence.hasAllNodes() {
+		line.setBlame(c.payee.Count(&j.evidence.history).Text())
+	}
+}
+
+// verdict is the judgment of a case by its evidence.
+type verdict struct {
+	blame.Report
+	reason blame.Reason
+	count  blame.Payers
+	// asReported is what the run that made the current listing would have reported with today's findings.
+	// It shows a change of the facts, but not the passing of time.
+	asReported   blame.Report
+	hasAllPayers bool // of asReported
+}
+
+func (j *fraudJudge) weigh(c *fraudCase) verdict {
+	v := verdict{reason: blame.Involved, hasAllPayers: true}
+	asReported := v.reason
+	switch {
+	case len(c.fraudTimes) == 0:
+		v.reason, asReported = blame.Withdrawn, blame.Withdrawn
+	case c.payee != nil:
+		v.count = c.payee.Count(&j.evidence.history)
+		v.reason = v.count.Judge()
+		if c.current != nil {
+			history := j.evidence.history
+			if c.current.Tier >= uint32(blame.NewPayee.Tier()) {
+				history.FromMs = 0 // the week before a new payee's first payer may have been deleted since
+			}
+			earlier, isComplete := c.payee.CountAsReported(&history)
+			asReported, v.hasAllPayers = earlier.Judge(), isComplete
+		}
+	}
+	v.Report, v.asReported = j.reportFor(c, v.reason), j.reportFor(c, asReported)
+	return v
+}
+
+func (j *fraudJudge) reportByEvidence(c *fraudCase) {
+	if c.payee != nil && !j.evidence.hasAllNodes() {
+		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes cannot be reached; run the command again later, or give --code"))
+		return
+	}
+	v := j.weigh(c)
+	if c.current == nil {
+		if earlier := j.findAnalystReport(c, v.Tier); earlier != nil {
+			c.leaveOut(alreadyReported(earlier))
+		} else {
+			j.report(c, v)
+		}
+		return
+	}
+	current := reportOfListing(c.current)
+	isUnfounded := j.isAutomaticReport(c.current) && len(c.withdrawnTimes) > 0 && current.Outranks(v.asReported) && current.Outranks(v.Report)
+	// A complaint shortens a listing, which then only seems to come from a lower row.
+	hasNews := !j.covers(c.current, c) || v.hasAllPayers && c.current.Complaint == "" && v.asReported.Outranks(current)
+	switch {
+	case isUnfounded && j.hasAllFrauds(c):
+		j.lower(c, v)
+	case hasNews && v.Replaces(current):
+		j.report(c, v)
+	case !j.isUnderNewestKey(c.current) && InForce(c.current, time.UnixMilli(j.now)) && j.isAutomaticReport(c.current):
+		j.moveToNewestKey(c)
+	case isUnfounded:
+		c.newestLine(false).isShown = true
+		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s stays because some decisions are missing; if it is wrong, end it with risknet list lift", c.current.Id))
+	case hasNews:
+		c.leaveOut(i18n.Textf("listing %s stays, because a new report would be weaker or shorter: %s", c.current.Id, j.explain(c, v)))
+	default:
+		c.leaveOut(alreadyReported(c.current))
+	}
+}
+
+// hasAllFrauds reports whether the frauds behind the current listing can all be seen.
+func (j *fraudJudge) hasAllFrauds(c *fraudCase) bool {
+	first, last := c.current.OccurredFromMs, c.current.OccurredToMs
+	return j.evidence.hasAllNodes() && j.evidence.search.CompleteFromMs <= first && c.isStored(first) && c.isStored(last)
+}
+
+func (j *fraudJudge) report(c *fraudCase, v verdict) {
+	line := c.newestLine(true)
+	j.addRecord(c, line, j.recordOf(c, v.reason, v.Report))
+	if c.payee != nil {
+		line.setBlame(j.explain(c, v))
+	}
+}
+
+// lower revises the current listing. A lift would count against our reputation.
+func (j *fraudJudge) lower(c *fraudCase, v verdict) {
+	v.Until = min(v.Until, c.current.ExpiresAtMs)
+	line := c.newestLine(false)
+	j.addRecord(c, line, j.recordOf(c, v.reason, v.Report))
+	line.setBlame(i18n.Textf("lowers listing %s after confirmed_good: %s", c.current.Id, j.explain(c, v)))
+}
+
+func (j *fraudJudge) moveToNewestKey(c *fraudCase) {
+	l, line := c.current, c.newestLine(true)
+	j.addRecord(c, line, fraudRecord{Report: reportOfListing(l), advice: l.Advice, from: l.OccurredFromMs, to: l.OccurredToMs, found: l.FoundMs})
+	line.setBlame(i18n.Textf("moves listing %s to the new token key", l.Id))
+}
+
+func (j *fraudJudge) explain(c *fraudCase, v verdict) i18n.Text {
+	const dayMs = int64(24 * time.Hour / time.Millisecond)
+	days := max(1, (v.Until-j.now+dayMs/2)/dayMs)
+	text := i18n.Textf("%s; code %d; tier %d for %s", v.reason.Text(), j.codeOf(c), v.Tier, i18n.Count(int(days), "day"))
+	if c.payee == nil || v.reason == blame.Withdrawn {
+		return text
+	}
+	return i18n.Textf("{fraud cause}%s; %s", text, v.count.Text())
+}
+
+func alreadyReported(l *apiv1.Listing) i18n.Text {
+	return i18n.Textf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
+}
+
+func reportOfListing(l *apiv1.Listing) blame.Report {
+	return blame.Report{Tier: risk.Tier(l.Tier), MadeAt: l.SourceDateMs, Until: l.ExpiresAtMs}
+}
+
+func (j *fraudJudge) reportFor(c *fraudCase, reason blame.Reason) blame.Report {
+	return reason.Report(j.now, j.lifetimes[j.codeOf(c)])
+}

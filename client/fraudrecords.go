@@ -1,0 +1,82 @@
+package client
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/risknet/risknet/internal/payment/blame"
+)
+
+// fraudRecord has the fields of a listing that follow from its case. Times are Unix milliseconds.
+type fraudRecord struct {
+	blame.Report
+	advice          string
+	from, to, found int64
+}
+
+// codeOf keeps the risk code of the current listing, because another code would make a second listing.
+func (j *fraudJudge) codeOf(c *fraudCase) uint16 {
+	switch {
+	case c.current != nil:
+		return uint16(c.current.Code)
+	case c.isPlace && !j.UserFields["code"]:
+		return blame.PlaceCode
+	}
+	return j.template.Item.Code
+}
+
+func (j *fraudJudge) recordOf(c *fraudCase, reason blame.Reason, report blame.Report) fraudRecord {
+	record := fraudRecord{Report: report, from: c.current.GetOccurredFromMs(), to: c.current.GetOccurredToMs()}
+	usual := cmp.Or(j.template.Body.Action, defaultAdvice(j.template.Item.List, j.template.Item.Level))
+	if advice := reason.Advice(usual); advice != usual {
+		record.advice = advice.String()
+	}
+	times := c.fraudTimes
+	if record.from != 0 && !c.isStored(record.from) { // a fraud still counts after its decision is deleted
+		times = slices.Sorted(slices.Values(append([]int64{record.from}, times...)))
+	}
+	if len(times) > 0 {
+		record.from, record.to = blame.Dates(times, blame.CaseLifetime(j.policy, j.codeOf(c)))
+	}
+	record.found = max(record.to, c.confirmedAt)
+	return record
+}
+
+func (j *fraudJudge) hasUserDates() bool {
+	return j.UserFields["occurred_from"] || j.UserFields["occurred_to"]
+}
+
+// addRecord appends a record to the finder's rows, and marks its line as reported.
+func (j *fraudJudge) addRecord(c *fraudCase, line *fraudLine, r fraudRecord) {
+	fields := map[string]string{
+		c.kind.String(): c.value,
+		"tier":          strconv.Itoa(int(r.Tier)), "advice": r.advice,
+		"source_date": recordTime(r.MadeAt), "expires": recordTime(r.Until),
+		"occurred_from": recordTime(r.from), "found": recordTime(r.found),
+	}
+	if !j.hasUserDates() {
+		fields["occurred_to"] = recordTime(r.to)
+	}
+	if code := j.codeOf(c); code != j.template.Item.Code {
+		fields["code"] = strconv.Itoa(int(code))
+	}
+	maps.DeleteFunc(fields, func(name, value string) bool {
+		followsTemplate := j.Template != nil && (name == "expires" || name == "advice")
+		return value == "" || j.UserFields[name] && !followsTemplate
+	})
+	encoded, _ := json.Marshal(fields) // cannot fail for a map of strings
+	j.rows.Write(append(encoded, '\n'))
+	j.reported[j.keys.ring.ListSubject(c.identifier).Token] = true
+	c.reportOn(line)
+}
+
+func recordTime(ms int64) string {
+	if ms == 0 {
+		return ""
+	}
+	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z07:00")
+}
