@@ -60,11 +60,12 @@ func (w *workspace) setVelocity(q *Query) {
 	}
 	hasPayer := slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return q.Subjects[s.subject].IsPayer() })
 	var m rules.Velocity
+	mayLackPayments := false
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
-		d.store.Read(w.paymentOf(s), &m)
+		mayLackPayments = d.store.Read(w.paymentOf(s), &m) || mayLackPayments
 		if wants.ReadsSetbacks() {
-			w.readSetbacks(s, wants)
+			mayLackPayments = w.readSetbacks(s, wants) || mayLackPayments
 		}
 		if wants.Kinds[s.kind] {
 			w.countedFacts.Kinds |= 1 << s.kind
@@ -80,6 +81,9 @@ func (w *workspace) setVelocity(q *Query) {
 		if s.role != risk.RolePayer || q.Subjects[s.subject].IsPayer() || s.kind == risk.KindDevice && !hasPayer {
 			mergeHabit(&w.facts.ByRole[s.role].Moves, &m)
 		}
+	}
+	if mayLackPayments {
+		w.addNote(fullMemoryNote())
 	}
 }
 
@@ -117,9 +121,6 @@ func (w *workspace) addCounterNotes(d *VelocityCounters) {
 		w.addNote(restoringNote())
 	} else if d.isIncomplete.Load() {
 		w.addNote(incompleteNote())
-	}
-	if note := d.shortageWarning.Load(); note != nil {
-		w.addNote(note)
 	}
 }
 

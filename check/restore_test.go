@@ -222,8 +222,7 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	}
 }
 
-// With less memory than before, the subjects that have been idle longest are dropped. The table that
-// detects repeated payments is not restored, because its size has changed.
+// With less memory than before, the subjects that have been idle longest are dropped.
 func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	d, saved := NewVelocityCounters(4000), &savedPortions{}
 	d.TrackChanges()
@@ -232,8 +231,8 @@ func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	}
 	saved.save(d, startTime+400, false)
 	restarted, r := saved.restart(t, startTime+500, 4)
-	if !r.Resized || r.Payments != 0 || restarted.Subjects() < 90 {
-		t.Errorf("restored %d subjects and %d payments, want at least 90 and 0", restarted.Subjects(), r.Payments)
+	if r.Resized || r.Payments < 120 || restarted.Subjects() < 90 {
+		t.Errorf("restored %d subjects and %d payments, want at least 90 and 120", restarted.Subjects(), r.Payments)
 	}
 	newest := 0
 	for i := 300; i < 400; i++ {

@@ -23,7 +23,7 @@ func (w *workspace) setbackOf(s *countedSubject) *counters.Payment {
 }
 
 // readSetbacks adds a subject's setbacks to the facts of its role and kind.
-func (w *workspace) readSetbacks(s *countedSubject, wants *rules.NeededFacts) {
+func (w *workspace) readSetbacks(s *countedSubject, wants *rules.NeededFacts) (mayLackPayments bool) {
 	var read rules.Setbacks
 	for _, setback := range [...]rules.Setback{rules.Decline, rules.Fraud, rules.Refund} {
 		if !s.isRead(setback, wants) {
@@ -33,7 +33,7 @@ func (w *workspace) readSetbacks(s *countedSubject, wants *rules.NeededFacts) {
 		if setback != rules.Refund || !w.isRefund { // only a refund can be among its own setbacks
 			p.Key = 0
 		}
-		w.checker.config.Dynamics.store.ReadSetbacks(p, setback, &read)
+		mayLackPayments = w.checker.config.Dynamics.store.ReadSetbacks(p, setback, &read) || mayLackPayments
 	}
 	if wants.Kinds[s.kind] {
 		mergeSetbacks(&w.facts.ByKind[s.kind].Moves.Setbacks, &read)
@@ -41,6 +41,7 @@ func (w *workspace) readSetbacks(s *countedSubject, wants *rules.NeededFacts) {
 	if s.isForRole {
 		mergeSetbacks(&w.facts.ByRole[s.role].Moves.Setbacks, &read)
 	}
+	return mayLackPayments
 }
 
 // mergeSetbacks is like mergeCounts.

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
@@ -17,31 +18,35 @@ type MemoryShortage struct {
 }
 
 // FindMemoryShortage compares how long payments are remembered with how far the active rules look
-// back. It returns nil if they are remembered long enough. Otherwise answers include a warning
-// until a later call finds no shortage.
+// back. It returns nil if they are remembered long enough. A shortage of counts takes precedence over one
+// of habits.
 func (c *Checker) FindMemoryShortage() *MemoryShortage {
 	d := c.config.Dynamics // the payment counters
 	if d == nil {
 		return nil
 	}
-	now := c.config.Now()
-	view := c.Load()
-	needed := view.own.extend(view.rules.periodAt(now.UnixMilli())).neededFacts
-	neededCounts := counters.LongestWindow(needed.Windows)
-	if needed.Today {
-		neededCounts = max(neededCounts, 24*time.Hour)
-	}
-	var worst *MemoryShortage
+	now := c.config.Now().UnixMilli()
+	window, readsHabits := c.neededHistory(now)
 	for _, candidate := range []MemoryShortage{
-		{Needed: neededCounts, Remembered: d.store.CountRetention(now.UnixMilli())},
-		{Needed: neededHabitRetention(needed.Habits), Remembered: d.store.HabitRetention(now.UnixMilli()), ReadsHabits: true},
+		{Needed: window, Remembered: d.store.CountRetention(now)},
+		{Needed: neededHabitRetention(readsHabits), Remembered: d.store.HabitRetention(now), ReadsHabits: true},
 	} {
-		if candidate.Remembered < candidate.Needed && (worst == nil || candidate.Remembered < worst.Remembered) {
-			worst = &candidate
+		if candidate.Remembered < candidate.Needed {
+			return &candidate
 		}
 	}
-	d.shortageWarning.Store(worst.note())
-	return worst
+	return nil
+}
+
+// neededHistory returns the longest window that an active rule reads, or zero.
+func (c *Checker) neededHistory(now int64) (window time.Duration, readsHabits bool) {
+	view := c.Load()
+	needed := view.own.extend(view.rules.periodAt(now)).neededFacts
+	window = counters.LongestWindow(needed.Windows)
+	if needed.Today {
+		window = max(window, 24*time.Hour)
+	}
+	return window, needed.Habits
 }
 
 // habitRetention is how long a node should remember the usual amounts of a customer who pays once a month.
@@ -54,14 +59,10 @@ func neededHabitRetention(readsHabits bool) time.Duration {
 	return 0
 }
 
-func (m *MemoryShortage) note() *Note {
-	if m == nil {
-		return nil
-	}
-	needed, remembered := formatDuration(m.Needed), formatDuration(m.Remembered)
-	text := i18n.Textf("this node's memory is full, so it forgets a subject about %s after the subject's last payment; a rule looks back %s and may see too few payments", remembered, needed)
-	return newCounterNote(text.String(), text.Chinese())
-}
+// fullMemoryNote is added to each answer whose counts may be too low for lack of memory.
+var fullMemoryNote = sync.OnceValue(func() *Note {
+	return newCounterNote(i18n.Both("this node's memory is full, so it has forgotten recent payments, and rules may see too few payments"))
+})
 
 // formatDuration formats d in a single unit, such as 30d, 5h, 12m or 40s.
 func formatDuration(d time.Duration) string {

@@ -20,10 +20,10 @@ type VelocityCounters struct {
 	subjects  int   // habits that are kept in addition to those of SetMaxHabits
 	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
 
-	isRestoring     atomic.Bool                // saved data is being loaded; see Restore
-	isIncomplete    atomic.Bool                // see SetIncomplete
-	shortageWarning atomic.Pointer[Note]       // added to answers; nil if there is enough memory; see FindMemoryShortage
-	keyChanges      atomic.Pointer[keyChanges] // nil while the first token key is the only one
+	isRestoring  atomic.Bool // saved data is being loaded; see Restore
+	isIncomplete atomic.Bool // see SetIncomplete
+	rate         trafficRate
+	keyChanges   atomic.Pointer[keyChanges] // nil while the first token key is the only one
 }
 
 const (
@@ -39,9 +39,12 @@ const (
 	// MaxPortion is the maximum length of a portion of changes, in bytes.
 	MaxPortion = counters.MaxPortion
 
-	// paymentsPerSubject sizes the table that detects repeated queries about a payment. A payment that
+	// paymentsPerSubject sets the first size of the table that detects repeated queries about a payment. A payment that
 	// was evicted from the table is counted again if it is queried again.
 	paymentsPerSubject = 32
+	// bytesPerTableEntry of counts let that table grow by one entry. It is then three quarters full when the counts
+	// have reached the limit of the sizing formula.
+	bytesPerTableEntry = bytesPerCount * 3 / 4
 	// subjectsStep rounds the size of that table as earlier releases did, so that their saved table fits.
 	subjectsStep = 4
 )
@@ -58,16 +61,17 @@ func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
 }
 
 // NewVelocityCountersWithMemory also sets the memory for counts, in bytes. Zero means
-// [BytesPerSubject] for each subject. The memory is taken as payments arrive.
+// [BytesPerSubject] for each subject. The memory is taken as payments arrive. If payments is zero, the
+// counters recognise at least as many payments as that memory holds.
 func NewVelocityCountersWithMemory(subjects, payments int, bytes int64) *VelocityCounters {
 	subjects = max(1, (subjects+subjectsStep-1)/subjectsStep) * subjectsStep
-	payments = cmp.Or(payments, subjects*paymentsPerSubject)
 	bytes = cmp.Or(bytes, int64(subjects)*BytesPerSubject)
+	store := counters.New(bytes, cmp.Or(payments, subjects*paymentsPerSubject), cmp.Or(payments, int(bytes/bytesPerTableEntry)), subjects)
 	return &VelocityCounters{
-		store:     counters.New(bytes, payments, subjects),
+		store:     store,
 		bytes:     bytes,
 		subjects:  subjects,
-		usedBytes: bytes + counters.BytesPerPayment*int64(payments) + int64(subjects)*BytesPerHabit,
+		usedBytes: bytes + counters.BytesPerPayment*int64(store.MaxPayments()) + int64(subjects)*BytesPerHabit,
 	}
 }
 

@@ -26,10 +26,6 @@ func (d *VelocityCounters) MarkGroupChanged(group int) { d.store.MarkGroupChange
 // which the next portion starts. That group may be less than to, because a portion has a maximum
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
-//
-// Call AppendChanges at least every two minutes, because it saves only the payments of the last two
-// minutes unless a group is marked. For a marked group, it saves all payments of the last day.
-// After a longer pause, first mark all groups with [VelocityCounters.MarkGroupChanged].
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	if from >= d.GroupCount() {
 		return dst, to
@@ -53,7 +49,7 @@ type Restorer struct {
 	// Ahead is the number of records that were ignored because they are ahead of this node's clock.
 	Ahead int
 	// Resized is true if saved payments were ignored, because the size passed to
-	// [NewVelocityCountersWithPayments] has changed since they were saved. Such a payment is
+	// [NewVelocityCountersWithPayments] has changed more than twice within a day. Such a payment is
 	// counted twice if it is checked again.
 	Resized bool
 }

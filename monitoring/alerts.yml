@@ -293,6 +293,14 @@ groups:
           summary: "Some of your exceptions on {{ $labels.instance }} no longer apply, because their token key is no longer in use."
           log: "own exceptions have no effect any more"
           runbook: docs/desk/exceptions.md
+      - alert: RisknetCountersFilling
+        expr: risknet_alarm{alarm="counters_filling"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will run out of memory for the payments that its rules count."
+          log: "the memory for payments will run out"
+          runbook: docs/reference/alarms.md
       - alert: RisknetPaymentsForgotten
         expr: risknet_alarm{alarm="payments_forgotten"} == 1
         for: 10m

@@ -99,6 +99,7 @@ func (n *Node) openFeatures() (err error) {
 		resp.Recording = n.features.recordingFor(ctx, n.disk)
 		if callerOf(ctx).Institution == f.env.Institution() {
 			resp.OwnControls = f.ownControls.Status()
+			resp.Counters = n.rules.memory.status()
 		}
 		if req.Process != "" {
 			n.replication.answerCloneQuery(ctx, req, resp)

@@ -2,18 +2,13 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"path/filepath"
-	"sync/atomic"
-	"time"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/config"
-	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/velocity"
 )
 
@@ -22,7 +17,7 @@ const (
 	// budget is velocityBytes, plus an allowance for each byte of counts, payment and habit. A
 	// habit is a subject's usual range of amounts.
 	velocityBytes           = 64 << 20
-	velocityBytesPerByte    = 3
+	velocityBytesPerByte    = 5
 	velocityBytesPerPayment = 64
 	velocityBytesPerHabit   = 128
 
@@ -46,6 +41,16 @@ func counterBytes(c *config.Velocity, memory uint64) int64 {
 	return max(forSubjects, int64(min(memory, maxCountedMemory)/countsMemoryDivisor))
 }
 
+// defaultHabits gives habits the rest of the counters' share of the memory. A large dynamics.bytes can use all of
+// that share, so habits then still get a quarter of it.
+func defaultHabits(c *config.Velocity, counters *check.VelocityCounters, memory uint64) int {
+	share := min(memory, maxCountedMemory) / velocityMemoryDivisor
+	if c.Bytes == 0 {
+		return counters.HabitCapacity(share)
+	}
+	return max(counters.HabitCapacity(share), int(share/4/check.BytesPerHabit))
+}
+
 // maxCountedMemory keeps the tables small if the system reports no real limit.
 const maxCountedMemory = 256 << 30
 
@@ -58,7 +63,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	}
 	bytes := counterBytes(c, n.env.Memory())
 	counters := check.NewVelocityCountersWithMemory(c.Subjects, c.Payments, bytes)
-	habits := cmp.Or(c.Habits, counters.HabitCapacity(n.env.Memory()/velocityMemoryDivisor))
+	habits := cmp.Or(c.Habits, defaultHabits(c, counters, n.env.Memory()))
 	counters.SetMaxHabits(habits)
 	counters.SetClockBounds(n.trustedTime.Bounds)
 	if !c.Persist {
@@ -77,55 +82,4 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 		n.log.Error("alarm", "error", fmt.Errorf("failed to open the saved velocity counters; counting starts from zero, and the counts will be lost on restart: %w", err))
 	}
 	return counters
-}
-
-const (
-	// habitGrowthInterval is how often to make room for more habits. A habit is the usual range of
-	// payment amounts of one subject, such as a card or a merchant.
-	habitGrowthInterval = time.Second
-	// memoryCheckInterval is how often to check that the counters retain as much history as the
-	// active rules need.
-	memoryCheckInterval = time.Minute
-)
-
-// paymentMemory monitors the in-memory counters of each subject's recent payments. The counters
-// grow with the number of subjects. When they reach their memory limit, old payments are evicted.
-// paymentMemory raises an alarm if an active rule needs the evicted payments.
-type paymentMemory struct {
-	*base
-	checker       *check.Checker
-	tooSmallAlarm atomic.Pointer[error] // the alarm; nil if the memory is large enough
-}
-
-func (m *paymentMemory) run(ctx context.Context) error {
-	counters := m.checker.VelocityCounters()
-	if counters == nil {
-		return nil
-	}
-	var lastComparison time.Time
-	for env.Pause(ctx, habitGrowthInterval) {
-		counters.GrowHabits()
-		if now := m.now(); now.Sub(lastComparison).Abs() >= memoryCheckInterval {
-			lastComparison = now
-			m.alarmIfTooSmall()
-		}
-	}
-	return nil
-}
-
-// alarmIfTooSmall raises the alarm if the memory is too small for the active rules.
-func (m *paymentMemory) alarmIfTooSmall() {
-	shortage := m.checker.FindMemoryShortage()
-	if shortage == nil {
-		m.tooSmallAlarm.Store(nil)
-		return
-	}
-	setting := "dynamics.bytes"
-	if shortage.ReadsHabits {
-		setting = "dynamics.habits"
-	}
-	err := alarmkind.PaymentsForgotten.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise %s in node.yaml, or give the node more memory", shortage, setting)
-	if m.tooSmallAlarm.Swap(&err) == nil {
-		m.log.Error("alarm", "error", err)
-	}
 }

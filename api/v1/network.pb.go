@@ -4652,7 +4652,9 @@ type NodeStatusResponse struct {
 	// Only for the node's own institution, and only if the node records checks.
 	Recording *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
 	// Only for the node's own institution.
-	OwnControls   *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
+	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
+	// Only for the node's own institution, and only if the node counts payments.
+	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4911,6 +4913,13 @@ func (x *NodeStatusResponse) GetOwnControls() *OwnControls {
 	return nil
 }
 
+func (x *NodeStatusResponse) GetCounters() *CounterMemory {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
 // OwnControls says how well a node keeps its institution's own rules, lists and exceptions.
 type OwnControls struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5125,7 +5134,9 @@ type StatusRow struct {
 	// Only for the node's own institution, and only if the node records checks.
 	Recording *Recording `protobuf:"bytes,71,opt,name=recording,proto3" json:"recording,omitempty"`
 	// Only for the node's own institution.
-	OwnControls   *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
+	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
+	// Only for the node's own institution, and only if the node counts payments.
+	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5310,6 +5321,13 @@ func (x *StatusRow) GetRecording() *Recording {
 func (x *StatusRow) GetOwnControls() *OwnControls {
 	if x != nil {
 		return x.OwnControls
+	}
+	return nil
+}
+
+func (x *StatusRow) GetCounters() *CounterMemory {
+	if x != nil {
+		return x.Counters
 	}
 	return nil
 }
@@ -6356,6 +6374,97 @@ func (x *Recording) GetDiskTooSmall() bool {
 	return false
 }
 
+// CounterMemory says how well a node's velocity counters keep up with its payments.
+type CounterMemory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The memory for counts.
+	Bytes int64 `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The longest window that an active rule reads.
+	WindowMs int64 `protobuf:"varint,2,opt,name=window_ms,json=windowMs,proto3" json:"window_ms,omitempty"`
+	// The dynamics.bytes for that window at the current rate.
+	NeededBytes int64 `protobuf:"varint,3,opt,name=needed_bytes,json=neededBytes,proto3" json:"needed_bytes,omitempty"`
+	// Payments within the window were dropped, or will be.
+	TooSmall bool `protobuf:"varint,4,opt,name=too_small,json=tooSmall,proto3" json:"too_small,omitempty"`
+	// How long a payment is recognised if it is checked again; at most a day.
+	RepeatsMs int64 `protobuf:"varint,5,opt,name=repeats_ms,json=repeatsMs,proto3" json:"repeats_ms,omitempty"`
+	// How long the habits of idle customers are kept, if that is less than 30 days.
+	HabitsMs      int64 `protobuf:"varint,6,opt,name=habits_ms,json=habitsMs,proto3" json:"habits_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CounterMemory) Reset() {
+	*x = CounterMemory{}
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CounterMemory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CounterMemory) ProtoMessage() {}
+
+func (x *CounterMemory) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CounterMemory.ProtoReflect.Descriptor instead.
+func (*CounterMemory) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *CounterMemory) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *CounterMemory) GetWindowMs() int64 {
+	if x != nil {
+		return x.WindowMs
+	}
+	return 0
+}
+
+func (x *CounterMemory) GetNeededBytes() int64 {
+	if x != nil {
+		return x.NeededBytes
+	}
+	return 0
+}
+
+func (x *CounterMemory) GetTooSmall() bool {
+	if x != nil {
+		return x.TooSmall
+	}
+	return false
+}
+
+func (x *CounterMemory) GetRepeatsMs() int64 {
+	if x != nil {
+		return x.RepeatsMs
+	}
+	return 0
+}
+
+func (x *CounterMemory) GetHabitsMs() int64 {
+	if x != nil {
+		return x.HabitsMs
+	}
+	return 0
+}
+
 var File_risknet_v1_network_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_network_proto_rawDesc = "" +
@@ -6711,7 +6820,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\x89\b\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\xc0\b\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -6746,7 +6855,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05twice\x18@ \x01(\tR\x05twice\x12\x1e\n" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
-	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControlsB\v\n" +
+	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
+	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcountersB\v\n" +
 	"\t_in_force\"\xb3\x02\n" +
 	"\vOwnControls\x12\x18\n" +
 	"\amissing\x18\x01 \x01(\bR\amissing\x12\x10\n" +
@@ -6763,7 +6873,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"\x98\x06\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"\xcf\x06\n" +
 	"\tStatusRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -6788,7 +6898,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06alarms\x18< \x03(\tR\x06alarms\x12\x1e\n" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
-	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControlsB\v\n" +
+	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
+	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcountersB\v\n" +
 	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +
@@ -6862,7 +6973,15 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"unrecorded\x18\x03 \x01(\x04R\n" +
 	"unrecorded\x12!\n" +
 	"\fneeded_bytes\x18\x04 \x01(\x03R\vneededBytes\x12$\n" +
-	"\x0edisk_too_small\x18\x05 \x01(\bR\fdiskTooSmall2\x85\x01\n" +
+	"\x0edisk_too_small\x18\x05 \x01(\bR\fdiskTooSmall\"\xbe\x01\n" +
+	"\rCounterMemory\x12\x14\n" +
+	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1b\n" +
+	"\twindow_ms\x18\x02 \x01(\x03R\bwindowMs\x12!\n" +
+	"\fneeded_bytes\x18\x03 \x01(\x03R\vneededBytes\x12\x1b\n" +
+	"\ttoo_small\x18\x04 \x01(\bR\btooSmall\x12\x1d\n" +
+	"\n" +
+	"repeats_ms\x18\x05 \x01(\x03R\trepeatsMs\x12\x1b\n" +
+	"\thabits_ms\x18\x06 \x01(\x03R\bhabitsMs2\x85\x01\n" +
 	"\bCommands\x128\n" +
 	"\x06Submit\x12\x19.risknet.v1.SubmitRequest\x1a\x13.risknet.v1.Receipt\x12?\n" +
 	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\x98\t\n" +
@@ -6921,7 +7040,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -7010,31 +7129,32 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*CosignRequest)(nil),            // 84: risknet.v1.CosignRequest
 	(*CosignResponse)(nil),           // 85: risknet.v1.CosignResponse
 	(*Recording)(nil),                // 86: risknet.v1.Recording
-	nil,                              // 87: risknet.v1.OwnControls.SharedSettingsEntry
-	(*Head)(nil),                     // 88: risknet.v1.Head
-	(*Scope)(nil),                    // 89: risknet.v1.Scope
-	(*Exit)(nil),                     // 90: risknet.v1.Exit
-	(*Taken)(nil),                    // 91: risknet.v1.Taken
+	(*CounterMemory)(nil),            // 87: risknet.v1.CounterMemory
+	nil,                              // 88: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 89: risknet.v1.Head
+	(*Scope)(nil),                    // 90: risknet.v1.Scope
+	(*Exit)(nil),                     // 91: risknet.v1.Exit
+	(*Taken)(nil),                    // 92: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	88, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	89, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	88, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	89, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	88, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	89, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	89, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	90, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	90, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	91, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	91, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	92, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	88, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	89, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -7047,105 +7167,107 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	88, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	89, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	89, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	90, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	89, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	90, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	89, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	90, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
 	59, // 38: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
 	58, // 39: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
 	58, // 40: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
 	86, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
 	66, // 42: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	87, // 43: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
-	69, // 44: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	86, // 45: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	66, // 46: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	80, // 47: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	82, // 48: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	83, // 49: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	89, // 50: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	89, // 51: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 52: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 53: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 54: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 55: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 56: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 57: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 58: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 59: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 60: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 61: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 62: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 63: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 64: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 65: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 66: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 67: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 68: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 69: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 70: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 71: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	62, // 72: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	62, // 73: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	80, // 74: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	60, // 75: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	60, // 76: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	64, // 77: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	67, // 78: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	72, // 79: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	74, // 80: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 81: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	70, // 82: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	76, // 83: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	78, // 84: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	84, // 85: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	80, // 86: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	81, // 87: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 88: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 89: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 90: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 91: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 92: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 93: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 94: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 95: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 96: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 97: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 98: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 99: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 100: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 101: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 102: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 103: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 104: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 105: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	63, // 106: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 107: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 108: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	63, // 109: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	82, // 110: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	61, // 111: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	61, // 112: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	65, // 113: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	68, // 114: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	73, // 115: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	75, // 116: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 117: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	71, // 118: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	77, // 119: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	79, // 120: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	85, // 121: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	82, // 122: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	82, // 123: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	88, // [88:124] is the sub-list for method output_type
-	52, // [52:88] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	87, // 43: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
+	88, // 44: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	69, // 45: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	86, // 46: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	66, // 47: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	87, // 48: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
+	80, // 49: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	82, // 50: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	83, // 51: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	90, // 52: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	90, // 53: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 54: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 55: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 56: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 57: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 58: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 59: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 60: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 61: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 62: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 63: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 64: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 65: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 66: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 67: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 68: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 69: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 70: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 71: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 72: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 73: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	62, // 74: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	62, // 75: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	80, // 76: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	60, // 77: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	60, // 78: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	64, // 79: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	67, // 80: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	72, // 81: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	74, // 82: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 83: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	70, // 84: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	76, // 85: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	78, // 86: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	84, // 87: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	80, // 88: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	81, // 89: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 90: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 91: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 92: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 93: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 94: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 95: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 96: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 97: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 98: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 99: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 100: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 101: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 102: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 103: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 104: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 105: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 106: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 107: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	63, // 108: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 109: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 110: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	63, // 111: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	82, // 112: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	61, // 113: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	61, // 114: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	65, // 115: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	68, // 116: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	73, // 117: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	75, // 118: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 119: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	71, // 120: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	77, // 121: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	79, // 122: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	85, // 123: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	82, // 124: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	82, // 125: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	90, // [90:126] is the sub-list for method output_type
+	54, // [54:90] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7164,7 +7286,7 @@ func file_risknet_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   88,
+			NumMessages:   89,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

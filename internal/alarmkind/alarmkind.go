@@ -38,6 +38,7 @@ const (
 	JournalLost         Kind = "journal_lost"
 	MessagesDamaged     Kind = "messages_damaged"
 	RulesBraked         Kind = "rules_braked"
+	CountersFilling     Kind = "counters_filling"
 	PaymentsForgotten   Kind = "payments_forgotten"
 	DiskFull            Kind = "disk_full"
 	RecordsCapped       Kind = "records_capped"

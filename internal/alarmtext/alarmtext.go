@@ -28,6 +28,7 @@ var Kinds = []string{
 	"{alarm}holds and warnings were damaged on the disk",
 	"{alarm}the journal begins anew, what it held is lost",
 	"{alarm}has stopped too many good payments here",
+	"{alarm}the memory for payments will run out",
 	"{alarm}the memory for payments is full",
 	"{alarm}the disk of this node is nearly full",
 	"{alarm}the disk of this node's anchor is full",

@@ -37,6 +37,7 @@ var englishThatIsData = map[string][]string{
 		"holds and warnings were damaged on the disk",
 		"has stopped too many good payments here",
 		"the memory for payments is full",
+		"the memory for payments will run out",
 		"the disk of this node is nearly full",
 		"the disk of this node's anchor is full",
 		"this node has too few file descriptors",

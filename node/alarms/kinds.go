@@ -59,6 +59,7 @@ var kinds = []kind{
 	{alarmkind.JournalLost, []string{"the journal begins anew, what it held is lost"}, event},
 	{alarmkind.MessagesDamaged, []string{"holds and warnings were damaged on the disk"}, event},
 	{alarmkind.RulesBraked, []string{"has stopped too many good payments here"}, condition},
+	{alarmkind.CountersFilling, []string{"the memory for payments will run out"}, condition},
 	{alarmkind.PaymentsForgotten, []string{"the memory for payments is full"}, condition},
 	// The anchor is a directory in which the node records its last log position.
 	{alarmkind.DiskFull, []string{"the disk of this node is nearly full", "the disk of this node's anchor is full"}, condition},

@@ -126,9 +126,9 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
 	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce
-	hasOwnPart := nodeStatus.Recording != nil || nodeStatus.OwnControls != nil
+	hasOwnPart := nodeStatus.Recording != nil || nodeStatus.OwnControls != nil || nodeStatus.Counters != nil
 	if hasOwnPart && s.Caller(ctx).Institution == n.Institution {
-		row.Recording, row.OwnControls = nodeStatus.Recording, nodeStatus.OwnControls
+		row.Recording, row.OwnControls, row.Counters = nodeStatus.Recording, nodeStatus.OwnControls, nodeStatus.Counters
 	}
 	return row
 }

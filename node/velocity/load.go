@@ -102,7 +102,7 @@ func (l *Log) logResult(restorer *check.Restorer, skipped skippedPages, totalByt
 		}
 	}
 	if restorer.Resized {
-		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed, so a payment from before the restart will be counted twice if it is checked again")
+		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed more than twice within a day, so a payment from before the restart will be counted twice if it is checked again")
 	}
 	if len(reasons) == 0 {
 		log.Info("loaded the saved velocity counters")

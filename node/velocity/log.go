@@ -48,7 +48,7 @@ const (
 	largeSaveBytes = 1 << 20
 	minSavePause   = 2 * time.Second
 	// maxSaveGap is the longest interval that an incremental save can cover. After a longer
-	// interval everything is written, because changes to payments are tracked for only two minutes.
+	// interval the clock may have jumped, so everything is written.
 	maxSaveGap = 90 * time.Second
 	// syncBytes limits the bytes written between syncs, because a large sync would stall Raft's
 	// writes.

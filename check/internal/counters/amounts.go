@@ -19,7 +19,7 @@ func (p *Payment) countedAmount(earlier *countedPayment) int64 {
 	switch {
 	case !p.Amounts.differ:
 		return p.Amount
-	case earlier.isCounted && earlier.word != nil:
+	case earlier.isCounted && earlier.table != nil:
 		return p.Amounts.at(earlier.marks().has(markSecondAmount))
 	}
 	return p.Amounts.counting()
@@ -43,7 +43,7 @@ func (s *Store) changeAmount(sh *shard, p *Payment, earlier *countedPayment, old
 		s.setUsual(sh, &before, false)
 		s.setUsual(sh, p, true)
 	}
-	s.payments.setMarks(earlier, p.Key, m.with(markSecondAmount, p.Amounts.secondCounts))
+	earlier.setMarks(p.Key, m.with(markSecondAmount, p.Amounts.secondCounts))
 	if b := s.touchBusy(sh, p.Subject); b != nil {
 		b.addDifference(p, earlier.countedAt(p), p.Amount-old, m.isPaid())
 	} else if e := s.touchOwnRecent(sh, p.Subject, earlier); e != nil {

@@ -12,41 +12,32 @@ import (
 // maxReach is the number of sets into which a set can overflow.
 const maxReach = 7
 
-// attemptRun is the locked range of sets that may hold an order's attempts. It is nearly always one set.
-// Sets are locked in ascending order, so two runs cannot deadlock.
+// attemptRun is the range of sets that may hold an order's attempts, in a locked segment. It is nearly always one set.
 type attemptRun struct {
-	table      *attemptTable
-	home, last int
+	*attemptSegment
+	table *attemptTable
+	home  int
 }
 
-func (t *attemptTable) lock(order uint64) attemptRun {
-	home := t.setIndex(order)
-	t.heads[home].mu.Lock()
-	r := attemptRun{t, home, home}
-	for range t.heads[home].reach {
-		r.extend()
+func (r *attemptRun) unlock() { r.mu.Unlock() }
+
+// setAfter returns the set that lies some steps after the home set. The segment's first set follows its last.
+func (r *attemptRun) setAfter(steps uint8) int {
+	set := r.home + int(steps)
+	if set >= len(r.heads) {
+		set -= len(r.heads)
 	}
-	return r
-}
-
-func (r *attemptRun) extend() {
-	r.last++
-	r.table.heads[r.last].mu.Lock()
-}
-
-func (r *attemptRun) unlock() {
-	for i := r.home; i <= r.last; i++ {
-		r.table.heads[i].mu.Unlock()
-	}
+	return set
 }
 
 func (r *attemptRun) match(c *Check, now int64) (m match) {
-	for set := r.home; set <= r.last; set++ {
-		for i, tag := range &r.table.heads[set].tags {
+	for steps := range r.heads[r.home].reach + 1 {
+		set := r.setAfter(steps)
+		for i, tag := range &r.heads[set].tags {
 			if tag != uint16(c.Order) {
 				continue
 			}
-			if a := &r.table.attempts[set*attemptsPerSet+i]; a.order == c.Order && a.isOfLastDay(now) {
+			if a := &r.attempts[set*attemptsPerSet+i]; a.order == c.Order && a.isOfLastDay(now) {
 				m.add(a, c)
 			}
 		}
@@ -56,12 +47,13 @@ func (r *attemptRun) match(c *Check, now int64) (m match) {
 
 // find returns the attempt with a hash, or nil.
 func (r *attemptRun) find(order, hash uint64, now int64) *attempt {
-	for set := r.home; set <= r.last; set++ {
-		for i, tag := range &r.table.heads[set].tags {
+	for steps := range r.heads[r.home].reach + 1 {
+		set := r.setAfter(steps)
+		for i, tag := range &r.heads[set].tags {
 			if tag != uint16(order) {
 				continue
 			}
-			if a := &r.table.attempts[set*attemptsPerSet+i]; a.order == order && a.hash == hash && a.isOfLastDay(now) {
+			if a := &r.attempts[set*attemptsPerSet+i]; a.order == order && a.hash == hash && a.isOfLastDay(now) {
 				return a
 			}
 		}
@@ -93,41 +85,43 @@ func (h *attemptHead) isCrowded() bool {
 }
 
 func (r *attemptRun) prefetchOldest(now int64) {
-	position, _ := r.table.heads[r.home].oldest(now)
-	prefetch.Line(&r.table.attempts[r.home*attemptsPerSet+position].order)
+	position, _ := r.heads[r.home].oldest(now)
+	prefetch.Line(&r.attempts[r.home*attemptsPerSet+position].order)
 }
 
-// victim returns the index of the entry that a new attempt takes. That is the oldest of the home set, unless
-// the set is crowded and a following one has a much older entry.
-func (r *attemptRun) victim(now int64) int {
-	heads := r.table.heads
-	position, age := heads[r.home].oldest(now)
-	end := min(r.home+maxReach, len(heads)-1)
-	for set := r.home; set < end && age <= day/second && heads[set].isCrowded(); set++ {
-		if set == r.last {
-			r.extend()
+// victim returns the index of the entry that a new attempt takes. That is the oldest of the home set. If that is still
+// needed, it is a much older entry of a following set. In a full table, only a crowded set looks beyond the next.
+func (r *attemptRun) victim(now int64) (index int, isFree bool) {
+	const maxSeconds = day / second
+	position, age := r.heads[r.home].oldest(now)
+	for steps := uint8(1); int(steps) <= min(maxReach, len(r.heads)-1) && age <= maxSeconds; steps++ {
+		set := r.setAfter(steps)
+		if next, nextAge := r.heads[set].oldest(now); nextAge > min(maxSeconds, 2*age+minute/second) {
+			return set*attemptsPerSet + next, nextAge > maxSeconds
 		}
-		if next, nextAge := heads[set+1].oldest(now); nextAge > 2*age+minute/second {
-			return (set+1)*attemptsPerSet + next
+		if r.hasEvicted && !r.heads[set].isCrowded() {
+			break
 		}
 	}
-	return r.home*attemptsPerSet + position
+	return r.home*attemptsPerSet + position, age > maxSeconds
 }
 
 func (r *attemptRun) put(index int, a *attempt) *attempt {
-	t, set, position := r.table, index/attemptsPerSet, index%attemptsPerSet
-	t.attempts[index] = *a
-	head, home := &t.heads[set], &t.heads[r.home]
+	set, position := index/attemptsPerSet, index%attemptsPerSet
+	r.attempts[index] = *a
+	head, home := &r.heads[set], &r.heads[r.home]
 	head.seconds[position], head.tags[position] = a.second, uint16(a.order)
 	head.unsaved |= 1 << position
 	head.displaced = head.displaced&^(1<<position) | byteOf(set != r.home)<<position
-	t.changed.set(uint64(set))
+	r.hasUnsaved = true
 
-	home.reach = max(home.reach, uint8(set-r.home))
-	for home.reach > 0 && t.heads[r.home+int(home.reach)].displaced == 0 {
+	if set != r.home {
+		home.reach = max(home.reach, uint8((set-r.home+len(r.heads))%len(r.heads)))
+	}
+	for home.reach > 0 && r.heads[r.setAfter(home.reach)].displaced == 0 {
 		home.reach--
 	}
-	return &t.attempts[index]
+	return &r.attempts[index]
 }
 
 // replace stores a new version of an attempt of the run, and reports whether it differs.
@@ -136,8 +130,8 @@ func (r *attemptRun) replace(a, next *attempt) bool {
 		return false
 	}
 	index := r.home * attemptsPerSet
-	for a != &r.table.attempts[index] {
-		index++
+	for a != &r.attempts[index] {
+		index = (index + 1) % len(r.attempts)
 	}
 	r.put(index, next)
 	return true

@@ -196,18 +196,6 @@ func (b *busySubject) read(p *Payment, earlier *countedPayment, into *rules.Velo
 	}
 }
 
-// countSince returns about how many payments are in the shortest window that covers a duration.
-func (t *totals) countSince(now, duration int64) (count int64) {
-	w, _ := slices.BinarySearch(windowLengths[:], duration)
-	_, first := bucketAt(w, now-duration)
-	for i := w * bucketSlots; i < (w+1)*bucketSlots; i++ {
-		if t.numbers[i] >= first {
-			count += int64(t.counts[i])
-		}
-	}
-	return count
-}
-
 // merge takes each bucket of other that is newer or has more payments. Both have mostly counted the
 // same payments, so adding them would count these twice.
 func (t *totals) merge(other *totals) {
@@ -293,30 +281,23 @@ func (s *Store) promoteIfBusy(sh *shard, p *Payment) {
 	for range sh.recent.since(p.Subject, p.Now-p.busyReach()) {
 		count++
 	}
-	if count >= busyPayments {
-		s.promote(sh, p.Subject, count, p)
+	// The last quarter of the buckets is for subjects that would flood the ring.
+	isReserved := len(sh.busy.subjects) > s.limits.busy*3/4+1
+	if count >= busyPayments && (!isReserved || count >= maxLegacyPayments) {
+		s.promote(sh, p.Subject, p)
 	}
 }
 
-// replaceFactor is how many times busier a subject must be to take the buckets of another. The other
-// loses its counts, so the subject stays in the ring unless it would flood it.
-const replaceFactor = 4
-
-// promote moves a subject with count payments from the ring into buckets. It returns nil if no buckets
+// promote moves a subject from the ring into buckets. It returns nil if no buckets
 // can be had.
-func (s *Store) promote(sh *shard, subject uint64, count int64, p *Payment) *busySubject {
+func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
 	t := &sh.busy
 	if t.lacksFreeEntry(s.limits.busy) {
 		t.addFree(t.allocate())
 	}
 	index := slices.Index(t.subjects, 0)
 	if index < 0 {
-		fewest := count / replaceFactor
-		for i, b := range t.entries {
-			if n := b.countSince(p.Now, p.busyReach()); n < fewest {
-				index, fewest = i, n
-			}
-		}
+		index = slices.IndexFunc(t.entries, func(b *busySubject) bool { return b.last < p.Now-p.busyReach() })
 		if index < 0 {
 			return nil
 		}
@@ -338,7 +319,7 @@ func (s *Store) promote(sh *shard, subject uint64, count int64, p *Payment) *bus
 func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment) {
 	b := s.touchBusy(sh, subject)
 	if b == nil {
-		b = s.promote(sh, subject, other.countSince(p.Now, p.busyReach()), p)
+		b = s.promote(sh, subject, p)
 	}
 	if b == nil {
 		sh.lostUntil = max(sh.lostUntil, min(p.Now, other.last))

@@ -91,7 +91,7 @@ func TestTalliesAgreeWithTheCells(t *testing.T) {
 
 func TestTablesTakeLittleMoreThanTheirEntries(t *testing.T) {
 	const payments = 100_000
-	s := New(16<<20, 1, 1<<20)
+	s := New(16<<20, 1, 1, 1<<20)
 	p := Payment{Now: startTime, At: startTime, IsUsual: true, Amount: 100}
 	for n := range uint64(payments) {
 		p.Subject = MixHashes(n, 1)
@@ -106,11 +106,11 @@ func TestTablesTakeLittleMoreThanTheirEntries(t *testing.T) {
 }
 
 func TestOldestEntriesOfPaymentsAreReplaced(t *testing.T) {
-	table := newPaymentTable(1024)
+	s := New(1<<20, 1024, 1024, 1)
 	payment := func(i int, now int64) *Payment { return &Payment{Key: MixHashes(uint64(i), 1), HasID: true, Now: now} }
 	countRemembered := func(from, to int, now int64) (n int) {
 		for i := from; i < to; i++ {
-			if table.find(payment(i, now)).isCounted {
+			if s.findPayment(payment(i, now)).isCounted {
 				n++
 			}
 		}
@@ -118,8 +118,7 @@ func TestOldestEntriesOfPaymentsAreReplaced(t *testing.T) {
 	}
 	for i := range 3000 {
 		p := payment(i, startTime+int64(i)*tickMillis)
-		place := table.find(p)
-		table.add(&place, p, 0)
+		s.addPayment(p, 0)
 	}
 	end := startTime + 3000*tickMillis
 	if newest, oldest := countRemembered(2500, 3000, end), countRemembered(0, 1000, end); newest < 480 || oldest > 10 {
@@ -132,7 +131,7 @@ func TestOldestEntriesOfPaymentsAreReplaced(t *testing.T) {
 
 // memoryInUse returns the bytes of all tables.
 func (s *Store) memoryInUse() int {
-	bytes := 8 * len(s.payments.entries)
+	bytes := 8 * s.MaxPayments()
 	s.eachShard(func(sh *shard) {
 		bytes += sh.recent.capacity()*int(unsafe.Sizeof(recentPayment{})) + 4*len(sh.recent.heads)
 		bytes += sh.habits.capacity()*int(unsafe.Sizeof(habit{})) + 4*len(sh.habits.heads)
@@ -147,7 +146,7 @@ func TestManyPayersFitIntoTheMemory(t *testing.T) {
 	const windowOfADay = 3
 	scale := tier.Count(50, 1)
 	payers, limit := 1_000_000/scale, 256_000_000/scale
-	s := New(int64(200_000_000/scale), 1<<20/scale, payers)
+	s := New(int64(200_000_000/scale), 1<<20/scale, 0, payers)
 	p := Payment{Windows: 1 << windowOfADay, HasID: true, IsUsual: true, Amount: 100}
 	for n := range 2 * 3 * payers {
 		p.Subject = MixHashes(uint64(n%payers), 1)
@@ -177,7 +176,7 @@ func TestManyPayersFitIntoTheMemory(t *testing.T) {
 // With more busy subjects than buckets, the others stay in the ring and keep their counts.
 func TestBusySubjectWithoutBucketsIsCounted(t *testing.T) {
 	const subjects, payments = 5, 200
-	s := New(48<<10, 1<<12, 100)
+	s := New(48<<10, 1<<12, 0, 100)
 	p := Payment{Windows: AllWindows, Now: startTime, At: startTime}
 	for n := range subjects * payments {
 		p.Subject, p.Party = uint64(1+n%subjects), PartyOf(uint64(1+n))

@@ -181,7 +181,7 @@ func (s *Store) isSuperseded(encoded []byte) bool {
 		a := run.find(c.Order, c.Hash, c.Now)
 		return isRefused && a != nil && a.has(attemptApproved)
 	case kind == eventCorrection+event(Declined), kind == eventAnswerAgain && p.IsDenied:
-		counted := s.payments.find(&p)
+		counted := s.findPayment(&p)
 		return counted.isCounted && counted.marks().isPaid()
 	}
 	return false
@@ -208,9 +208,6 @@ func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Tok
 		default:
 			p.Now, p.At = min(p.Now, now), min(p.At, now)
 			s.apply(kind, &p)
-			if now-p.Now > minute { // a save would not take the entry for new
-				s.payments.changedSets.set(s.payments.setIndex(p.Key))
-			}
 		}
 	}
 	return nil
@@ -231,7 +228,7 @@ func (s *Store) applyToAttempt(kind event, encoded []byte, now int64) {
 func (s *Store) applyAmount(p *Payment) {
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
-	if earlier := s.payments.find(p); earlier.isCounted {
+	if earlier := s.findPayment(p); earlier.isCounted {
 		s.changeAmount(sh, p, &earlier, int64(p.Former))
 	}
 }
@@ -248,12 +245,12 @@ func (s *Store) apply(kind event, p *Payment) {
 		s.correct(sh, p, Correction(kind-eventCorrection))
 		return
 	}
-	earlier := s.payments.find(p)
+	earlier := s.findPayment(p)
 	switch {
 	case !earlier.isCounted && sh.recent.has(p): // it came with a copy
-		s.payments.add(&earlier, p, p.marks())
+		s.addPayment(p, p.marks())
 	case !earlier.isCounted:
-		s.count(sh, p, &earlier)
+		s.count(sh, p)
 	case kind == eventAnswerAgain:
 		s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p))
 	default:

@@ -12,9 +12,9 @@ import (
 // to 3. Below, the left column is a field's encoding or its size in bytes. Fixed-size numbers are
 // little-endian.
 //
-// Type 4 has the number of sets in the [paymentTable] as a uvarint, and then for each set with entries
+// Type 4 has the number of sets in the [paymentTable] as a uvarint, and then for each line with entries
 //
-//	uvarint its index minus the index of the previous set
+//	uvarint its set minus the previous line's set
 //	1       bitmap of the entries that follow
 //	8       each entry
 //

@@ -52,6 +52,39 @@ func (s *Store) Reach(now int64) time.Duration {
 	return min(s.CountRetention(now), retentionSince(oldest, now))
 }
 
+// RepeatRetention returns how far back every payment is recognised if it is checked again.
+func (s *Store) RepeatRetention(now int64) time.Duration {
+	s.dropExpiredTables(now)
+	lostUntil := s.payments.lostUntil.Load()
+	if lostUntil > now+maxLead { // by a wrong clock
+		s.payments.lostUntil.CompareAndSwap(lostUntil, 0)
+	}
+	return retentionSince(max(s.payments.lostUntil.Load(), now-day), now)
+}
+
+// Traffic counts live payments, once for each subject.
+type Traffic struct {
+	All int64
+	// Listed leaves out busy subjects, whose payments take no further memory.
+	Listed int64
+}
+
+func (t *Traffic) add(p *Payment, isBusy bool) {
+	if !p.IsPast {
+		t.All++
+		t.Listed += int64(byteOf(!isBusy))
+	}
+}
+
+// Traffic returns the traffic since the store was made.
+func (s *Store) Traffic() (total Traffic) {
+	s.eachShard(func(sh *shard) {
+		total.All += sh.traffic.All
+		total.Listed += sh.traffic.Listed
+	})
+	return total
+}
+
 // sampleSize is about how many payments Subjects looks at.
 const sampleSize = 2048
 

@@ -84,6 +84,16 @@ func (p *Payment) midnightBefore(at int64) int64 {
 	return at - (at+int64(p.UTCOffsetMinutes)*minute)%day
 }
 
+// earliest returns the time of the oldest payment that a check sees.
+func (p *Payment) earliest() int64 {
+	from := p.At - longestWindow(p.Windows) + 1
+	if p.ReadsToday {
+		from = min(from, p.midnightBefore(p.At))
+	}
+	// A row of a file does not see payments beyond maxAge, because a save may or may not have deleted them.
+	return max(from, p.Now-maxAge, 1)
+}
+
 // latest returns the time of the newest payment that a check sees. A concurrent check may have
 // read the clock a little later.
 func (p *Payment) latest() int64 {

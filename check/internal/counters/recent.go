@@ -166,12 +166,7 @@ func (r *Restorer) sortRecent(sh *shard, limit int) {
 // read sets the facts about windows and about today.
 func (r *recentRing) read(p *Payment, earlier *countedPayment, into *rules.Velocity) {
 	midnight, latest := p.midnightBefore(p.At), p.latest()
-	from := p.At - longestWindow(p.Windows) + 1
-	if p.ReadsToday {
-		from = min(from, midnight)
-	}
-	// A row of a file does not see payments beyond maxAge, because a save may or may not have deleted them.
-	from = max(from, p.Now-maxAge)
+	from := p.earliest()
 	var parties partyList
 	mustSkip := earlier.isCounted
 	for _, e := range r.since(p.Subject, from) {

@@ -32,7 +32,7 @@ type Loaded struct {
 	Payments int   // payments that are recognised if they are checked again
 	Newest   int64 // time of the newest payment; 0 if none
 	Ahead    int   // records that were ignored, because they are ahead of the clock
-	Resized  bool  // the table of payments had another size, so its portions were ignored
+	Resized  bool  // a table of payments was ignored, because too many different sizes are in use
 }
 
 // Restore returns a Restorer for the portions that an earlier process has saved.
@@ -175,7 +175,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	for _, e := range sh.recent.since(subject, 0) {
 		newer = append(newer, *e)
 	}
-	b := s.promote(sh, subject, saved.countSince(r.clock.Now, r.clock.busyReach()), &r.clock)
+	b := s.promote(sh, subject, &r.clock)
 	if b == nil {
 		sh.lostUntil = max(sh.lostUntil, saved.last)
 		return
@@ -238,17 +238,14 @@ func (h *habit) merge(other *habit, isCopy bool) {
 }
 
 func (r *Restorer) addPayments(in *reader, savedAt int64, isLegacy bool) {
-	t := &r.store.payments
-	switch sets := in.uvarint(); {
-	case sets == setsOfAttempts && !isLegacy:
+	sets := in.uvarint()
+	if sets == setsOfAttempts && !isLegacy {
 		r.addAttempts(in, savedAt)
-	case sets != t.sets:
-		r.Resized = true
-		in.data = nil
 	}
+	var t *paymentTable
 	for set := uint64(0); in.hasMore(); {
 		set += in.uvarint()
-		in.require(set < t.sets)
+		in.require(set < sets)
 		for range bits.OnesCount8(in.byte()) {
 			entry := in.uint64()
 			if in.failed {
@@ -259,13 +256,30 @@ func (r *Restorer) addPayments(in *reader, savedAt int64, isLegacy bool) {
 			}
 			// An entry stores only the lower bits of its time. The upper bits come from savedAt.
 			age := r.clock.Now/tickMillis - (savedAt/tickMillis - entryAge(entry, savedAt))
-			if -maxFutureMillis/tickMillis <= age && age <= maxEntryAge && restoreEntry(t.setAt(set), entry, r.clock.Now) {
-				r.Payments++
-				if r.isCopy {
-					t.changedSets.set(set)
-				}
+			if entry == 0 || age < -maxFutureMillis/tickMillis || age > maxEntryAge {
+				continue
 			}
+			if t == nil {
+				t = r.store.tableFor(sets, r.clock.Now)
+			}
+			r.addEntry(t, set, sets, entry)
 		}
+	}
+}
+
+// addEntry restores an entry of a table with the given sets. t may be nil.
+func (r *Restorer) addEntry(t *paymentTable, set, sets, entry uint64) {
+	if t == nil {
+		r.Resized = true
+		return
+	}
+	first, last := t.overlappingSets(set, sets)
+	tick := r.clock.Now / tickMillis
+	if t.restore(first, entry, tick, r.isCopy) {
+		r.Payments++
+	}
+	if last != first {
+		t.restore(last, entry, tick, r.isCopy)
 	}
 }
 

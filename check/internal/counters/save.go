@@ -2,18 +2,18 @@ package counters
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 	"sync/atomic"
 )
 
 // The tables are saved in groups, which are ranges of entries. The groups of the rings come first,
-// then those of busy subjects, of habits, of the table of payments, and of attempts. Rings must precede busy
+// then those of busy subjects, of habits, of attempts, and of the tables of payments. Rings must precede busy
 // subjects: a subject that moves between them during a pass over all groups is then saved at least once.
 const (
 	recentPerGroup = 1024
 	busyPerGroup   = 4
 	habitsPerGroup = 1024
-	setsPerGroup   = bitsPerWord
 
 	// MaxPortion is the maximum length of a portion, in bytes.
 	MaxPortion = 1 << 17
@@ -49,14 +49,6 @@ func (b dirtyBits) take(index int) bool {
 	return true
 }
 
-// takeWord returns and clears one word of bits.
-func (b dirtyBits) takeWord(word int) uint64 {
-	if atomic.LoadUint64(&b[word]) == 0 {
-		return 0
-	}
-	return atomic.SwapUint64(&b[word], 0)
-}
-
 // table identifies one of the tables that a shard has, or one of the store's own.
 type table int
 
@@ -64,8 +56,11 @@ const (
 	ofRecent table = iota
 	ofBusy
 	ofHabits
-	ofPayments
 	ofAttempts
+	ofPayments
+	ofResized // plus the index in Store.resized
+
+	tables = ofResized + maxResizedTables
 )
 
 // groupsPerShard returns the number of groups that a table has in each shard.
@@ -80,35 +75,36 @@ func (s *Store) groupsPerShard(t table) int {
 	}
 }
 
-func (s *Store) firstGroup(t table) (group int) {
-	for earlier := range min(t, ofPayments) {
-		group += len(s.shards) * s.groupsPerShard(earlier)
+// numberGroups sets s.firstGroups.
+func (s *Store) numberGroups() {
+	for t := range tables {
+		groups := s.maxResizedSegments()
+		switch {
+		case t < ofAttempts:
+			groups = len(s.shards) * s.groupsPerShard(t)
+		case t == ofAttempts:
+			groups = len(s.attempts.segments)
+		case t == ofPayments:
+			groups = len(s.payments.segments)
+		}
+		s.firstGroups[t+1] = s.firstGroups[t] + groups
 	}
-	if t == ofAttempts {
-		group += divideUp(int(s.payments.sets), setsPerGroup)
-	}
-	return group
 }
 
 // GroupCount returns the number of groups. It never changes.
-func (s *Store) GroupCount() int {
-	return s.firstGroup(ofAttempts) + divideUp(len(s.attempts.heads), setsPerGroup)
-}
+func (s *Store) GroupCount() int { return s.firstGroups[tables] }
 
 // TrackChanges starts recording changes. Call it before the first payment.
 func (s *Store) TrackChanges() {
-	s.changed = newDirtyBits(s.firstGroup(ofPayments))
+	s.changed = newDirtyBits(s.firstGroups[ofAttempts])
 	s.marked = newDirtyBits(s.GroupCount())
-	s.attempts.changed = newDirtyBits(len(s.attempts.heads))
-	s.payments.setsWithAdditions = newDirtyBits(int(s.payments.sets))
-	s.payments.changedSets = newDirtyBits(int(s.payments.sets))
 }
 
 // IsTracked reports whether TrackChanges was called.
 func (s *Store) IsTracked() bool { return s.changed != nil }
 
 func (s *Store) touchGroup(t table, sh *shard, group int) {
-	s.changed.set(uint64(s.firstGroup(t) + sh.index*s.groupsPerShard(t) + group))
+	s.changed.set(uint64(s.firstGroups[t] + sh.index*s.groupsPerShard(t) + group))
 }
 
 func (s *Store) touchRecent(sh *shard, position int) {
@@ -138,13 +134,7 @@ func (s *Store) touchBusy(sh *shard, subject uint64) *busySubject {
 }
 
 // MarkGroupChanged marks everything in a group as changed.
-func (s *Store) MarkGroupChanged(group int) {
-	if index := group - s.firstGroup(ofPayments); 0 <= index && index < len(s.payments.changedSets) {
-		atomic.StoreUint64(&s.payments.changedSets[index], ^uint64(0))
-	} else {
-		s.marked.set(uint64(group))
-	}
-}
+func (s *Store) MarkGroupChanged(group int) { s.marked.set(uint64(group)) }
 
 // AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
 // which the next portion starts. If nothing changed, nothing is appended. It also deletes the expired
@@ -173,36 +163,38 @@ type portionWriter struct {
 	previousSet uint64 // the last set of the table of payments that was written
 }
 
-// portionTypes has the first byte of a portion for each table.
-var portionTypes = [...]byte{
-	ofRecent: recentPortion, ofBusy: busyPortion, ofHabits: habitsPortion, ofPayments: paymentsPortion, ofAttempts: paymentsPortion,
-}
+// portionTypes has the first byte of a portion for each table of a shard.
+var portionTypes = [...]byte{ofRecent: recentPortion, ofBusy: busyPortion, ofHabits: habitsPortion}
 
 func (s *Store) appendPortion(w *portionWriter, from, to int) (portion []byte, next int) {
-	t := ofAttempts
-	for from < s.firstGroup(t) {
-		to = min(to, s.firstGroup(t))
+	t := tables - 1
+	for from < s.firstGroups[t] {
+		to = min(to, s.firstGroups[t])
 		t--
 	}
-	start, first := len(w.data), s.firstGroup(t)
-	w.data = append(w.data, portionTypes[t])
-	switch t {
-	case ofPayments:
-		w.data = binary.AppendUvarint(w.data, s.payments.sets)
-	case ofAttempts:
-		w.data = binary.AppendUvarint(w.data, setsOfAttempts)
-	default: // the other tables have no header
+	start, first, payments := len(w.data), s.firstGroups[t], s.payments
+	if t >= ofResized {
+		payments = s.resized[t-ofResized].Load()
+	}
+	switch {
+	case payments == nil:
+		return w.data, to
+	case t >= ofPayments:
+		w.data = binary.AppendUvarint(append(w.data, paymentsPortion), payments.sets)
+	case t == ofAttempts:
+		w.data = append(w.data, paymentsPortion, setsOfAttempts)
+	default:
+		w.data = append(w.data, portionTypes[t])
 	}
 	headerEnd := len(w.data)
 	for ; from < to && len(w.data)-start < fullPortion; from++ {
-		if t == ofPayments {
-			w.writePayments(&s.payments, from-first)
-			continue
-		}
 		w.isWhole = w.isCopy || s.marked.take(from)
-		if t == ofAttempts {
-			w.writeAttempts(&s.attempts, from-first)
-		} else if hasChanged := !w.isCopy && s.changed.take(from); hasChanged || w.isWhole {
+		switch {
+		case t >= ofPayments:
+			w.writePayments(payments, from-first)
+		case t == ofAttempts:
+			w.writeAttempts(&s.attempts.segments[from-first])
+		case !w.isCopy && s.changed.take(from), w.isWhole:
 			s.writeGroup(w, t, from-first)
 		}
 	}
@@ -277,66 +269,63 @@ func (w *portionWriter) writeHabit(t *habitTable, i int) {
 	}
 }
 
-// newEntryTicks is the maximum age of an entry that counts as new. It must exceed the interval
-// between two saves.
-const newEntryTicks = 2 * minute / tickMillis
-
-// writePayments writes the new payments of a group. For a set whose older entries changed, it writes
-// all payments of the last day.
-func (w *portionWriter) writePayments(t *paymentTable, group int) {
-	withNewEntries, withChanges := uint64(0), ^uint64(0)
-	if !w.isCopy {
-		withNewEntries, withChanges = t.setsWithAdditions.takeWord(group), t.changedSets.takeWord(group)
+// writePayments writes the changed entries of a segment, or all of the last day.
+func (w *portionWriter) writePayments(t *paymentTable, segment int) {
+	if segment >= len(t.segments) {
+		return
 	}
-	for marked := withNewEntries | withChanges; marked != 0; marked &= marked - 1 {
-		setIndex := uint64(group*setsPerGroup + bits.TrailingZeros64(marked))
-		if setIndex >= t.sets {
-			break
+	firstSet := uint64(segment) << t.segmentBits
+	g, _ := t.lock(firstSet)
+	defer g.mu.Unlock()
+	if !g.hasUnsaved && !w.isWhole {
+		return
+	}
+	for line, wanted := range g.unsaved {
+		if w.isWhole {
+			wanted = math.MaxUint8
 		}
-		maxTicks := newEntryTicks
-		if withChanges&(marked&-marked) != 0 {
-			maxTicks = maxEntryAge
+		if wanted != 0 {
+			w.writeEntries(firstSet+uint64(uint32(line)/g.width), &g.lines[line], wanted)
 		}
-		start := len(w.data)
-		w.data = append(binary.AppendUvarint(w.data, setIndex-w.previousSet), 0)
-		bitmapIndex := len(w.data) - 1
-		for i, set := 0, t.setAt(setIndex); i < entriesPerSet; i++ {
-			entry := atomic.LoadUint64(&set[i])
-			if age := entryAge(entry, w.now); entry != 0 && -maxTicks <= age && age <= maxTicks {
-				w.data[bitmapIndex] |= 1 << i
-				w.data = byteOrder.AppendUint64(w.data, entry)
+	}
+	if !w.isCopy {
+		clear(g.unsaved)
+		g.hasUnsaved = false
+	}
+}
+
+func (w *portionWriter) writeEntries(set uint64, line *entryLine, wanted uint8) {
+	data, tick := append(binary.AppendUvarint(w.data, set-w.previousSet), 0), w.now/tickMillis
+	bitmap := len(data) - 1
+	for ; wanted != 0; wanted &= wanted - 1 {
+		if i := bits.TrailingZeros8(wanted); distance(line[i], tick) <= maxEntryAge {
+			data[bitmap] |= 1 << i
+			data = byteOrder.AppendUint64(data, line[i])
+		}
+	}
+	if data[bitmap] != 0 {
+		w.data, w.previousSet = data, set
+	}
+}
+
+// writeAttempts writes the changed attempts of a segment, or all of the last day.
+func (w *portionWriter) writeAttempts(g *attemptSegment) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.hasUnsaved && !w.isWhole {
+		return
+	}
+	for set := range g.heads {
+		head := &g.heads[set]
+		for i, began := range head.seconds {
+			isWanted := w.isWhole && began != 0 || head.unsaved>>i&1 == 1
+			if a := &g.attempts[set*attemptsPerSet+i]; isWanted && a.isOfLastDay(w.now) {
+				w.data = a.appendTo(w.data, w.now)
 			}
 		}
-		if w.data[bitmapIndex] == 0 {
-			w.data = w.data[:start]
-			continue
-		}
-		w.previousSet = setIndex
-	}
-}
-
-// writeAttempts writes the changed attempts of a group, or all of the last day.
-func (w *portionWriter) writeAttempts(t *attemptTable, group int) {
-	changed := uint64(0)
-	if !w.isCopy {
-		changed = t.changed.takeWord(group)
-	}
-	for index := group * setsPerGroup; index < min((group+1)*setsPerGroup, len(t.heads)); index++ {
-		if w.isWhole || changed>>(index%setsPerGroup)&1 == 1 {
-			w.writeAttemptSet(t.lockAt(index))
+		if !w.isCopy && head.unsaved != 0 {
+			head.unsaved = 0
 		}
 	}
-}
-
-func (w *portionWriter) writeAttemptSet(set attemptSet) {
-	defer set.unlock()
-	for i := range set.attempts {
-		isWanted := w.isWhole && set.seconds[i] != 0 || set.unsaved>>i&1 == 1
-		if a := &set.attempts[i]; isWanted && a.isOfLastDay(w.now) {
-			w.data = a.appendTo(w.data, w.now)
-		}
-	}
-	if !w.isCopy {
-		set.unsaved = 0
-	}
+	g.hasUnsaved = g.hasUnsaved && w.isCopy
 }

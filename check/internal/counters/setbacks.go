@@ -30,10 +30,11 @@ func (p *Payment) asSetback(kind rules.Setback) Payment {
 }
 
 // ReadSetbacks sets the facts about one kind of setback. p.Key is that of a refund which is not to be included, or 0.
-func (s *Store) ReadSetbacks(p *Payment, kind rules.Setback, into *rules.Setbacks) {
+// The result is that of [Store.Read].
+func (s *Store) ReadSetbacks(p *Payment, kind rules.Setback, into *rules.Setbacks) (mayLackPayments bool) {
 	setback := p.asSetback(kind)
 	var counts rules.Velocity
-	s.Read(&setback, &counts)
+	mayLackPayments = s.Read(&setback, &counts)
 	switch kind {
 	case rules.Decline:
 		into.DeclinedCount = counts.Count
@@ -44,6 +45,7 @@ func (s *Store) ReadSetbacks(p *Payment, kind rules.Setback, into *rules.Setback
 	default:
 		into.RefundCount, into.RefundAmount = counts.Count, counts.Amount
 	}
+	return mayLackPayments
 }
 
 // AddSetback counts a setback at p.At, once for each p.Key.
@@ -85,6 +87,6 @@ func (s *Store) mayHaveFraudAt(p *Payment) bool {
 
 // WasCountedAsPast reports whether the payment was counted at its own time, as a row of a file.
 func (s *Store) WasCountedAsPast(p *Payment) bool {
-	earlier := s.payments.find(p)
+	earlier := s.findPayment(p)
 	return earlier.isCounted && earlier.marks().has(markPast)
 }

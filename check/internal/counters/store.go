@@ -14,18 +14,21 @@ import (
 type Store struct {
 	shards   []shard
 	limits   limits
-	payments paymentTable
-	attempts attemptTable
+	payments *paymentTable
+	resized  [maxResizedTables]atomic.Pointer[paymentTable] // see resize.go
+	attempts *attemptTable
 
 	// changed has a bit for each group of the shards' tables that has unsaved entries, and marked for
 	// each group that must be saved whole. Both are nil if the store is not saved.
 	changed, marked dirtyBits
+	firstGroups     [tables + 1]int
 
 	clockBounds func(now int64) (earliest, latest int64) // may be nil
 	feed        atomic.Pointer[Feed]                     // nil without other nodes
 	loads       atomic.Int32                             // Restorers that are not done
 
-	_          [64]byte // keeps the fields below off the cache line that checks read
+	_          [64]byte   // keeps the fields below off the cache line that checks read
+	resizing   sync.Mutex // for new tables in resized
 	uniqueKeys atomic.Uint64
 	turns      [turnLocks]sync.Mutex
 }
@@ -42,6 +45,7 @@ type shard struct {
 	habits habitTable
 	// lostUntil is the time of the newest payment that was dropped for lack of memory.
 	lostUntil int64
+	traffic   Traffic
 }
 
 const (
@@ -53,13 +57,15 @@ const (
 	minRecent   = 64
 )
 
-// New returns a store that takes up to the given bytes for counts. It also recognises that many
-// repeated payments, at [BytesPerPayment] each, and keeps that many habits.
-func New(bytes int64, payments, habits int) *Store {
+// New returns a store that takes up to the given bytes for counts, and keeps that many habits. It recognises
+// repeated payments with a table that starts with the given entries, at [BytesPerPayment] each, and can grow to about
+// maxPayments.
+func New(bytes int64, payments, maxPayments, habits int) *Store {
 	shards := max(1, bytes/shardBytes)
 	bytesEach := int(bytes / shards)
-	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(max(1, payments))}
-	s.attempts = newAttemptTable(max(1, payments))
+	sets := divideUp(max(1, payments), entriesPerLine)
+	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(uint64(sets), uint64(maxPayments))}
+	s.attempts = newAttemptTable(sets*entriesPerLine, s.MaxPayments())
 	s.limits.busy = max(minBusy, bytesEach/busyDivisor/BytesPerBusySubject)
 	s.limits.recent = min(maxRecent, max(minRecent, (bytesEach-bytesEach/busyDivisor)/bytesPerRecent))
 	ringMemory, busyMemory := newTableMemory[recentPayment](len(s.shards), s.limits.recent), &hugepages.Slab[busySubject]{}
@@ -71,6 +77,9 @@ func New(bytes int64, payments, habits int) *Store {
 	return s
 }
 
+// MaxPayments returns the number of entries to which the table of payments can grow.
+func (s *Store) MaxPayments() int { return int(s.payments.capacity()) }
+
 // SetMaxHabits replaces the number of habits given to New. Call it before any other method.
 func (s *Store) SetMaxHabits(habits int) {
 	s.limits.habits = max(1, (habits+len(s.shards)-1)/len(s.shards))
@@ -78,6 +87,7 @@ func (s *Store) SetMaxHabits(habits int) {
 	for i := range s.shards {
 		s.shards[i].habits = habitTable{chainedTable: newChainedTable(s.limits.habits, memory)}
 	}
+	s.numberGroups()
 }
 
 func (s *Store) shardOf(subject uint64) *shard {
@@ -93,19 +103,20 @@ func (s *Store) lock(subject uint64) *shard {
 }
 
 // Read stores the facts about a subject in *into, as they are without this payment. So a repeated
-// check gets the same answer as the first.
-func (s *Store) Read(p *Payment, into *rules.Velocity) {
+// check gets the same answer as the first. The result is true if payments in its windows may have been
+// dropped for lack of memory.
+func (s *Store) Read(p *Payment, into *rules.Velocity) (mayLackPayments bool) {
 	*into = rules.Velocity{}
 	s.inherit(p)
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
-	earlier := s.payments.find(p)
+	earlier := s.findPayment(p)
 	if p.WasCounted && !earlier.isCounted {
 		earlier = p.forgottenEntry()
 	}
 	s.readHabit(sh, p, &earlier, into)
 	if !p.readsCounts() {
-		return
+		return false
 	}
 	if p.Key != 0 && !earlier.isCounted { // Add would do it, and a retry would then read other windows
 		s.promoteIfBusy(sh, p)
@@ -115,6 +126,7 @@ func (s *Store) Read(p *Payment, into *rules.Velocity) {
 	} else {
 		sh.recent.read(p, &earlier, into)
 	}
+	return p.earliest() <= sh.lostUntil && sh.lostUntil <= p.Now+maxLead
 }
 
 // Add counts a payment for a subject. If it was counted before, the newest answer decides whether
@@ -126,7 +138,7 @@ func (s *Store) Add(p *Payment) {
 	}
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
-	earlier := s.payments.find(p)
+	earlier := s.findPayment(p)
 	if p.WasCounted && !earlier.isCounted {
 		// Outcomes may have changed its marks, which are forgotten. So the new answer changes nothing. An
 		// event would make the other nodes count the payment again.
@@ -146,7 +158,7 @@ func (s *Store) Add(p *Payment) {
 		p = &single
 	}
 	if !earlier.isCounted {
-		s.count(sh, p, &earlier)
+		s.count(sh, p)
 		s.feed.Load().append(eventCount, p)
 	} else if s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p)) {
 		s.feed.Load().append(eventAnswerAgain, p)
@@ -176,9 +188,9 @@ func (m marks) afterAnswer(p *Payment) marks {
 }
 
 // count counts a new payment.
-func (s *Store) count(sh *shard, p *Payment, place *countedPayment) {
+func (s *Store) count(sh *shard, p *Payment) {
 	m := p.marks()
-	s.payments.add(place, p, m)
+	s.addPayment(p, m)
 	if h := s.touchHabit(sh, p, p.Currency, m.has(markUsual)); h != nil && m.has(markUsual) {
 		h.add(p.Amount)
 	}
@@ -190,7 +202,9 @@ func (s *Store) count(sh *shard, p *Payment, place *countedPayment) {
 		return
 	}
 	e := recentPayment{subject: p.Subject, at: p.At, amount: p.Amount, party: p.Party, id: uint32(p.Key), currency: p.Currency, isPaid: m.isPaid()}
-	if b := s.touchBusy(sh, p.Subject); b != nil {
+	b := s.touchBusy(sh, p.Subject)
+	sh.traffic.add(p, b != nil)
+	if b != nil {
 		b.add(&e, p)
 	} else {
 		s.pushRecent(sh, &e, p.Now)
@@ -203,7 +217,7 @@ func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next ma
 	if old == next {
 		return false
 	}
-	s.payments.setMarks(earlier, p.Key, next)
+	earlier.setMarks(p.Key, next)
 	at := earlier.countedAt(p)
 	if old.has(markUsual) != next.has(markUsual) {
 		s.setUsual(sh, p, next.has(markUsual))
@@ -260,7 +274,7 @@ func (s *Store) Correct(p *Payment, c Correction) {
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
 	if p.Amounts.differ {
-		earlier := s.payments.find(p)
+		earlier := s.findPayment(p)
 		single := p.withAmount(p.countedAmount(&earlier))
 		p = &single
 	}
@@ -273,9 +287,9 @@ func (s *Store) Correct(p *Payment, c Correction) {
 func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 	isSet := c%2 == 0
 	if c <= NotDeclined {
-		earlier := s.payments.find(p)
+		earlier := s.findPayment(p)
 		if !earlier.isCounted { // the table has dropped it
-			s.payments.add(&earlier, p, p.marks().with(markDeclined, !isSet))
+			earlier = s.addPayment(p, p.marks().with(markDeclined, !isSet))
 		}
 		next := earlier.marks().with(markDeclined, isSet)
 		if c == NotDeclined && !p.IsDenied { // the approval has followed this answer, and not a later denial
@@ -287,14 +301,14 @@ func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 	// the payment reports it. The entry's only mark is whether the finding is set.
 	finding := *p
 	finding.Key ^= mixBits(uint64(c/2)) &^ timeMask
-	earlier, state := s.payments.find(&finding), marks(0).with(markSign, isSet)
+	earlier, state := s.findPayment(&finding), marks(0).with(markSign, isSet)
 	switch {
 	case !earlier.isCounted:
-		s.payments.add(&earlier, &finding, state)
+		s.addPayment(&finding, state)
 	case earlier.marks() == state:
 		return false
 	default:
-		s.payments.setMarks(&earlier, finding.Key, state)
+		earlier.setMarks(finding.Key, state)
 	}
 	if c >= Suspicious {
 		s.setSign(sh, p, p.At, isSet)
@@ -308,7 +322,7 @@ func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 func (s *Store) correctHabit(sh *shard, p *Payment, isUsual bool) {
 	// For a day, another check can repeat a stopped payment and let it pass. The marks keep that
 	// check from adding the amount again.
-	if earlier := s.payments.find(p); !p.IsUsual && earlier.isCounted && p.Now-p.At <= day {
+	if earlier := s.findPayment(p); !p.IsUsual && earlier.isCounted && p.Now-p.At <= day {
 		if m := earlier.marks(); isUsual || m.has(markGood) {
 			s.setMarks(sh, p, &earlier, m.with(markUsual|markGood, isUsual))
 			return

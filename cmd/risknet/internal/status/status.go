@@ -50,6 +50,7 @@ type nodeJSON struct {
 	RulesVersion uint32           `json:"rules_version"`
 	Alarms       []string         `json:"alarms"`
 	Recording    *recordingJSON   `json:"recording,omitempty"`
+	Counters     *countersJSON    `json:"counters,omitempty"`
 	OwnControls  *ownControlsJSON `json:"own_controls,omitempty"`
 }
 
@@ -141,6 +142,7 @@ func (s *statusJSON) addNodes(rows []*apiv1.StatusRow) (ownRows []*apiv1.StatusR
 			RulesVersion: row.RulesVersion,
 			Alarms:       append([]string{}, row.Alarms...),
 			Recording:    newRecordingJSON(row.Recording),
+			Counters:     newCountersJSON(row.Counters),
 			OwnControls:  newOwnControlsJSON(row.OwnControls),
 		})
 	}
@@ -238,6 +240,7 @@ func (s *statusJSON) printNodes(w io.Writer) {
 	}
 	for _, n := range s.OwnNodes {
 		n.Recording.print(w, cli.OneLine(n.Name))
+		n.Counters.print(w, cli.OneLine(n.Name))
 	}
 	s.printMissingSettings(w)
 	cli.Printf(w, "nodes that are up in the whole network: %d of %d\n", s.NodesUp, s.NodeCount)

@@ -1,0 +1,237 @@
+package counters
+
+import (
+	"math/bits"
+	"sync"
+	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/sys/hugepages"
+	"github.com/risknet/risknet/internal/sys/prefetch"
+)
+
+// paymentTable remembers which payments were already counted for which subjects, so that a payment
+// that is checked several times is counted only once.
+//
+// The high bits of a key select a set, and an entry stores only the low bits. So the number of sets is fixed, and
+// is part of the saved format. The table grows by giving each set more cache lines, of which the stored bits select
+// two. With two choices, almost nothing is evicted until the table is three quarters full.
+type paymentTable struct {
+	sets        uint64
+	maxWidth    uint64 // the most lines that a set can get
+	segmentBits int    // a segment has 1<<segmentBits sets
+	segments    []paymentSegment
+	memory      hugepages.Slab[entryLine]
+
+	lostUntil atomic.Int64 // when the newest payment was counted that was evicted within its day
+	newest    atomic.Int64 // when the newest restored payment was counted
+}
+
+type entryLine [entriesPerLine]uint64
+
+// paymentSegment is a range of sets that is locked, grown and saved together.
+type paymentSegment struct {
+	mu         sync.Mutex
+	lines      []entryLine
+	unsaved    []uint8 // for each line, a bit for each entry
+	width      uint32  // lines per set
+	hasUnsaved bool
+}
+
+// maxSegmentLines fit into half a portion.
+const maxSegmentLines = 512
+
+// newPaymentTable returns a table that can grow to about the given number of entries.
+func newPaymentTable(sets, entries uint64) *paymentTable {
+	t := &paymentTable{sets: sets, maxWidth: min(maxSegmentLines, max(1, (entries/entriesPerLine+sets/2)/sets))}
+	t.segmentBits = bits.Len64(maxSegmentLines/t.maxWidth) - 1
+	t.segments = make([]paymentSegment, divideUp(int(sets), 1<<t.segmentBits))
+	lines, unsaved := hugepages.Make[entryLine](int(sets)), make([]uint8, sets)
+	for i := range t.segments {
+		from, to := i<<t.segmentBits, min((i+1)<<t.segmentBits, len(lines))
+		t.segments[i] = paymentSegment{lines: lines[from:to], unsaved: unsaved[from:to], width: 1}
+	}
+	return t
+}
+
+func (t *paymentTable) capacity() uint64 { return t.sets * t.maxWidth * entriesPerLine }
+
+func (t *paymentTable) setOf(key uint64) uint64 {
+	i, _ := bits.Mul64(key, t.sets)
+	return i
+}
+
+// lock locks the segment of a set, and returns the set's index in it.
+func (t *paymentTable) lock(set uint64) (*paymentSegment, uint64) {
+	g := &t.segments[set>>t.segmentBits]
+	g.mu.Lock()
+	return g, set & (1<<t.segmentBits - 1)
+}
+
+// linesFor returns the two lines of a set that can hold a key. It uses only the stored bits that hold no time.
+func (g *paymentSegment) linesFor(set, key uint64) [2]uint64 {
+	width, hash := uint64(g.width), mixBits(key&^timeMask<<hashShift)
+	first := hash >> 32 * width >> 32
+	second := first + 1 + uint64(uint32(hash))*(width-1)>>32
+	if second >= width {
+		second -= width
+	}
+	return [2]uint64{set*width + first, set*width + second}
+}
+
+func (t *paymentTable) prefetch(key uint64) {
+	g, set := t.lock(t.setOf(key))
+	lines := g.linesFor(set, key)
+	prefetch.Line(&g.lines[lines[0]])
+	prefetch.Line(&g.lines[lines[1]])
+	prefetch.Line(&g.unsaved[lines[0]])
+	g.mu.Unlock()
+}
+
+// distance returns how many ticks an entry is away from a time. A free entry is the farthest.
+func distance(entry uint64, tick int64) int64 {
+	age := ticksSince(entry, tick)
+	age = max(age, -age)
+	if entry == 0 {
+		age = 1 << tickBits
+	}
+	return age
+}
+
+func (t *paymentTable) find(p *Payment) countedPayment {
+	wanted, compared := p.Key<<hashShift, ^uint64(1<<hashShift-1)
+	if !p.HasID {
+		compared &^= timeMask << hashShift
+	}
+	g, set := t.lock(t.setOf(p.Key))
+	defer g.mu.Unlock()
+	for _, line := range g.linesFor(set, p.Key) {
+		for _, entry := range &g.lines[line] {
+			if (entry^wanted)&compared == 0 && matchesWithNearbyTime(entry, p.Key) && distance(entry, p.Now/tickMillis) <= maxEntryAge {
+				return countedPayment{t, entry, true}
+			}
+		}
+	}
+	return countedPayment{}
+}
+
+// slot is the place of an entry in its segment.
+type slot struct{ line, index uint64 }
+
+func (g *paymentSegment) put(at slot, entry uint64, isUnsaved bool) {
+	g.lines[at.line][at.index] = entry
+	g.unsaved[at.line] |= byteOf(isUnsaved) << at.index
+	g.hasUnsaved = g.hasUnsaved || isUnsaved
+}
+
+// victim returns the slot for a new entry, and the age of the entry there. That is a free slot in the emptier
+// of its lines, or else the oldest entry.
+func (g *paymentSegment) victim(set, entry uint64, tick int64) (oldest slot, age int64) {
+	lines := g.linesFor(set, entry>>hashShift)
+	a, b := &g.lines[lines[0]], &g.lines[lines[1]]
+	if a[entriesPerLine-1] == 0 || b[entriesPerLine-1] == 0 { // lines fill from the front
+		var usedA, usedB uint64
+		for i := range entriesPerLine {
+			usedA += uint64(byteOf(a[i] != 0))
+			usedB += uint64(byteOf(b[i] != 0))
+		}
+		return slot{lines[byteOf(usedB < usedA)], min(usedA, usedB)}, distance(0, tick)
+	}
+	// Each age carries its position in the low bits, because branches would be unpredictable. Among equal ages,
+	// the entry decides, or a burst would keep replacing one slot.
+	const positionBits = 4
+	shuffle, best := int64(entry>>hashShift)%(1<<positionBits), int64(0)
+	for i := range int64(entriesPerLine) {
+		best = max(best, distance(a[i], tick)<<positionBits|(i^shuffle), distance(b[i], tick)<<positionBits|((entriesPerLine+i)^shuffle))
+	}
+	position := uint64(best^shuffle) % (1 << positionBits)
+	return slot{lines[position/entriesPerLine], position % entriesPerLine}, best >> positionBits
+}
+
+// makeRoom is like victim, but grows the segment rather than evict a payment of the last day.
+func (t *paymentTable) makeRoom(g *paymentSegment, set, entry uint64, tick int64) (slot, int64) {
+	at, age := g.victim(set, entry, tick)
+	for age <= maxEntryAge && uint64(g.width) < t.maxWidth {
+		t.grow(g, tick)
+		at, age = g.victim(set, entry, tick)
+	}
+	t.noteEviction(max(age, distance(entry, tick)), tick)
+	return at, age
+}
+
+func (t *paymentTable) noteEviction(age, tick int64) {
+	if age <= maxEntryAge {
+		raise(&t.lostUntil, (tick-age)*tickMillis)
+	}
+}
+
+// raise sets *n to at least value.
+func raise(n *atomic.Int64, value int64) {
+	for old := n.Load(); old < value && !n.CompareAndSwap(old, value); {
+		old = n.Load()
+	}
+}
+
+// grownSize doubles a size, but avoids a small last step to its limit.
+func grownSize(size, limit int) int {
+	if 3*size > limit {
+		return limit
+	}
+	return 2 * size
+}
+
+func (t *paymentTable) grow(g *paymentSegment, tick int64) {
+	old, unsaved, width := g.lines, g.unsaved, int(g.width)
+	g.width = uint32(grownSize(width, int(t.maxWidth)))
+	g.lines = t.memory.Make(len(old) / width * int(g.width))
+	g.unsaved = make([]uint8, len(g.lines))
+	for line := range old {
+		set := uint64(line / width)
+		for i, entry := range &old[line] {
+			if distance(entry, tick) <= maxEntryAge {
+				at, age := g.victim(set, entry, tick)
+				t.noteEviction(age, tick)
+				g.put(at, entry, unsaved[line]>>i&1 == 1)
+			}
+		}
+	}
+}
+
+func (t *paymentTable) add(set, entry uint64, tick int64) {
+	g, set := t.lock(set)
+	at, _ := t.makeRoom(g, set, entry, tick)
+	g.put(at, entry, true)
+	g.mu.Unlock()
+}
+
+// replace does nothing if the old entry has been evicted.
+func (t *paymentTable) replace(key, old, next uint64) {
+	g, set := t.lock(t.setOf(key))
+	defer g.mu.Unlock()
+	for _, line := range g.linesFor(set, key) {
+		for i, entry := range &g.lines[line] {
+			if entry == old {
+				g.put(slot{line, uint64(i)}, next, true)
+			}
+		}
+	}
+}
+
+// restore adds an entry, unless the table already has it or is full of newer entries.
+func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool) bool {
+	g, set := t.lock(set)
+	defer g.mu.Unlock()
+	for _, line := range g.linesFor(set, entry>>hashShift) {
+		for _, known := range &g.lines[line] {
+			if known>>hashShift == entry>>hashShift && distance(known, tick) <= maxEntryAge {
+				return false // already restored from a newer portion, or counted since startup
+			}
+		}
+	}
+	at, age := t.makeRoom(g, set, entry, tick)
+	if age <= distance(entry, tick) {
+		return false
+	}
+	g.put(at, entry, isUnsaved)
+	raise(&t.newest, (tick-ticksSince(entry, tick))*tickMillis)
+	return true
+}

@@ -1,0 +1,47 @@
+package status
+
+import (
+	"io"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+)
+
+// countersJSON is an apiv1.CounterMemory in days.
+type countersJSON struct {
+	Bytes             int64   `json:"bytes"`
+	WindowDays        float64 `json:"window_days"`
+	NeededBytes       int64   `json:"needed_bytes"`
+	TooSmall          bool    `json:"too_small"`
+	DeduplicationDays float64 `json:"deduplication_days"`
+	HabitDays         float64 `json:"habit_days,omitempty"`
+}
+
+func newCountersJSON(c *apiv1.CounterMemory) *countersJSON {
+	if c == nil {
+		return nil
+	}
+	return &countersJSON{
+		Bytes: c.Bytes, WindowDays: float64(c.WindowMs) / dayMillis, NeededBytes: c.NeededBytes, TooSmall: c.TooSmall,
+		DeduplicationDays: float64(c.RepeatsMs) / dayMillis, HabitDays: float64(c.HabitsMs) / dayMillis,
+	}
+}
+
+func (c *countersJSON) print(w io.Writer, node string) {
+	if c == nil {
+		return
+	}
+	if c.TooSmall && c.NeededBytes > c.Bytes {
+		cli.Printf(w, "%s: at the current rate, the counts of %s need dynamics.bytes: %d instead of %d\n", node, daysText(c.WindowDays), c.NeededBytes, c.Bytes)
+	}
+	switch {
+	case c.DeduplicationDays < 1:
+		cli.Printf(w, "%s: a payment that is checked again counts once for only %s instead of a day; raise dynamics.bytes, or dynamics.payments if you have set it\n",
+			node, daysText(c.DeduplicationDays))
+	case c.WindowDays > 0:
+		cli.Printf(w, "%s: a payment that is checked again counts once for %s\n", node, daysText(c.DeduplicationDays))
+	}
+	if c.HabitDays > 0 {
+		cli.Printf(w, "%s: habits of idle customers are kept for about %s; to keep them longer, raise dynamics.habits\n", node, daysText(c.HabitDays))
+	}
+}

@@ -1,0 +1,87 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/node/env"
+)
+
+const (
+	memoryCheckInterval = time.Second
+	// memoryAlarmPause keeps a rate near the limit from logging its alarm again and again.
+	memoryAlarmPause = 10 * time.Minute
+)
+
+// paymentMemory lets the velocity counters grow, and raises an alarm if their memory is too small for the active rules.
+type paymentMemory struct {
+	*base
+	checker       *check.Checker
+	tooSmallAlarm atomic.Pointer[error] // nil if the memory is large enough
+
+	wasFull  bool
+	loggedAt time.Time
+}
+
+func (m *paymentMemory) run(ctx context.Context) error {
+	counters := m.checker.VelocityCounters()
+	if counters == nil {
+		return nil
+	}
+	m.alarmIfTooSmall() // the first sample of the rate
+	for env.Pause(ctx, memoryCheckInterval) {
+		counters.GrowHabits()
+		m.alarmIfTooSmall()
+	}
+	return nil
+}
+
+// alarmIfTooSmall ignores forgotten habits, because a large acquirer always forgets some idle customers.
+func (m *paymentMemory) alarmIfTooSmall() {
+	forecast, shortage := m.checker.ForecastMemory(), m.checker.FindMemoryShortage()
+	isFull := shortage != nil && !shortage.ReadsHabits
+	var err error
+	switch {
+	case isFull:
+		err = alarmkind.PaymentsForgotten.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise dynamics.bytes in node.yaml, or give the node more memory", shortage)
+	case forecast.WillRunOut:
+		err = alarmkind.CountersFilling.Errorf("the memory for payments will run out at the current rate, and active rules will then undercount payments; raise dynamics.bytes in node.yaml, or give the node more memory")
+	default:
+		m.tooSmallAlarm.Store(nil)
+		return
+	}
+	isNew := m.tooSmallAlarm.Swap(&err) == nil && time.Since(m.loggedAt) > memoryAlarmPause
+	if !isNew && isFull == m.wasFull {
+		return
+	}
+	m.wasFull, m.loggedAt = isFull, time.Now()
+	logged := err
+	if forecast.NeededBytes > forecast.Bytes { // other institutions see the alarm, and this figure reveals our volume
+		logged = fmt.Errorf("%w; the current rate needs dynamics.bytes: %d", err, forecast.NeededBytes)
+	}
+	m.log.Error("alarm", "error", logged)
+}
+
+// status returns nil if the node counts nothing.
+func (m *paymentMemory) status() *apiv1.CounterMemory {
+	f := m.checker.ForecastMemory()
+	if f == nil {
+		return nil
+	}
+	status := &apiv1.CounterMemory{
+		Bytes: f.Bytes, WindowMs: f.Window.Milliseconds(), NeededBytes: f.NeededBytes, TooSmall: f.WillRunOut, RepeatsMs: f.Repeats.Milliseconds(),
+	}
+	switch shortage := m.checker.FindMemoryShortage(); {
+	case shortage == nil:
+	case shortage.ReadsHabits:
+		status.HabitsMs = max(1, shortage.Remembered.Milliseconds())
+	default:
+		status.TooSmall = true
+	}
+	return status
+}
