@@ -50,6 +50,11 @@ func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden boo
 				w.weighPrepayments(weight.AtMost)
 			}
 		}
+		// Rules have one limit for all listings of a subject. So they must not see a listing that is too weak to stop
+		// a payment beside one that is not, or it would borrow that limit.
+		hidesWeak := len(found) > 1 && slices.ContainsFunc(found, func(f subjectListing) bool {
+			return w.view.supportFor(f.ListingDetail, weight, w.now).AtMost > risk.Observe
+		})
 		for _, f := range found {
 			advice := risk.Allow
 			if !isOverridden || authorityMayDeny {
@@ -58,7 +63,9 @@ func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden boo
 					support.AtMost = min(support.AtMost, risk.StepUp)
 				}
 				advice = adviceOf(f.ListingDetail, w.now, w.phase, support.AtMost)
-				w.addListing(s, f.ListingDetail, advice, &support)
+				if !hidesWeak || support.AtMost > risk.Observe || f.Body.Part == risk.CaseRoleVictim {
+					w.addListing(s, f.ListingDetail, advice, &support)
+				}
 			}
 			w.addReason(listingReason(f, s.Role, advice, weight.StateOf(f.ListingDetail, w.now)))
 		}

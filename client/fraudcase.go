@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"slices"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment/blame"
@@ -126,8 +127,9 @@ func (j *fraudJudge) findEndedReport(c *fraudCase) *apiv1.Listing {
 	}
 	for _, l := range c.listings {
 		wasMoved := slices.ContainsFunc(c.listings, func(other *apiv1.Listing) bool { return other.Epoch > l.Epoch && other.Code == l.Code })
-		canBeRaised := !j.isAutomatic() && l.EndedAtMs == 0 && (j.isAutomaticReport(l) || l.Tier < uint32(j.template.Body.Tier))
-		if j.hasEnded(l) && j.covers(l, c) && !wasMoved && !canBeRaised {
+		canBeRaised := !j.isAutomatic() && (j.isAutomaticReport(l) || l.EndedAtMs == 0 && l.Tier < uint32(j.template.Body.Tier))
+		wasEnough := l.EndedAtMs != 0 || j.isAutomaticReport(l) || !j.isTooMild(l, c)
+		if j.hasEnded(l) && j.covers(l, c) && wasEnough && !wasMoved && !canBeRaised {
 			return l
 		}
 	}
@@ -138,9 +140,19 @@ func (j *fraudJudge) findEndedReport(c *fraudCase) *apiv1.Listing {
 func (j *fraudJudge) findAnalystReport(c *fraudCase, tier risk.Tier) *apiv1.Listing {
 	for _, l := range c.listings {
 		isComparable := !j.isAutomaticReport(l) && !j.hasEnded(l) && j.isUnderNewestKey(l)
-		if isComparable && l.Tier >= uint32(tier) && j.covers(l, c) {
+		if isComparable && l.Tier >= uint32(tier) && !j.isTooMild(l, c) && j.covers(l, c) {
 			return l
 		}
 	}
 	return nil
+}
+
+// isTooMild reports whether a listing on another of our lists asks for milder advice than an automatic report, or
+// for a shorter time. A complaint can cause both, and a second listing must not undo that.
+func (j *fraudJudge) isTooMild(l *apiv1.Listing, c *fraudCase) bool {
+	if claimed, _, _ := claimAndKey(l); !j.isAutomatic() || l.Complaint != "" || claimed.origin == j.template.Item.Origin {
+		return false
+	}
+	advice, _ := risk.ParseAdvice(l.Advice)
+	return advice < j.usualAdvice() || l.ExpiresAtMs-l.ReportedAtMs < j.lifetimes[j.codeOf(c)]-time.Hour.Milliseconds()
 }

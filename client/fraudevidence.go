@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/blame"
 	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/payment/stored"
@@ -75,7 +76,7 @@ func (e *fraudEvidence) fraudsOf(subject *apiv1.Subject) (found []*stored.Paymen
 	return found
 }
 
-// readPayers reads the checks at the payees, and reports whether the stored history is too short for any of them.
+// readPayers reads the checks at the payees, and reports whether the stored history is too short.
 // An unreachable node is not an error; see hasAllNodes.
 func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee) (isShort bool, err error) {
 	if len(payees) == 0 {
@@ -91,7 +92,8 @@ func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee) 
 	if errors.Is(err, payers.ErrUnreachable) {
 		return false, nil
 	}
-	return e.history.FromMs > neededMs, err
+	// An old fraud can predate the node, and no setting changes that.
+	return e.history.FromMs > e.search.Now()-2*blame.Window || e.search.CompleteFromMs > neededMs, err
 }
 
 func (e *fraudEvidence) hasAllNodes() bool { return len(e.search.Unreachable) == 0 }

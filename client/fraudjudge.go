@@ -120,7 +120,7 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 		v.reason = v.count.Judge()
 		if c.current != nil {
 			history := j.evidence.history
-			if c.current.Tier >= uint32(blame.NewPayee.Tier()) {
+			if c.current.Tier >= uint32(blame.NewPayee.Tier()) && j.evidence.search.CompleteFromMs != 0 {
 				history.FromMs = 0 // the week before a new payee's first payer may have been deleted since
 			}
 			earlier, isComplete := c.payee.CountAsReported(&history)
@@ -133,7 +133,7 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 
 func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	if c.payee != nil && !j.evidence.hasAllNodes() {
-		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes cannot be reached; run the command again later, or give --code"))
+		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes cannot be reached; run the command again later"))
 		return
 	}
 	v := j.weigh(c)
@@ -150,11 +150,13 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	// A complaint shortens a listing, which then only seems to come from a lower row.
 	hasNews := !j.covers(c.current, c) || v.hasAllPayers && c.current.Complaint == "" && v.asReported.Outranks(current)
 	switch {
+	case !j.isUnderNewestKey(c.current) && (c.current.Complaint != "" || c.current.State == risk.Suspended.String()):
+		c.leaveOut(i18n.Textf("listing %s stays under the old token key, because replacing it would override a complaint or a suspension", c.current.Id))
 	case isUnfounded && j.hasAllFrauds(c):
 		j.lower(c, v)
 	case hasNews && v.Replaces(current):
 		j.report(c, v)
-	case !j.isUnderNewestKey(c.current) && InForce(c.current, time.UnixMilli(j.now)) && j.isAutomaticReport(c.current):
+	case !j.isUnderNewestKey(c.current) && j.isAutomaticReport(c.current):
 		j.moveToNewestKey(c)
 	case isUnfounded:
 		c.newestLine(false).isShown = true
@@ -183,8 +185,11 @@ func (j *fraudJudge) report(c *fraudCase, v verdict) {
 // lower revises the current listing. A lift would count against our reputation.
 func (j *fraudJudge) lower(c *fraudCase, v verdict) {
 	v.Until = min(v.Until, c.current.ExpiresAtMs)
-	line := c.newestLine(false)
-	j.addRecord(c, line, j.recordOf(c, v.reason, v.Report))
+	line, record := c.newestLine(false), j.recordOf(c, v.reason, v.Report)
+	if record.found == c.current.FoundMs {
+		record.found++ // the network ignores an earlier expiry unless the content changes too
+	}
+	j.addRecord(c, line, record)
 	line.setBlame(i18n.Textf("lowers listing %s after confirmed_good: %s", c.current.Id, j.explain(c, v)))
 }
 
@@ -195,7 +200,7 @@ func (j *fraudJudge) moveToNewestKey(c *fraudCase) {
 }
 
 func (j *fraudJudge) explain(c *fraudCase, v verdict) i18n.Text {
-	const dayMs = int64(24 * time.Hour / time.Millisecond)
+	dayMs := (24 * time.Hour).Milliseconds()
 	days := max(1, (v.Until-j.now+dayMs/2)/dayMs)
 	text := i18n.Textf("%s; code %d; tier %d for %s", v.reason.Text(), j.codeOf(c), v.Tier, i18n.Count(int(days), "day"))
 	if c.payee == nil || v.reason == blame.Withdrawn {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/risk"
 )
 
 // fraudRecord has the fields of a listing that follow from its case. Times are Unix milliseconds.
@@ -31,7 +32,7 @@ func (j *fraudJudge) codeOf(c *fraudCase) uint16 {
 
 func (j *fraudJudge) recordOf(c *fraudCase, reason blame.Reason, report blame.Report) fraudRecord {
 	record := fraudRecord{Report: report, from: c.current.GetOccurredFromMs(), to: c.current.GetOccurredToMs()}
-	usual := cmp.Or(j.template.Body.Action, defaultAdvice(j.template.Item.List, j.template.Item.Level))
+	usual := j.usualAdvice()
 	if advice := reason.Advice(usual); advice != usual {
 		record.advice = advice.String()
 	}
@@ -44,6 +45,10 @@ func (j *fraudJudge) recordOf(c *fraudCase, reason blame.Reason, report blame.Re
 	}
 	record.found = max(record.to, c.confirmedAt)
 	return record
+}
+
+func (j *fraudJudge) usualAdvice() risk.Advice {
+	return cmp.Or(j.template.Body.Action, defaultAdvice(j.template.Item.List, j.template.Item.Level))
 }
 
 func (j *fraudJudge) hasUserDates() bool {

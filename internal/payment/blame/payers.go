@@ -78,5 +78,5 @@ func (p Payers) Text() i18n.Text {
 	if p.Elsewhere == 0 {
 		return text
 	}
-	return i18n.Textf("%s (%d also defrauded elsewhere)", text, p.Elsewhere)
+	return i18n.Textf("%s (%d also defrauded elsewhere, counted half in rows 1 and 3)", text, p.Elsewhere)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
@@ -47,7 +48,7 @@ func newReportedPayees(h *history.History, byCost []*simulation.ReportedPayee) r
 			continue
 		}
 		shown := listedPayee{
-			Kind: h.Identifiers[p.Fraud.Payee].Lookup.Kind.String(), Name: h.PayeeName(p.Fraud.Payee),
+			Kind: h.Identifiers[p.Fraud.Payee].Lookup.Kind.String(), Name: mask.IfPersonalNumber(h.PayeeName(p.Fraud.Payee)),
 			Tier: int(p.Tier), Reporters: p.Reporters, Frauds: p.Frauds, Good: p.Good,
 		}
 		if shown.Name == "" {
@@ -66,7 +67,10 @@ func (r *reportedPayees) print(w io.Writer) {
 	cli.Printf(w, "payees listed: %s; only suspected (tier 0): %s\n", cli.FormatCount(r.Listed), cli.FormatCount(r.Suspected))
 	var lines []table.Row
 	for _, p := range r.Costliest {
-		name := cmp.Or(p.Name, fmt.Sprintf("%s:%d", p.File, p.Line))
+		if p.Good == 0 {
+			break
+		}
+		name := cli.OneLine(cmp.Or(p.Name, fmt.Sprintf("%s:%d", p.File, p.Line)))
 		lines = append(lines, table.Row{name, cli.FormatCount(p.Good), cli.FormatCount(p.Frauds), p.Tier, p.Reporters})
 	}
 	if len(lines) > 0 {
