@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,13 +19,15 @@ var modelChecks = flag.Int("checks", tier.Count(20_000, 150_000), "the number of
 // modelRun deals checks and outcomes to two nodes, and compares what they read with the model.
 type modelRun struct {
 	*pair
-	traffic  *traffic
-	model    *model
-	saved    [2]savedPortions
-	frauds   []reportedFraud
-	parties  estimates
-	readings int
-	repeats  int
+	traffic     *traffic
+	model       *model
+	saved       [2]savedPortions
+	frauds      []reportedFraud
+	parties     estimates
+	readings    int
+	repeats     int
+	bytes       int64 // for counts; 0 for ample memory
+	cutReadings int   // with a window that reaches beyond the memory
 }
 
 type reportedFraud struct {
@@ -33,18 +36,34 @@ type reportedFraud struct {
 }
 
 func TestCountersAgreeWithTheModel(t *testing.T) {
+	r := runModel(t, *modelChecks, 0)
+	if r.parties.all < 1000 || r.parties.wrong*100 > r.parties.all*5 || r.cutReadings > 0 {
+		t.Error("want at least 1000 estimates, at most 5 in 100 that are off, and no lost payment")
+	}
+}
+
+// With too little memory, the oldest payments go first. Shorter windows stay right, and answers have a note.
+func TestFullCountersAgreeWithTheModel(t *testing.T) {
+	if r := runModel(t, *modelChecks/2, 512<<10); r.cutReadings*4 < r.readings {
+		t.Errorf("the memory was full for only %d of %d readings", r.cutReadings, r.readings)
+	}
+}
+
+func runModel(t *testing.T, checks int, bytes int64) *modelRun {
+	t.Helper()
 	tr := &traffic{rng: rand.New(rand.NewPCG(1, 67)), now: startTime}
-	r := &modelRun{pair: &pair{t: t, now: &tr.now}, traffic: tr, model: &model{
+	r := &modelRun{pair: &pair{t: t, now: &tr.now}, traffic: tr, bytes: bytes, model: &model{
 		lists: map[modelSubject][]*modelEntry{}, setbacks: map[modelSubject][]*modelSetback{},
 		habits: map[modelSubject]map[string]*modelHabit{}, orders: map[string][]*modelPayment{},
 	}}
 	r.open(0)
 	r.open(1)
 	const interruptions = 6
-	for n := range *modelChecks {
+	for n := range checks {
 		q, node := tr.next(), tr.rng.IntN(2)
-		advice := mustCheck(t, r.nodes[node], q).Advice
-		r.compare(q, n)
+		verdict := mustCheck(t, r.nodes[node], q)
+		advice := verdict.Advice
+		r.compare(q, verdict, n)
 		r.exchange()
 		if q.Payment.IsRefund {
 			r.model.addSetback(q, rules.Refund, tr.now)
@@ -52,20 +71,20 @@ func TestCountersAgreeWithTheModel(t *testing.T) {
 			r.end(q, advice, r.model.add(q, tr.now), n)
 		}
 		r.exchange()
-		if step := *modelChecks / (interruptions + 1); n%step == step-1 {
+		if step := checks / (interruptions + 1); n%step == step-1 {
 			r.interrupt(node, n/step%3)
 		}
 	}
 	t.Logf("%d checks, %d repetitions, %d readings; %d of %d estimates of counterparties are off by more than 20%%",
-		*modelChecks, r.repeats, r.readings, r.parties.wrong, r.parties.all)
-	if r.parties.all < 1000 || r.parties.wrong*100 > r.parties.all*5 {
-		t.Error("want at least 1000 estimates, and at most 5 in 100 that are off")
-	}
+		checks, r.repeats, r.readings, r.parties.wrong, r.parties.all)
+	return r
 }
 
 // open starts a node with the counters that it has saved last.
 func (r *modelRun) open(node int) {
-	d := newCountersWithHabits(32_768, 400_000)
+	d := NewVelocityCountersWithMemory(32_768, 0, r.bytes)
+	d.SetMaxHabits(400_000)
+	d.TrackChanges()
 	r.saved[node].load(r.t, d, *r.now)
 	r.nodes[node], r.positions[node] = newCountingChecker(r.t, d, setbackRules, r.now), 0
 	r.feed(node)
@@ -88,7 +107,7 @@ func (r *modelRun) interrupt(node, how int) {
 	}
 }
 
-func (r *modelRun) compare(q *Query, n int) {
+func (r *modelRun) compare(q *Query, verdict *risk.Verdict, n int) {
 	m, now, facts := r.model, *r.now, q.Facts()
 	if m.repeated(q) != nil {
 		r.repeats++
@@ -113,12 +132,27 @@ func (r *modelRun) compare(q *Query, n int) {
 				exact.Parties[w]--
 			}
 		}
+		if slices.ContainsFunc(verdict.Reasons, func(reason risk.Reason) bool { return reason.Text == fullMemoryNote().Text }) {
+			r.allowForLoss(&exact)
+		}
 		if fact := r.parties.compare(got, &exact, &longer, q.Payment.Amount); fact != "" {
 			r.t.Fatalf("check %d, %+v, %+v: %s is wrong:\ngot  %+v\nfrom %+v\nto   %+v", n, q.Payment, s, fact, *got, exact, longer)
 		}
 	}
 	if got, want := facts.ByRole[risk.RolePayer].Moves, payerOf(q); got != want {
 		r.t.Fatalf("check %d: the payer has\n%+v, want\n%+v", n, got, want)
+	}
+}
+
+// allowForLoss removes the lower bounds of the windows that reach beyond the memory. That must hold a day.
+func (r *modelRun) allowForLoss(exact *rules.Velocity) {
+	r.cutReadings++
+	for w, length := range windowLengths {
+		if length > 24*time.Hour {
+			exact.Count[w], exact.Amount[w], exact.Parties[w] = 0, 0, 0
+			s := &exact.Setbacks
+			s.DeclinedCount[w], s.FraudCount[w], s.RefundCount[w], s.RefundAmount[w] = 0, 0, 0, 0
+		}
 	}
 }
 

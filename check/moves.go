@@ -99,11 +99,17 @@ func (w *workspace) resetVelocity() {
 }
 
 func (w *workspace) warmCounters(store *counters.Store) {
-	hashes := make([]uint64, 0, counters.MaxWarmed)
+	hashes, keys, orders := make([]uint64, 0, counters.MaxWarmed), make([]uint64, 0, counters.MaxWarmed), make([]uint64, 0, 1)
 	for i := range min(len(w.countedSubjects), counters.MaxWarmed) {
-		hashes = append(hashes, w.countedSubjects[i].hash)
+		s := &w.countedSubjects[i]
+		if hashes = append(hashes, s.hash); s.key != 0 {
+			keys = append(keys, s.key)
+		}
 	}
-	store.Warm(&w.payment, hashes)
+	if w.attempt.Order != 0 {
+		orders = append(orders, w.attempt.Order)
+	}
+	store.Warm(hashes, keys, orders)
 }
 
 // readsCounters reports whether a program, which may be nil, reads the counters of a subject of the check.

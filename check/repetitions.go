@@ -25,7 +25,6 @@ func (w *workspace) describeAttempt(q *Query, payer uint64, currency string, sal
 	idHash := hashID(p.TransactionID)
 	if idHash != 0 && !w.isRefund {
 		w.attempt.Order = max(1, counters.MixHashes(idHash, letters^salt))
-		w.checker.config.Dynamics.store.PrefetchOrder(w.attempt.Order)
 		w.addParties(q, risk.RolePayer)
 		w.addParties(q, risk.RolePayee)
 	}
@@ -66,8 +65,7 @@ func hashID(id string) uint64 {
 	return max(1, h)
 }
 
-// setKeys derives the subjects' keys from w.attempt. It also prefetches their entries in the table of payments, so
-// that the cache misses overlap.
+// setKeys derives the subjects' keys from w.attempt.
 func (w *workspace) setKeys(q *Query) {
 	if w.attempt.Hash == 0 {
 		return
@@ -78,7 +76,6 @@ func (w *workspace) setKeys(q *Query) {
 		if !w.payment.HasID {
 			s.key = counters.WithTime(s.key, cmp.Or(q.Payment.Time, w.now))
 		}
-		w.checker.config.Dynamics.store.Prefetch(s.key)
 	}
 }
 

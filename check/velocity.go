@@ -82,7 +82,7 @@ func (c *Checker) VelocityCounters() *VelocityCounters { return c.config.Dynamic
 // of the same subject.
 func (d *VelocityCounters) UncountedPayments() uint64 { return 0 }
 
-// Subjects returns the number of subjects with counts. Beyond a few thousand payments it is an estimate.
+// Subjects returns about the number of subjects with counts.
 func (d *VelocityCounters) Subjects() int { return d.store.Subjects() }
 
 // SetMaxHabits makes room for the usual amounts of further subjects. Call it before TrackChanges and

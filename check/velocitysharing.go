@@ -61,7 +61,10 @@ func (w *workspace) sharePayer(q *Query) {
 // after that the previous next. next is 0 after the last portion. A portion may be empty.
 func (d *VelocityCounters) AppendCopy(dst []byte, from int, now int64) (portion []byte, next int) {
 	portion, next = d.store.AppendCopy(dst, from, now)
-	return portion, next % d.store.GroupCount()
+	if next == d.store.GroupCount() {
+		return portion, 0
+	}
+	return portion, next
 }
 
 // CountersCopy merges the portions of another node's [VelocityCounters.AppendCopy] into the counters.

@@ -95,8 +95,8 @@ type Config struct {
 // Velocity: velocity counters (指标). The node remembers the payments that it has checked, so
 // that a rule can count, for example, a payer's payments in the last hour.
 type Velocity struct {
-	// Memory for counts, in bytes. It is taken as payments arrive. A payment needs 44 bytes for each
-	// counted subject, and a quarter is kept for busy subjects, at 8 KiB each. 0 means a sixteenth
+	// Memory for counts, in bytes. It is taken as payments arrive. A payment needs up to 44 bytes for each
+	// counted subject, and a busy subject 8 KiB in all. 0 means a sixteenth
 	// of the node's memory, unless `dynamics.subjects` is changed.
 	Bytes int64 `yaml:"bytes"`
 	// With 0, nothing is counted, and rules see all payment counts as zero. If `dynamics.bytes` is
@@ -104,14 +104,15 @@ type Velocity struct {
 	Subjects int `yaml:"subjects"`
 	// Number of payments that the node remembers, so that a payment counts only once if it is
 	// checked again within a day. A payment needs one entry for each counted subject, and an entry
-	// takes 17 bytes. For example, 26 million cover one day at 100 payments per second, with three
-	// counted subjects. For an eighth as many payments, the node also remembers payer, amounts and
-	// approval. 0 means 32 times `dynamics.subjects`.
+	// takes 17 bytes. For an eighth as many payments, the node also remembers payer, amounts and
+	// approval. With 0, the table starts at 32 times `dynamics.subjects`, and grows as needed to one entry
+	// for each 45 bytes of `dynamics.bytes`.
 	Payments int `yaml:"payments"`
 	// Number of habits that the node remembers for half a year, in addition to `dynamics.subjects`.
 	// A habit holds the usual amounts of one identifier in one currency, and needs 44 bytes. With 0,
 	// the node picks the number itself. It takes an eighth of its memory, subtracts what the counts
-	// and `dynamics.payments` may need, and uses the rest.
+	// and `dynamics.payments` may need, and uses the rest. If you set `dynamics.bytes`, habits get at least a
+	// quarter of that eighth.
 	Habits int `yaml:"habits"`
 	// Saves subjects and payments in `data`, so that a restart loses at most one minute of history.
 	// The files take up to a few times the memory in use. With `false`, all counts start at 0 after

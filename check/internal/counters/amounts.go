@@ -46,7 +46,7 @@ func (s *Store) changeAmount(sh *shard, p *Payment, earlier *countedPayment, old
 	earlier.setMarks(p.Key, m.with(markSecondAmount, p.Amounts.secondCounts))
 	if b := s.touchBusy(sh, p.Subject); b != nil {
 		b.addDifference(p, earlier.countedAt(p), p.Amount-old, m.isPaid())
-	} else if e := s.touchOwnRecent(sh, p.Subject, earlier); e != nil {
+	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil {
 		e.amount = p.Amount
 	}
 	return true

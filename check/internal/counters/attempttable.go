@@ -60,10 +60,15 @@ func newAttemptTable(payments, maxPayments int) *attemptTable {
 	return t
 }
 
-func (t *attemptTable) lock(order uint64) attemptRun {
+func (t *attemptTable) segmentOf(order uint64) *attemptSegment {
 	index, _ := bits.Mul64(order, uint64(len(t.segments)))
-	t.segments[index].mu.Lock()
-	return t.runIn(&t.segments[index], order)
+	return &t.segments[index]
+}
+
+func (t *attemptTable) lock(order uint64) attemptRun {
+	g := t.segmentOf(order)
+	g.mu.Lock()
+	return t.runIn(g, order)
 }
 
 func (t *attemptTable) runIn(g *attemptSegment, order uint64) attemptRun {
@@ -71,9 +76,8 @@ func (t *attemptTable) runIn(g *attemptSegment, order uint64) attemptRun {
 	return attemptRun{g, t, int(home)}
 }
 
-// PrefetchOrder starts to load the memory in which Identify looks for an order.
-func (s *Store) PrefetchOrder(order uint64) {
-	r := s.attempts.lock(order)
+func (t *attemptTable) prefetch(order uint64) {
+	r := t.lock(order)
 	prefetch.Line(&r.heads[r.home])
 	r.unlock()
 }

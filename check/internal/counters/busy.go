@@ -2,20 +2,11 @@ package counters
 
 import (
 	"math"
-	"slices"
 
-	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/rules"
 )
 
 const (
-	// A subject is busy if it has busyPayments within a day, or within the longest window that a rule
-	// reads. One in busyTestEvery of its payments tests that, or one in crowdedTestEvery if it would have
-	// to take the buckets of another subject.
-	busyPayments     = 32
-	busyTestEvery    = 16
-	crowdedTestEvery = 512
-
 	// A window advances in steps of an eighth. It has one more bucket, which is partly outside.
 	bucketsPerWindow = 8
 	bucketSlots      = bucketsPerWindow + 1
@@ -23,16 +14,12 @@ const (
 
 	// maxCurrencies is the number of currencies whose sums a busy subject has.
 	maxCurrencies = 8
-
-	// BytesPerBusySubject is the memory that a busy subject takes.
-	BytesPerBusySubject = 8 << 10
 )
 
 // busySubject holds the counters of a subject with too many payments to list.
 type busySubject struct {
 	totals
-	parties   partyCounter
-	isUnsaved bool
+	parties partyCounter
 }
 
 // totals holds counts and sums in buckets. A bucket's number is its start divided by its width.
@@ -227,104 +214,4 @@ func (t *totals) merge(other *totals) {
 			}
 		}
 	}
-}
-
-// busyTable holds the busy subjects of a shard. They are few, so it is searched in order.
-type busyTable struct {
-	subjects []uint64 // 0 for a free entry
-	entries  []*busySubject
-	memory   *hugepages.Slab[busySubject]
-}
-
-func (t *busyTable) find(subject uint64) *busySubject {
-	if i := slices.Index(t.subjects, subject); i >= 0 {
-		return t.entries[i]
-	}
-	return nil
-}
-
-func (t *busyTable) isFull(limit int) bool {
-	return len(t.subjects) == limit && !slices.Contains(t.subjects, 0)
-}
-
-// lacksFreeEntry reports whether the table has no free entry, and may get one.
-func (t *busyTable) lacksFreeEntry(limit int) bool {
-	return len(t.subjects) < limit && !slices.Contains(t.subjects, 0)
-}
-
-// allocate needs no lock.
-func (t *busyTable) allocate() *busySubject { return &t.memory.Make(1)[0] }
-
-func (t *busyTable) addFree(b *busySubject) {
-	t.subjects = append(t.subjects, 0)
-	t.entries = append(t.entries, b)
-}
-
-// busyReach returns the time within which payments make a subject busy.
-func (p *Payment) busyReach() int64 { return max(day, longestWindow(p.Windows)) }
-
-// promoteIfBusy gives the subject of a new payment its buckets if it has become busy. Counting its
-// payments costs cache misses, so only some payments do it. The key decides, so that all nodes do it at
-// the same payment. While portions are loaded, buckets would hide the saved payments.
-func (s *Store) promoteIfBusy(sh *shard, p *Payment) {
-	if !p.readsCounts() { // the ring is faster, and nobody misses the payments that it drops
-		return
-	}
-	if mixBits(p.Key)%busyTestEvery != 0 || s.loads.Load() != 0 || sh.busy.find(p.Subject) != nil {
-		return
-	}
-	// Without free buckets the test mostly fails, and the subject's chain is long.
-	if sh.busy.isFull(s.limits.busy) && mixBits(p.Key)%crowdedTestEvery != 0 {
-		return
-	}
-	count := int64(0)
-	for range sh.recent.since(p.Subject, p.Now-p.busyReach()) {
-		count++
-	}
-	// The last quarter of the buckets is for subjects that would flood the ring.
-	isReserved := len(sh.busy.subjects) > s.limits.busy*3/4+1
-	if count >= busyPayments && (!isReserved || count >= maxLegacyPayments) {
-		s.promote(sh, p.Subject, p)
-	}
-}
-
-// promote moves a subject from the ring into buckets. It returns nil if no buckets
-// can be had.
-func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
-	t := &sh.busy
-	if t.lacksFreeEntry(s.limits.busy) {
-		t.addFree(t.allocate())
-	}
-	index := slices.Index(t.subjects, 0)
-	if index < 0 {
-		index = slices.IndexFunc(t.entries, func(b *busySubject) bool { return b.last < p.Now-p.busyReach() })
-		if index < 0 {
-			return nil
-		}
-		sh.lostUntil = max(sh.lostUntil, min(p.Now, t.entries[index].last))
-	}
-	t.subjects[index] = subject
-	*t.entries[index] = busySubject{}
-	b := s.touchBusy(sh, subject)
-	for _, e := range sh.recent.since(subject, 0) {
-		if e.at <= p.Now+maxLead {
-			b.add(e, p)
-		}
-		e.subject = 0
-	}
-	return b
-}
-
-// mergeBusy merges buckets that may include the payments which the shard has of the subject.
-func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment) {
-	b := s.touchBusy(sh, subject)
-	if b == nil {
-		b = s.promote(sh, subject, p)
-	}
-	if b == nil {
-		sh.lostUntil = max(sh.lostUntil, min(p.Now, other.last))
-		return
-	}
-	b.merge(&other.totals)
-	b.parties.merge(&other.parties)
 }

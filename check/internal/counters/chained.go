@@ -1,6 +1,6 @@
 package counters
 
-// chainedTable holds the entries of a ring or of a table of habits, and the heads of their chains. The entries lie in
+// chainedTable holds the entries of a table of habits, and the heads of their chains. The entries lie in
 // chunks, so growing neither copies them nor leaves garbage.
 type chainedTable[Entry any] struct {
 	heads  []uint32 // a power of two, and never more than limit
@@ -42,7 +42,7 @@ type need struct {
 func (t *chainedTable[Entry]) needFor(more int) (n need) {
 	length := min(t.length+more, t.limit)
 	n.chunk = length > t.capacity()
-	if length > len(t.heads) && 2*len(t.heads) <= t.limit {
+	if 2*length > len(t.heads) && 2*len(t.heads) <= t.limit {
 		n.heads = 2 * len(t.heads)
 	}
 	return n
@@ -96,36 +96,25 @@ func (t *chainedTable[Entry]) makeRoom() (mustRelink bool) {
 // Grow enlarges the tables that are nearly full. If it is called every second, a check allocates only when a burst
 // fills a table in between. New memory can take the system long to provide, so Grow holds no lock meanwhile.
 func (s *Store) Grow() {
+	for _, pool := range s.pools {
+		pool.refill()
+	}
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.mu.Lock()
-		forRing, forHabits := sh.recent.nearNeed(), sh.habits.nearNeed()
-		needsBusy := sh.recent.length >= busyPayments && sh.busy.lacksFreeEntry(s.limits.busy)
+		heads, forHabits := sh.counts.wantedHeads(2, s.limits.heads), sh.habits.nearNeed()
 		sh.mu.Unlock()
-		if forRing != (need{}) || forHabits != (need{}) {
-			sh.grow(sh.recent.memory.allocate(forRing), sh.habits.memory.allocate(forHabits))
-		}
-		if needsBusy {
-			sh.growBusy(sh.busy.allocate(), s.limits.busy)
+		if heads != 0 || forHabits != (need{}) {
+			sh.grow(s.headMemory.Make(heads), sh.habits.memory.allocate(forHabits))
 		}
 	}
 }
 
-func (sh *shard) grow(forRing, forHabits supply) {
+func (sh *shard) grow(heads []blockRef, forHabits supply) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	if sh.recent.take(forRing) {
-		sh.recent.relink()
-	}
+	sh.counts.rehash(heads)
 	if sh.habits.take(forHabits) {
 		sh.habits.relink()
-	}
-}
-
-func (sh *shard) growBusy(free *busySubject, limit int) {
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
-	if len(sh.busy.subjects) < limit {
-		sh.busy.addFree(free)
 	}
 }

@@ -12,12 +12,14 @@ import (
 const startTime = int64(1_767_225_600_000)
 
 func TestEntriesTakeTheStatedMemory(t *testing.T) {
-	const head, busyIndex = 4, 16
-	if size := unsafe.Sizeof(busySubject{}) + busyIndex; size > BytesPerBusySubject {
+	const head = 4
+	if size := unsafe.Sizeof(busySubject{}) + unsafe.Sizeof(block{}); size > pageBytes {
 		t.Errorf("a busy subject takes %d bytes", size)
 	}
-	if size := unsafe.Sizeof(recentPayment{}) + head; size != bytesPerRecent {
-		t.Errorf("a payment takes %d bytes", size)
+	for c := smallestClass; c <= largestClass; c++ {
+		if size := pageBytes / c.perPage() / int(capacities[c-1]+1); size > 40 || c.perPage() > 1<<slotBits {
+			t.Errorf("a payment in class %d takes up to %d bytes", c, size)
+		}
 	}
 	if size := unsafe.Sizeof(habit{}) + head; size != BytesPerHabit {
 		t.Errorf("a habit takes %d bytes", size)
@@ -100,7 +102,7 @@ func TestTablesTakeLittleMoreThanTheirEntries(t *testing.T) {
 			s.Grow()
 		}
 	}
-	if got, entries := s.memoryInUse(), payments*(bytesPerRecent+BytesPerHabit); got > entries*5/4 {
+	if got, entries := s.memoryInUse(), payments*(bytesPerSmallestBlock+BytesPerHabit); got > entries*5/4 {
 		t.Errorf("entries of %d bytes take %d", entries, got)
 	}
 }
@@ -133,10 +135,12 @@ func TestOldestEntriesOfPaymentsAreReplaced(t *testing.T) {
 func (s *Store) memoryInUse() int {
 	bytes := 8 * s.MaxPayments()
 	s.eachShard(func(sh *shard) {
-		bytes += sh.recent.capacity()*int(unsafe.Sizeof(recentPayment{})) + 4*len(sh.recent.heads)
+		bytes += headBytes * len(sh.counts.heads)
 		bytes += sh.habits.capacity()*int(unsafe.Sizeof(habit{})) + 4*len(sh.habits.heads)
-		bytes += len(sh.busy.entries) * BytesPerBusySubject
 	})
+	for _, pool := range s.pools {
+		bytes += int(pool.memory.chunks) * pageBytes
+	}
 	return bytes
 }
 
@@ -173,7 +177,7 @@ func TestManyPayersFitIntoTheMemory(t *testing.T) {
 	}
 }
 
-// With more busy subjects than buckets, the others stay in the ring and keep their counts.
+// With more busy subjects than buckets, the others stay in their lists and keep their counts.
 func TestBusySubjectWithoutBucketsIsCounted(t *testing.T) {
 	const subjects, payments = 5, 200
 	s := New(48<<10, 1<<12, 0, 100)

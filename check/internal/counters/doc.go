@@ -6,14 +6,15 @@
 // [Store.Correct] and [Store.AddSetback] apply what becomes known later. The rest of the interface saves
 // the store, or passes its payments to the institution's other nodes.
 //
-// Subjects are spread over shards. A shard has one lock and three tables without pointers:
+// Subjects are spread over shards. A shard has one lock and two tables without pointers:
 //
-//   - a ring of its newest payments, which is exact in every window (recent.go)
-//   - buckets for busy subjects, whose payments would flood the ring (busy.go)
+//   - the counts (subjects.go). A subject's payments lie together in a block (blocks.go), which is exact in every
+//     window (recent.go). A busy subject gets buckets instead (promote.go, busy.go). The oldest payments make room
+//     for new ones (evict.go).
 //   - a habit for each subject and currency (habits.go)
 //
-// The tables grow by chunks, up to a limit (chained.go). Two more have a fixed size. One tells the payments with
-// the same transaction id apart (attempts.go), and one has the subjects that have counted each (payments.go).
+// Two more tables recognise repeated checks. One tells the payments with the same transaction id apart
+// (attempts.go), and one has the subjects that have counted each (paymenttable.go). All tables grow up to a limit.
 //
 // A payment changes the tables by sums and maxima only, so nodes that get the same payments in
 // different orders agree. The model in the tests of package check is the reference for all facts.

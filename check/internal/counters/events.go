@@ -1,7 +1,12 @@
 package counters
 
-// eventTime is the offset of the node's time in every event.
-const eventTime = 36
+// Offsets in an event. All kinds have the node's time.
+const (
+	eventOrder   = 4
+	eventSubject = 12
+	eventKey     = 28
+	eventTime    = 36
+)
 
 func (p *Payment) encode(kind event, dst *[eventBytes]byte) {
 	dst[0], dst[1] = byte(kind), p.Windows
@@ -10,9 +15,9 @@ func (p *Payment) encode(kind event, dst *[eventBytes]byte) {
 	byteOrder.PutUint16(dst[4:], uint16(p.UTCOffsetMinutes))
 	byteOrder.PutUint16(dst[6:], uint16(p.Currency))
 	byteOrder.PutUint32(dst[8:], uint32(p.Party))
-	byteOrder.PutUint64(dst[12:], p.Subject)
+	byteOrder.PutUint64(dst[eventSubject:], p.Subject)
 	byteOrder.PutUint64(dst[20:], p.Former)
-	byteOrder.PutUint64(dst[28:], p.Key)
+	byteOrder.PutUint64(dst[eventKey:], p.Key)
 	byteOrder.PutUint64(dst[eventTime:], uint64(p.Now))
 	byteOrder.PutUint64(dst[44:], uint64(p.At))
 	byteOrder.PutUint64(dst[52:], uint64(p.Amount))
@@ -28,9 +33,9 @@ func decodeEvent(src []byte) (event, Payment) {
 		UTCOffsetMinutes: int16(byteOrder.Uint16(src[4:])),
 		Currency:         Currency(byteOrder.Uint16(src[6:])),
 		Party:            Party(byteOrder.Uint32(src[8:])),
-		Subject:          byteOrder.Uint64(src[12:]),
+		Subject:          byteOrder.Uint64(src[eventSubject:]),
 		Former:           byteOrder.Uint64(src[20:]),
-		Key:              byteOrder.Uint64(src[28:]),
+		Key:              byteOrder.Uint64(src[eventKey:]),
 		Now:              int64(byteOrder.Uint64(src[eventTime:])),
 		At:               int64(byteOrder.Uint64(src[44:])),
 		Amount:           int64(byteOrder.Uint64(src[52:])),
@@ -42,7 +47,7 @@ var identifierOffsets = [len(Identifiers{})]int{28, 32, 44, 48, 52, 56}
 
 func (c *Check) encode(kind event, isRefused bool, dst *[eventBytes]byte) {
 	*dst = [eventBytes]byte{byte(kind), byteOf(c.IsIn), byteOf(isRefused), byteOf(c.IsLater)}
-	byteOrder.PutUint64(dst[4:], c.Order)
+	byteOrder.PutUint64(dst[eventOrder:], c.Order)
 	byteOrder.PutUint64(dst[12:], c.Hash)
 	byteOrder.PutUint64(dst[20:], uint64(c.Amount))
 	byteOrder.PutUint64(dst[eventTime:], uint64(c.Now))
@@ -55,7 +60,7 @@ func decodeCheck(src []byte) (c Check, isRefused bool) {
 	c = Check{
 		IsIn:    src[1] != 0,
 		IsLater: src[3] != 0,
-		Order:   byteOrder.Uint64(src[4:]),
+		Order:   byteOrder.Uint64(src[eventOrder:]),
 		Hash:    byteOrder.Uint64(src[12:]),
 		Amount:  int64(byteOrder.Uint64(src[20:])),
 		Now:     int64(byteOrder.Uint64(src[eventTime:])),

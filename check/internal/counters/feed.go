@@ -195,7 +195,10 @@ func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Tok
 	if len(events)%eventBytes != 0 {
 		return errBadEvents
 	}
-	for ; len(events) > 0; events = events[eventBytes:] {
+	for i := 0; len(events) > 0; i, events = i+1, events[eventBytes:] {
+		if i%MaxWarmed == 0 {
+			s.warmEvents(events[:min(len(events), MaxWarmed*eventBytes)])
+		}
 		kind, p := decodeEvent(events)
 		switch {
 		case kind == eventCheck || kind == eventEnding:
@@ -246,8 +249,9 @@ func (s *Store) apply(kind event, p *Payment) {
 		return
 	}
 	earlier := s.findPayment(p)
+	_, listed := sh.counts.findEntry(p.Subject, uint32(p.Key), p.At)
 	switch {
-	case !earlier.isCounted && sh.recent.has(p): // it came with a copy
+	case !earlier.isCounted && listed != nil: // it came with a copy
 		s.addPayment(p, p.marks())
 	case !earlier.isCounted:
 		s.count(sh, p)

@@ -28,7 +28,7 @@ import (
 //	varint  second amount minus the first
 //	1       number of identifiers, and then 4 bytes for each
 //
-// Type 5 has for each payment in a ring
+// Type 5 has for each listed payment
 //
 //	8, 4, 4, 2  subject, counterparty, id, currency
 //	1           1 if it is paid

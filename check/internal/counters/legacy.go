@@ -222,5 +222,5 @@ func (r *Restorer) convertCounts(subject uint64, currency Currency, parts []lega
 	}
 }
 
-// maxLegacyPayments is the number of payments that take as much memory in a ring as in buckets.
-const maxLegacyPayments = BytesPerBusySubject / bytesPerRecent
+// maxLegacyPayments is the number of payments that are listed one by one.
+const maxLegacyPayments = int64(pageBytes / bytesPerSmallestBlock)

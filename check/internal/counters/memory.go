@@ -1,6 +1,7 @@
 package counters
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -45,11 +46,11 @@ func (s *Store) HabitRetention(now int64) time.Duration {
 func (s *Store) Reach(now int64) time.Duration {
 	oldest := now
 	s.eachShard(func(sh *shard) {
-		if r := &sh.recent; r.length > 0 {
-			oldest = min(oldest, r.at(r.next).at)
+		if sh.counts.blocks > 0 {
+			oldest = min(oldest, cmp.Or(sh.firstAt, now))
 		}
 	})
-	return min(s.CountRetention(now), retentionSince(oldest, now))
+	return min(s.CountRetention(now), retentionSince(max(oldest, now-maxAge), now))
 }
 
 // RepeatRetention returns how far back every payment is recognised if it is checked again.
@@ -85,35 +86,10 @@ func (s *Store) Traffic() (total Traffic) {
 	return total
 }
 
-// sampleSize is about how many payments Subjects looks at.
-const sampleSize = 2048
-
-// Subjects returns the number of subjects with counts. It is estimated from a sample if there are
-// more than a few thousand payments.
-func (s *Store) Subjects() int {
-	var sample []uint64
-	var busy, sampledShards, oneIn int
-	s.eachShard(func(sh *shard) {
-		for _, subject := range sh.busy.subjects {
-			if subject != 0 {
-				busy++
-			}
-		}
-		if sampledShards == 0 {
-			oneIn = 1 + sh.recent.length/sampleSize
-		}
-		if len(sample) >= sampleSize {
-			return
-		}
-		sampledShards++
-		for i := range sh.recent.length {
-			if subject := sh.recent.at(i).subject; subject != 0 && uint32(mixBits(subject))%uint32(oneIn) == 0 {
-				sample = append(sample, subject)
-			}
-		}
-	})
-	slices.Sort(sample)
-	return busy + len(slices.Compact(sample))*oneIn*len(s.shards)/sampledShards
+// Subjects returns about the number of subjects with counts. One with hundreds of listed payments counts more than once.
+func (s *Store) Subjects() (count int) {
+	s.eachShard(func(sh *shard) { count += sh.counts.blocks })
+	return count
 }
 
 // SetClockBounds protects the counters from a clock that may be wrong. For a reading of the clock,

@@ -33,10 +33,10 @@ func (a Party) matches(b Party) bool {
 	return a == b || a&b&fullParty == 0 && (a^b)%shortPartyBit == 0 && a != 0 && b != 0
 }
 
-// partyList counts the counterparties of a subject in the ring exactly.
+// partyList counts the counterparties of a subject that is not busy exactly.
 type partyList struct {
-	parties [4 * busyPayments]Party
-	times   [4 * busyPayments]int64 // of each one's newest payment
+	parties [2 * busyPayments]Party
+	times   [2 * busyPayments]int64 // of each one's newest payment
 	length  int
 	// seen spares most new counterparties the search. Its word is chosen by the bits of a short hash.
 	seen [shortPartyBit]uint32
@@ -124,14 +124,19 @@ const (
 
 func toSeconds(at int64) uint32 { return uint32(max(1, at/second)) }
 
+// cell returns the index of the counterparty's cell in a sketch.
+func (a Party) cell() int {
+	hash := mixBits(mixBits(uint64(a)))
+	row := min(bits.TrailingZeros32(uint32(hash)), sketchRows-1)
+	return row*sketchColumns + int(hash>>32*sketchColumns>>32)
+}
+
 func (c *partyCounter) add(party Party, at, now int64) {
 	if party == 0 {
 		return
 	}
 	stamp, latest := toSeconds(at), toSeconds(now+maxLead)
-	hash := mixBits(mixBits(uint64(party)))
-	row := min(bits.TrailingZeros32(uint32(hash)), sketchRows-1)
-	cell := &c.cells[row*sketchColumns+int(hash>>32*sketchColumns>>32)]
+	cell := &c.cells[party.cell()]
 	if *cell < stamp || *cell > latest {
 		for w := range c.tallies {
 			c.tallies[w].restamp(*cell, stamp)

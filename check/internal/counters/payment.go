@@ -84,6 +84,14 @@ func (p *Payment) midnightBefore(at int64) int64 {
 	return at - (at+int64(p.UTCOffsetMinutes)*minute)%day
 }
 
+// neededHistory returns how far back a rule may look at any time of the day.
+func (p *Payment) neededHistory() int64 {
+	if p.ReadsToday || p.Windows == 0 { // events do not carry ReadsToday
+		return p.busyReach()
+	}
+	return longestWindow(p.Windows)
+}
+
 // earliest returns the time of the oldest payment that a check sees.
 func (p *Payment) earliest() int64 {
 	from := p.At - longestWindow(p.Windows) + 1

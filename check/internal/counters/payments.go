@@ -60,17 +60,13 @@ type countedPayment struct {
 
 func (c *countedPayment) marks() marks { return marks(c.entry & marksMask) }
 
-// id returns the id that the payment has in the ring.
+// id returns the id that the payment has in its subject's list.
 func (c *countedPayment) id() uint32 { return uint32(c.entry >> hashShift) }
 
-// is reports whether e is the payment's entry in the ring. The key of a later attempt cannot be computed once the
-// attempt is forgotten, so then time and amount also tell.
-func (c *countedPayment) is(e *recentPayment, p *Payment) bool {
-	if e.id == c.id() {
-		return true
-	}
-	isAtItsTime := max(e.at-p.Earlier.At, p.Earlier.At-e.at) <= maxLead
-	return c.table == nil && isAtItsTime && e.amount == p.Amount && e.currency == p.Currency
+// is reports whether e is the payment's entry in its subject's list. The key of a later attempt cannot be computed once
+// the attempt is forgotten, so then time and amount also tell.
+func (c *countedPayment) is(e *listEntry, p *Payment) bool {
+	return e.id == c.id() || c.table == nil && e.isNear(p.Earlier.At) && e.amount == p.Amount && e.currency() == p.Currency
 }
 
 // countedAt returns the time at which the payment counts, to the tick.
@@ -93,9 +89,6 @@ func (p *Payment) forgottenEntry() countedPayment {
 
 // IsRepetition reports whether the table of payments has the payment.
 func (s *Store) IsRepetition(p *Payment) bool { return s.findPayment(p).isCounted }
-
-// Prefetch starts to load the memory in which Read looks for a key.
-func (s *Store) Prefetch(key uint64) { s.payments.prefetch(key) }
 
 func (s *Store) findPayment(p *Payment) countedPayment {
 	if p.Key == 0 {

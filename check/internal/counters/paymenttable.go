@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"sync"
 	"sync/atomic"
+	"unsafe"
 
 	"github.com/risknet/risknet/internal/sys/hugepages"
 	"github.com/risknet/risknet/internal/sys/prefetch"
@@ -37,6 +38,13 @@ type paymentSegment struct {
 	hasUnsaved bool
 }
 
+func linesWithFlags(lines int) int { return lines + divideUp(lines, lineBytes) }
+
+// useMemory puts g.unsaved after the lines, because another page would cost another address translation.
+func (g *paymentSegment) useMemory(memory []entryLine, lines int) {
+	g.lines, g.unsaved = memory[:lines], unsafe.Slice((*uint8)(unsafe.Pointer(&memory[lines])), lines)
+}
+
 // maxSegmentLines fit into half a portion.
 const maxSegmentLines = 512
 
@@ -45,10 +53,11 @@ func newPaymentTable(sets, entries uint64) *paymentTable {
 	t := &paymentTable{sets: sets, maxWidth: min(maxSegmentLines, max(1, (entries/entriesPerLine+sets/2)/sets))}
 	t.segmentBits = bits.Len64(maxSegmentLines/t.maxWidth) - 1
 	t.segments = make([]paymentSegment, divideUp(int(sets), 1<<t.segmentBits))
-	lines, unsaved := hugepages.Make[entryLine](int(sets)), make([]uint8, sets)
+	each := linesWithFlags(min(int(sets), 1<<t.segmentBits))
+	memory := hugepages.Make[entryLine](len(t.segments) * each)
 	for i := range t.segments {
-		from, to := i<<t.segmentBits, min((i+1)<<t.segmentBits, len(lines))
-		t.segments[i] = paymentSegment{lines: lines[from:to], unsaved: unsaved[from:to], width: 1}
+		t.segments[i].width = 1
+		t.segments[i].useMemory(memory[i*each:][:each], min(1<<t.segmentBits, int(sets)-i<<t.segmentBits))
 	}
 	return t
 }
@@ -60,9 +69,11 @@ func (t *paymentTable) setOf(key uint64) uint64 {
 	return i
 }
 
+func (t *paymentTable) segmentOf(set uint64) *paymentSegment { return &t.segments[set>>t.segmentBits] }
+
 // lock locks the segment of a set, and returns the set's index in it.
 func (t *paymentTable) lock(set uint64) (*paymentSegment, uint64) {
-	g := &t.segments[set>>t.segmentBits]
+	g := t.segmentOf(set)
 	g.mu.Lock()
 	return g, set & (1<<t.segmentBits - 1)
 }
@@ -182,8 +193,8 @@ func grownSize(size, limit int) int {
 func (t *paymentTable) grow(g *paymentSegment, tick int64) {
 	old, unsaved, width := g.lines, g.unsaved, int(g.width)
 	g.width = uint32(grownSize(width, int(t.maxWidth)))
-	g.lines = t.memory.Make(len(old) / width * int(g.width))
-	g.unsaved = make([]uint8, len(g.lines))
+	lines := len(old) / width * int(g.width)
+	g.useMemory(t.memory.Make(linesWithFlags(lines)), lines)
 	for line := range old {
 		set := uint64(line / width)
 		for i, entry := range &old[line] {

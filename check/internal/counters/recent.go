@@ -1,218 +1,146 @@
 package counters
 
 import (
-	"cmp"
-	"iter"
-	"math"
 	"math/bits"
-	"slices"
 
 	"github.com/risknet/risknet/rules"
 )
 
-// recentPayment is one payment of one subject.
+// recentPayment is one payment of one subject, as it is saved.
 type recentPayment struct {
-	subject  uint64 // 0 if the entry was removed
+	subject  uint64
 	at       int64
 	amount   int64
 	party    Party
 	id       uint32 // the low bits of Payment.Key
 	currency Currency
-	back     uint16 // distance to the previous entry of its chain; 0 for none
-	shortcut uint16 // like back, but several links further; a hint that only Warm sets and reads
 	isPaid   bool
-	flags    uint8
+}
+
+// maxAge is the age beyond which no window has a payment.
+const maxAge = 30*day + 30*day/bucketsPerWindow
+
+// listEntry is a recentPayment in a block of its subject.
+type listEntry struct {
+	stamp  uint64 // from the top bit down: time, flags, currency
+	amount int64
+	party  Party
+	id     uint32
 }
 
 const (
-	// recentLate is set if an entry before this one has a later time. Otherwise a search for newer
-	// payments can end here.
-	recentLate = 1 << iota
-	recentUnsaved
+	entryPaid      = 1 << 16
+	entryUnsaved   = 1 << 17
+	entryTimeShift = 18
 )
 
-// recentRing holds a shard's newest payments. A new one replaces the oldest, whoever made it. So
-// the memory covers the same time for all subjects, and no subject keeps old payments at the cost of
-// another's new ones.
-//
-// Payments whose subjects have the same low hash bits form a chain, newest first. A link to an
-// overwritten entry is recognised by its age, so overwriting needs no unlinking.
-type recentRing struct {
-	chainedTable[recentPayment] // a head is the value of added after the newest entry of its chain
-
-	added  uint32 // number of entries ever added
-	next   int    // position of the oldest entry, once the ring is full
-	newest int64  // latest time of an entry
+func (e *recentPayment) pack() listEntry {
+	packed := listEntry{stamp: uint64(e.at)<<entryTimeShift | uint64(e.currency), amount: e.amount, party: e.party, id: e.id}
+	packed.setPaid(e.isPaid)
+	return packed
 }
 
-const (
-	bytesPerRecent = 40 + 4 // the entry, and at most one head
-	maxRecent      = math.MaxUint16
-	// maxAge is the age beyond which no window has a payment.
-	maxAge = 30*day + 30*day/bucketsPerWindow
-)
-
-// positionAt returns the position of the entry after which age others were added.
-func (r *recentRing) positionAt(age uint64) int {
-	position := r.next - 1 - int(age)
-	if position < 0 {
-		position += r.length
-	}
-	return position
+func (e *listEntry) unpack(subject uint64) recentPayment {
+	return recentPayment{subject: subject, at: e.at(), amount: e.amount, party: e.party, id: e.id, currency: e.currency(), isPaid: e.isPaid()}
 }
 
-// since yields the positions and payments of a subject from a time on, the last added first.
-func (r *recentRing) since(subject uint64, from int64) iter.Seq2[int, *recentPayment] {
-	return func(yield func(int, *recentPayment) bool) {
-		for age := uint64(r.added - *r.head(subject)); age < uint64(r.length); {
-			position := r.positionAt(age)
-			e := r.at(position)
-			if e.subject == subject && e.at >= from && !yield(position, e) {
-				return
-			}
-			if e.back == 0 || e.at < from && e.flags&recentLate == 0 {
-				return
-			}
-			age += uint64(e.back)
+func (e *listEntry) at() int64          { return int64(e.stamp >> entryTimeShift) }
+func (e *listEntry) currency() Currency { return Currency(e.stamp) }
+func (e *listEntry) isPaid() bool       { return e.stamp&entryPaid != 0 }
+func (e *listEntry) setPaid(isPaid bool) {
+	e.stamp = e.stamp&^entryPaid | uint64(byteOf(isPaid))*entryPaid
+}
+
+// isNear reports whether a time can be that of the same payment at another node.
+func (e *listEntry) isNear(at int64) bool { return max(e.at()-at, at-e.at()) <= maxLead }
+
+// findEntry returns the payment with an id at about a time, or nil.
+func (t *subjectTable) findEntry(subject uint64, id uint32, at int64) (*block, *listEntry) {
+	for b, e := range t.payments(subject) {
+		if e.id == id && e.isNear(at) {
+			return b, e
 		}
 	}
+	return nil, nil
 }
 
-// has reports whether the ring has a payment at about its time.
-func (r *recentRing) has(p *Payment) bool {
-	for _, e := range r.since(p.Subject, p.At-maxLead) {
-		if e.id == uint32(p.Key) && e.at <= p.At+maxLead {
-			return true
+// findOwn returns the entry of a counted payment, or nil. An id can come again after a day, so it is the newest match.
+func (t *subjectTable) findOwn(p *Payment, earlier *countedPayment) (in *block, own *listEntry) {
+	for b, e := range t.payments(p.Subject) {
+		if earlier.is(e, p) && (own == nil || e.at() > own.at()) {
+			in, own = b, e
 		}
 	}
-	return false
+	return in, own
 }
 
-// link makes e the newest entry of its chain.
-func (r *recentRing) link(e *recentPayment) {
-	head := r.head(e.subject)
-	r.added++
-	e.back, e.shortcut = 0, 0
-	if distance := r.added - *head; *head != 0 && distance <= maxRecent {
-		e.back = uint16(distance)
-	}
-	*head = r.added
-	e.flags &^= recentLate
-	if e.at < r.newest {
-		e.flags |= recentLate
-	}
-	r.newest = max(r.newest, e.at)
-}
-
-// relink rebuilds the chains of a ring whose oldest entry is the first.
-func (r *recentRing) relink() {
-	clear(r.heads)
-	r.added, r.next, r.newest = 0, 0, 0
-	for position := range r.length {
-		r.link(r.at(position))
-	}
-}
-
-// pushRecent adds a payment to a shard's ring.
-func (s *Store) pushRecent(sh *shard, e *recentPayment, now int64) {
-	r := &sh.recent
-	position := r.length
-	if r.isFull() {
-		position = r.next
-		r.next++
-		if r.next == r.length {
-			r.next = 0
-		}
-		if oldest := r.at(position); oldest.subject != 0 && oldest.at <= now {
-			sh.lostUntil = max(sh.lostUntil, oldest.at)
-		}
-	} else {
-		if r.makeRoom() {
-			r.relink()
-		}
-		r.length++
-	}
-	*r.at(position) = *e
-	r.link(r.at(position))
-	s.touchRecent(sh, position)
-}
-
-// sortRecent orders a ring by time, so that the oldest payment is the next to be replaced. It keeps
-// at most the newest limit payments.
-func (r *Restorer) sortRecent(sh *shard, limit int) {
-	ring, sorted := &sh.recent, r.sorted[:0]
-	for position := range ring.length {
-		if e := ring.at(position); e.subject != 0 {
-			sorted = append(sorted, *e)
-		}
-	}
-	r.sorted = sorted
-	slices.SortFunc(sorted, func(a, b recentPayment) int { return cmp.Compare(a.at, b.at) })
-	if excess := len(sorted) - limit; excess > 0 {
-		sh.lostUntil = max(sh.lostUntil, sorted[excess-1].at)
-		sorted = sorted[excess:]
-	}
-	for position := len(sorted); position < ring.length; position++ {
-		*ring.at(position) = recentPayment{}
-	}
-	ring.length = len(sorted)
-	for position := range sorted {
-		*ring.at(position) = sorted[position]
-		r.store.touchRecent(sh, position) // the entry may have moved into a group that is already saved
-	}
-	ring.relink()
-}
-
-// read sets the facts about windows and about today.
-func (r *recentRing) read(p *Payment, earlier *countedPayment, into *rules.Velocity) {
-	midnight, latest := p.midnightBefore(p.At), p.latest()
-	from := p.earliest()
+// read sets the facts about windows and about today, for a subject that is not busy. first is its first block.
+func (t *subjectTable) read(first *block, p *Payment, earlier *countedPayment, into *rules.Velocity) {
+	from, latest := p.earliest(), p.latest()
 	var parties partyList
-	mustSkip := earlier.isCounted
-	for _, e := range r.since(p.Subject, from) {
-		if mustSkip && earlier.is(e, p) {
-			mustSkip = false
-			continue
-		}
-		if e.at > latest {
-			continue
-		}
-		amount := int64(0)
-		if e.currency == p.Currency {
-			amount = e.amount
-		}
+	var own *listEntry
+	if earlier.isCounted {
+		_, own = t.findOwn(p, earlier)
+	}
+	for b := first; b != nil; b = t.findFrom(b.next, p.Subject) {
+		entries := b.entries()
 		for windows := p.Windows & AllWindows; windows != 0; windows &= windows - 1 {
-			if w := bits.TrailingZeros8(windows); p.At-e.at < windowLengths[w] {
-				into.Count[w]++
-				into.Amount[w] = addCapped(into.Amount[w], amount)
+			w := bits.TrailingZeros8(windows)
+			count, amount := sumEntries(entries, own, max(from, p.At-windowLengths[w]+1), latest, 0, p.Currency)
+			into.Count[w], into.Amount[w] = into.Count[w]+count, addCapped(into.Amount[w], amount)
+		}
+		if p.ReadsToday {
+			count, amount := sumEntries(entries, own, max(from, p.midnightBefore(p.At)), latest, entryPaid, p.Currency)
+			into.PaidCountToday, into.PaidAmountToday = into.PaidCountToday+count, addCapped(into.PaidAmountToday, amount)
+		}
+		for i := len(entries) - 1; i >= 0 && p.Windows != 0 && !parties.isFull(); i-- {
+			if e := &entries[i]; from <= e.at() && e.at() <= latest && e != own {
+				parties.add(e.party, e.at())
 			}
 		}
-		if p.ReadsToday && e.isPaid && e.at >= midnight {
-			into.PaidCountToday++
-			into.PaidAmountToday = addCapped(into.PaidAmountToday, amount)
-		}
-		parties.add(e.party, e.at)
 	}
-	for w, length := range windowLengths {
-		if p.Windows>>w&1 == 1 {
-			into.Parties[w] = parties.countSince(p.At - length + 1)
+	for windows := p.Windows & AllWindows; windows != 0; windows &= windows - 1 {
+		w := bits.TrailingZeros8(windows)
+		if start := max(from, p.At-windowLengths[w]+1); parties.isFull() {
+			into.Parties[w] = t.countManyParties(p.Subject, start, latest, own)
+		} else {
+			into.Parties[w] = parties.countSince(start)
 		}
-	}
-	if parties.isFull() {
-		r.estimateParties(p, from, into)
 	}
 }
 
-// estimateParties raises the numbers of counterparties of a subject that has too many for a
-// partyList. Such a subject is in the ring only if all buckets belong to busier ones.
-func (r *recentRing) estimateParties(p *Payment, from int64, into *rules.Velocity) {
-	var parties partyCounter
-	for _, e := range r.since(p.Subject, from) {
-		parties.add(e.party, e.at, p.Now)
-	}
-	for w, length := range windowLengths {
-		if p.Windows>>w&1 == 1 {
-			into.Parties[w] = max(into.Parties[w], parties.count(w, p.At-length, p.latest(), 0, 0))
+// sumEntries counts the payments between two times that have the given flags, except own. It sums those in one currency.
+func sumEntries(entries []listEntry, own *listEntry, from, to int64, flags uint64, currency Currency) (count, amount int64) {
+	for i := range entries {
+		if e := &entries[i]; from <= e.at() && e.at() <= to && e.stamp&flags == flags && e != own {
+			count++
+			if e.currency() == currency {
+				amount = addCapped(amount, e.amount)
+			}
 		}
 	}
+	return count, amount
+}
+
+// countManyParties counts the counterparties of one window, without the payment own. The result is an estimate if they
+// are too many for a partyList.
+func (t *subjectTable) countManyParties(subject uint64, from, to int64, own *listEntry) int64 {
+	var exact partyList
+	var isStamped [sketchRows * sketchColumns]bool
+	stamped := 0
+	for _, e := range t.payments(subject) {
+		if e == own || e.party == 0 || e.at() < from || e.at() > to {
+			continue
+		}
+		if !exact.isFull() {
+			exact.add(e.party, e.at())
+		}
+		cell := &isStamped[e.party.cell()]
+		stamped += int(byteOf(!*cell))
+		*cell = true
+	}
+	if !exact.isFull() {
+		return int64(exact.length)
+	}
+	return max(int64(exact.length), int64(partyEstimates()[stamped]))
 }

@@ -10,7 +10,7 @@ import (
 // They are added to what was counted since the start.
 //
 // The portions of another node's copy are merged instead, because both nodes have mostly counted the
-// same payments. Rings are united. For a habit or a bucket, the one with more payments wins. So taking a
+// same payments. Lists are united. For a habit or a bucket, the one with more payments wins. So taking a
 // copy twice changes nothing.
 type Restorer struct {
 	Loaded
@@ -20,10 +20,9 @@ type Restorer struct {
 	clock  Payment
 	bounds timeBounds
 
-	unsorted       []bool          // for each shard, whether its ring has got payments
+	isDone         bool
 	legacySubjects map[uint64]bool // subjects whose counts were restored from an earlier release
 	buckets        busySubject
-	sorted         []recentPayment // a buffer for sortRecent
 }
 
 // Loaded tells what a Restorer has loaded.
@@ -40,7 +39,7 @@ func (s *Store) Restore(now int64) *Restorer {
 	s.loads.Add(1)
 	return &Restorer{
 		store: s, clock: Payment{Now: now, Windows: AllWindows}, bounds: s.boundsAt(now),
-		unsorted: make([]bool, len(s.shards)), legacySubjects: map[uint64]bool{},
+		legacySubjects: map[uint64]bool{},
 	}
 }
 
@@ -59,22 +58,17 @@ func (r *Restorer) SetTime(now int64, utcOffsetMinutes int16) {
 
 // Done ends the loading. Further calls do nothing.
 func (r *Restorer) Done() {
-	if r.unsorted == nil {
+	if r.isDone {
 		return
 	}
-	r.store.eachShard(func(sh *shard) {
-		if r.unsorted[sh.index] {
-			r.sortRecent(sh, r.store.limits.recent)
-		}
-	})
-	r.unsorted, r.legacySubjects = nil, nil
+	r.isDone, r.legacySubjects = true, nil
 	r.store.loads.Add(-1)
 }
 
 // Add loads a portion that was written at savedAt. If the portion is damaged, Add loads the records
 // before the damage and returns an error.
 func (r *Restorer) Add(portion []byte, savedAt int64) error {
-	in := &reader{data: portion, failed: r.unsorted == nil}
+	in := &reader{data: portion, failed: r.isDone}
 	portionType := in.byte()
 	if IsPaymentsPortion(portion) {
 		r.addPayments(in, savedAt, portionType == legacyPaymentsPortion)
@@ -126,34 +120,24 @@ func (r *Restorer) addRecent(e *recentPayment) {
 		return
 	}
 	s := r.store
+	if e.subject == lossMarker {
+		raise(&s.lostEarlier, e.at)
+		return
+	}
 	sh := s.lock(e.subject)
 	defer sh.mu.Unlock()
-	if sh.busy.find(e.subject) != nil { // the buckets are newer, and include the payment
+	if sh.counts.find(e.subject).buckets() != nil { // the buckets are newer, and include the payment
 		return
 	}
 	// Two nodes have different times for a payment whose retry overtook the stream.
-	for position, known := range sh.recent.since(e.subject, e.at-maxLead) {
-		if known.id != e.id || known.at > e.at+maxLead {
-			continue
-		}
-		if r.isCopy && known.isPaid && !e.isPaid {
-			known.isPaid = false
-			s.touchRecent(sh, position)
-		}
-		if r.isCopy && known.amount < e.amount { // a later check has raised it
-			known.amount = e.amount
-			s.touchRecent(sh, position)
-		}
-		return
+	switch b, known := sh.counts.findEntry(e.subject, e.id, e.at); {
+	case known == nil && e.at > sh.lostUntil:
+		s.list(sh, e, &r.clock)
+	case known != nil && r.isCopy && (known.isPaid() && !e.isPaid || known.amount < e.amount):
+		known.setPaid(known.isPaid() && e.isPaid)
+		known.amount = max(known.amount, e.amount) // a later check has raised it
+		s.touchEntry(sh, b, known)
 	}
-	if limit := s.limits.recent; sh.recent.isFull() {
-		if e.at <= sh.lostUntil {
-			return
-		}
-		r.sortRecent(sh, limit-limit/8) // portions are not in the order of time
-	}
-	s.pushRecent(sh, e, r.clock.Now)
-	r.unsorted[sh.index] = true
 }
 
 func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
@@ -167,17 +151,14 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 		s.mergeBusy(sh, subject, saved, &r.clock)
 		return
 	}
-	if sh.busy.find(subject) != nil { // a newer record was restored
+	if sh.counts.find(subject).buckets() != nil { // a newer record was restored
 		return
 	}
-	// The payments in the ring are newer than the record, so they are added to it.
-	var newer []recentPayment
-	for _, e := range sh.recent.since(subject, 0) {
-		newer = append(newer, *e)
-	}
+	// The listed payments are newer than the record, so they are added to it.
+	newer := sh.counts.copyPayments(subject)
 	b := s.promote(sh, subject, &r.clock)
 	if b == nil {
-		sh.lostUntil = max(sh.lostUntil, saved.last)
+		sh.noteLoss(saved.last, r.clock.Now)
 		return
 	}
 	b.totals, b.parties = saved.totals, saved.parties
@@ -188,6 +169,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	for i := range newer {
 		b.add(&newer[i], &clock)
 	}
+	s.fitMemory(sh, &r.clock)
 	r.Subjects++
 }
 

@@ -7,13 +7,13 @@ import (
 	"sync/atomic"
 )
 
-// The tables are saved in groups, which are ranges of entries. The groups of the rings come first,
-// then those of busy subjects, of habits, of attempts, and of the tables of payments. Rings must precede busy
+// The tables are saved in groups, which are ranges of entries. The groups of the lists come first,
+// then those of busy subjects, of habits, of attempts, and of the tables of payments. Lists must precede busy
 // subjects: a subject that moves between them during a pass over all groups is then saved at least once.
 const (
-	recentPerGroup = 1024
-	busyPerGroup   = 4
-	habitsPerGroup = 1024
+	maxHeadsPerGroup = 1024
+	busyPerGroup     = 4
+	habitsPerGroup   = 1024
 
 	// MaxPortion is the maximum length of a portion, in bytes.
 	MaxPortion = 1 << 17
@@ -67,7 +67,7 @@ const (
 func (s *Store) groupsPerShard(t table) int {
 	switch t {
 	case ofRecent:
-		return divideUp(s.limits.recent, recentPerGroup)
+		return s.limits.groups
 	case ofBusy:
 		return divideUp(s.limits.busy, busyPerGroup)
 	default:
@@ -107,9 +107,11 @@ func (s *Store) touchGroup(t table, sh *shard, group int) {
 	s.changed.set(uint64(s.firstGroups[t] + sh.index*s.groupsPerShard(t) + group))
 }
 
-func (s *Store) touchRecent(sh *shard, position int) {
-	sh.recent.at(position).flags |= recentUnsaved
-	s.touchGroup(ofRecent, sh, position/recentPerGroup)
+func (s *Store) touchEntry(sh *shard, b *block, e *listEntry) {
+	e.stamp |= entryUnsaved
+	b.hasUnsaved = true
+	*sh.counts.head(b.subject) |= unsavedChain
+	s.touchGroup(ofRecent, sh, position(b.subject, s.limits.groups))
 }
 
 func (s *Store) touchHabitAt(sh *shard, position int) *habit {
@@ -123,29 +125,36 @@ func (s *Store) touchHabitAt(sh *shard, position int) *habit {
 
 // touchBusy returns a subject's buckets for a change, or nil if the subject is not busy.
 func (s *Store) touchBusy(sh *shard, subject uint64) *busySubject {
-	for i, known := range sh.busy.subjects {
-		if known == subject {
-			sh.busy.entries[i].isUnsaved = true
-			s.touchGroup(ofBusy, sh, i/busyPerGroup)
-			return sh.busy.entries[i]
-		}
+	return s.touchBuckets(sh, sh.counts.find(subject))
+}
+
+// touchBuckets is like touchBusy, given the subject's first block or nil.
+func (s *Store) touchBuckets(sh *shard, b *block) *busySubject {
+	buckets := b.buckets()
+	if buckets != nil {
+		b.hasUnsaved = true
+		s.touchGroup(ofBusy, sh, int(b.length)/busyPerGroup)
 	}
-	return nil
+	return buckets
 }
 
 // MarkGroupChanged marks everything in a group as changed.
 func (s *Store) MarkGroupChanged(group int) { s.marked.set(uint64(group)) }
 
 // AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
-// which the next portion starts. If nothing changed, nothing is appended. It also deletes the expired
+// which the next portion starts. A large group takes several portions. If nothing changed, nothing is appended. It also deletes the expired
 // entries of these groups.
 func (s *Store) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	return s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now)}, from, to)
 }
 
-// AppendCopy is like AppendChanges, but appends all entries and leaves them unsaved.
+// AppendCopy is like AppendChanges, but appends all entries and leaves them unsaved. from is 0 or the previous next, which
+// can also be a position within a group. After the last portion, it is GroupCount.
 func (s *Store) AppendCopy(dst []byte, from int, now int64) (portion []byte, next int) {
-	portion, next = s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now), isCopy: true}, from, s.GroupCount())
+	stride := s.GroupCount() + 1
+	w := &portionWriter{data: dst, now: now, bounds: s.boundsAt(now), isCopy: true, cursor: decodeCursor(from / stride)}
+	portion, next = s.appendPortion(w, from%stride, s.GroupCount())
+	next += w.cursor.encode() * stride
 	// A check adds a payment to the table and then to the feed, and holds its shard's lock for both. The
 	// table was read without that lock. Taking each lock once ensures that the feed has all that was read.
 	// Otherwise the other node could get the table's entry first, and skip the payment as a repetition.
@@ -159,9 +168,13 @@ type portionWriter struct {
 	now         int64
 	bounds      timeBounds
 	isCopy      bool
-	isWhole     bool   // the current group is written whole
-	previousSet uint64 // the last set of the table of payments that was written
+	isWhole     bool       // the current group is written whole
+	start       int        // of the portion in data
+	cursor      listCursor // within the current group of lists
+	previousSet uint64     // the last set of the table of payments that was written
 }
+
+func (w *portionWriter) isFull() bool { return len(w.data)-w.start >= fullPortion }
 
 // portionTypes has the first byte of a portion for each table of a shard.
 var portionTypes = [...]byte{ofRecent: recentPortion, ofBusy: busyPortion, ofHabits: habitsPortion}
@@ -187,13 +200,17 @@ func (s *Store) appendPortion(w *portionWriter, from, to int) (portion []byte, n
 		w.data = append(w.data, portionTypes[t])
 	}
 	headerEnd := len(w.data)
-	for ; from < to && len(w.data)-start < fullPortion; from++ {
+	for w.start = start; from < to && !w.isFull(); from++ {
 		w.isWhole = w.isCopy || s.marked.take(from)
 		switch {
 		case t >= ofPayments:
 			w.writePayments(payments, from-first)
 		case t == ofAttempts:
 			w.writeAttempts(&s.attempts.segments[from-first])
+		case t == ofRecent:
+			if !s.writeListGroup(w, from) {
+				return w.data, from
+			}
 		case !w.isCopy && s.changed.take(from), w.isWhole:
 			s.writeGroup(w, t, from-first)
 		}
@@ -208,47 +225,29 @@ func (s *Store) writeGroup(w *portionWriter, t table, index int) {
 	sh, group := &s.shards[index/s.groupsPerShard(t)], index%s.groupsPerShard(t)
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	switch t {
-	case ofRecent:
-		for i := group * recentPerGroup; i < min((group+1)*recentPerGroup, sh.recent.length); i++ {
-			w.writeRecent(sh.recent.at(i))
+	if t == ofBusy {
+		for i := group * busyPerGroup; i < min((group+1)*busyPerGroup, len(sh.counts.busy)); i++ {
+			if r := sh.counts.busy[i]; r != 0 {
+				w.writeBusy(&sh.counts, sh.counts.pool.at(r))
+			}
 		}
-	case ofBusy:
-		for i := group * busyPerGroup; i < min((group+1)*busyPerGroup, len(sh.busy.entries)); i++ {
-			w.writeBusy(&sh.busy, i)
-		}
-	default:
-		for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, sh.habits.length); i++ {
-			w.writeHabit(&sh.habits, i)
-		}
+		return
+	}
+	for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, sh.habits.length); i++ {
+		w.writeHabit(&sh.habits, i)
 	}
 }
 
-func (w *portionWriter) writeRecent(e *recentPayment) {
-	switch {
-	case w.bounds.isExpired(e.at):
-		*e = recentPayment{at: e.at, back: e.back, flags: e.flags & recentLate} // the chain leads through it
-	case e.subject != 0 && (w.isWhole || e.flags&recentUnsaved != 0):
-		if !w.isCopy {
-			e.flags &^= recentUnsaved
+func (w *portionWriter) writeBusy(t *subjectTable, b *block) {
+	switch buckets := b.buckets(); {
+	case w.bounds.isExpired(buckets.last):
+		t.remove(b)
+	case w.isWhole || b.hasUnsaved:
+		if w.bounds.isFuture(buckets.last) { // or the next start would not restore it
+			buckets.last = w.bounds.latest
 		}
-		w.data = e.appendTo(w.data, w.now)
-	}
-}
-
-func (w *portionWriter) writeBusy(t *busyTable, i int) {
-	b := t.entries[i]
-	switch {
-	case t.subjects[i] == 0:
-	case w.bounds.isExpired(b.last):
-		t.subjects[i] = 0
-		*b = busySubject{}
-	case w.isWhole || b.isUnsaved:
-		if w.bounds.isFuture(b.last) { // or the next start would not restore it
-			b.last = w.bounds.latest
-		}
-		b.isUnsaved = b.isUnsaved && w.isCopy
-		w.data = b.appendTo(w.data, t.subjects[i])
+		b.hasUnsaved = b.hasUnsaved && w.isCopy
+		w.data = buckets.appendTo(w.data, b.subject)
 	}
 }
 

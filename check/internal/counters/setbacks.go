@@ -71,14 +71,14 @@ func (s *Store) WithdrawFraud(p *Payment) {
 func (s *Store) mayHaveFraudAt(p *Payment) bool {
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
-	if b := sh.busy.find(p.Subject); b != nil {
+	if b := sh.counts.find(p.Subject).buckets(); b != nil {
 		index, number := bucketAt(rules.Windows-1, p.At)
 		sums := b.find(p.Currency)
 		return sums != nil && b.numbers[index] == number && sums.amounts[index] > 0
 	}
 	sum := int64(0)
-	for _, e := range sh.recent.since(p.Subject, p.At-maxLead) {
-		if e.at <= p.At+maxLead {
+	for _, e := range sh.counts.payments(p.Subject) {
+		if e.isNear(p.At) {
 			sum += e.amount
 		}
 	}

@@ -14,6 +14,7 @@ import (
 type Store struct {
 	shards   []shard
 	limits   limits
+	pools    []*pagePool
 	payments *paymentTable
 	resized  [maxResizedTables]atomic.Pointer[paymentTable] // see resize.go
 	attempts *attemptTable
@@ -26,52 +27,71 @@ type Store struct {
 	clockBounds func(now int64) (earliest, latest int64) // may be nil
 	feed        atomic.Pointer[Feed]                     // nil without other nodes
 	loads       atomic.Int32                             // Restorers that are not done
+	// lostEarlier is the time of the newest payment that an earlier process, or a sibling that we copied, dropped
+	// for lack of memory.
+	lostEarlier atomic.Int64
 
-	_          [64]byte   // keeps the fields below off the cache line that checks read
+	_          [64]byte // keeps the fields below off the cache line that checks read
+	unfinished atomic.Pointer[unfinishedGroup]
+	headMemory hugepages.Slab[blockRef]
 	resizing   sync.Mutex // for new tables in resized
 	uniqueKeys atomic.Uint64
 	turns      [turnLocks]sync.Mutex
 }
 
-// limits are the largest numbers of entries in the tables of one shard.
-type limits struct{ recent, busy, habits int }
+// limits apply to each shard.
+type limits struct {
+	bytes         int // for blocks
+	groups, heads int // of the subjectTable
+	busy, habits  int
+}
 
 // shard holds everything about some of the subjects.
 type shard struct {
-	mu     sync.Mutex
-	index  int
-	recent recentRing
-	busy   busyTable
-	habits habitTable
+	mu    sync.Mutex
+	index int
 	// lostUntil is the time of the newest payment that was dropped for lack of memory.
 	lostUntil int64
+	firstAt   int64 // time of the oldest payment that was ever listed
 	traffic   Traffic
+	habits    habitTable
+	counts    subjectTable
+
+	savedLostUntil int64
 }
 
 const (
-	// shardBytes is small enough that a shard is copied or sorted in about a millisecond.
-	shardBytes = 1 << 20
-	// busyDivisor gives busy subjects a quarter of the memory.
-	busyDivisor = 4
-	minBusy     = 2
-	minRecent   = 64
+	// shardBytes is large enough that shards fill evenly, and small enough that one is rehashed in about a millisecond.
+	shardBytes = 4 << 20
+	// bytesPerSmallestBlock is the memory for a subject with one payment: its block, and a head.
+	bytesPerSmallestBlock = headerBytes + entryBytes + headBytes
+	headBytes             = 4
+	minBlocks             = 64
 )
+
+func newLimits(bytes int) (l limits) {
+	blocks := max(minBlocks, bytes/bytesPerSmallestBlock)
+	l.groups = max(1, blocks/maxHeadsPerGroup)
+	l.heads = l.groups * min(maxHeadsPerGroup, 1<<(bits.Len(uint(blocks))-1))
+	l.bytes = blocks*bytesPerSmallestBlock - l.heads*headBytes
+	l.busy = minBusy + l.bytes/2/pageBytes
+	return l
+}
 
 // New returns a store that takes up to the given bytes for counts, and keeps that many habits. It recognises
 // repeated payments with a table that starts with the given entries, at [BytesPerPayment] each, and can grow to about
 // maxPayments.
 func New(bytes int64, payments, maxPayments, habits int) *Store {
 	shards := max(1, bytes/shardBytes)
-	bytesEach := int(bytes / shards)
 	sets := divideUp(max(1, payments), entriesPerLine)
 	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(uint64(sets), uint64(maxPayments))}
 	s.attempts = newAttemptTable(sets*entriesPerLine, s.MaxPayments())
-	s.limits.busy = max(minBusy, bytesEach/busyDivisor/BytesPerBusySubject)
-	s.limits.recent = min(maxRecent, max(minRecent, (bytesEach-bytesEach/busyDivisor)/bytesPerRecent))
-	ringMemory, busyMemory := newTableMemory[recentPayment](len(s.shards), s.limits.recent), &hugepages.Slab[busySubject]{}
+	s.limits = newLimits(int(bytes / shards))
 	for i := range s.shards {
-		ring := recentRing{chainedTable: newChainedTable(s.limits.recent, ringMemory)}
-		s.shards[i] = shard{index: i, recent: ring, busy: busyTable{memory: busyMemory}}
+		if i%shardsPerPool == 0 {
+			s.pools = append(s.pools, newPagePool(bytes))
+		}
+		s.shards[i] = shard{index: i, counts: subjectTable{heads: make([]blockRef, s.limits.groups), blockHeap: blockHeap{pool: s.pools[i/shardsPerPool]}}}
 	}
 	s.SetMaxHabits(habits)
 	return s
@@ -118,15 +138,19 @@ func (s *Store) Read(p *Payment, into *rules.Velocity) (mayLackPayments bool) {
 	if !p.readsCounts() {
 		return false
 	}
-	if p.Key != 0 && !earlier.isCounted { // Add would do it, and a retry would then read other windows
-		s.promoteIfBusy(sh, p)
-	}
-	if b := sh.busy.find(p.Subject); b != nil {
-		b.read(p, &earlier, into)
+	var first *block
+	if p.Key != 0 && !earlier.isCounted { // Add would promote it, and a retry would then read other windows
+		first = s.findAndPromote(sh, p)
 	} else {
-		sh.recent.read(p, &earlier, into)
+		first = sh.counts.find(p.Subject)
 	}
-	return p.earliest() <= sh.lostUntil && sh.lostUntil <= p.Now+maxLead
+	if b := first.buckets(); b != nil {
+		b.read(p, &earlier, into)
+	} else if first != nil {
+		sh.counts.read(first, p, &earlier, into)
+	}
+	lostUntil := max(sh.lostUntil, s.lostEarlier.Load())
+	return p.earliest() <= lostUntil && lostUntil <= p.Now+maxLead
 }
 
 // Add counts a payment for a subject. If it was counted before, the newest answer decides whether
@@ -197,17 +221,17 @@ func (s *Store) count(sh *shard, p *Payment) {
 	if m.has(markSign) {
 		s.setSign(sh, p, p.At, true)
 	}
-	s.promoteIfBusy(sh, p)
+	first := s.findAndPromote(sh, p)
 	if p.Now-p.At > maxAge {
 		return
 	}
 	e := recentPayment{subject: p.Subject, at: p.At, amount: p.Amount, party: p.Party, id: uint32(p.Key), currency: p.Currency, isPaid: m.isPaid()}
-	b := s.touchBusy(sh, p.Subject)
+	b := s.touchBuckets(sh, first)
 	sh.traffic.add(p, b != nil)
 	if b != nil {
 		b.add(&e, p)
 	} else {
-		s.pushRecent(sh, &e, p.Now)
+		s.list(sh, &e, p)
 	}
 }
 
@@ -230,21 +254,19 @@ func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next ma
 	}
 	if b := s.touchBusy(sh, p.Subject); b != nil {
 		b.setPaid(p, at, next.isPaid())
-	} else if e := s.touchOwnRecent(sh, p.Subject, earlier); e != nil {
-		e.isPaid = next.isPaid()
+	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil {
+		e.setPaid(next.isPaid())
 	}
 	return true
 }
 
-// touchOwnRecent returns a counted payment's entry in the ring for a change, or nil.
-func (s *Store) touchOwnRecent(sh *shard, subject uint64, earlier *countedPayment) *recentPayment {
-	for position, e := range sh.recent.since(subject, 0) {
-		if e.id == earlier.id() {
-			s.touchRecent(sh, position)
-			return e
-		}
+// touchOwnRecent returns a counted payment's entry for a change, or nil.
+func (s *Store) touchOwnRecent(sh *shard, p *Payment, earlier *countedPayment) *listEntry {
+	b, own := sh.counts.findOwn(p, earlier)
+	if own != nil {
+		s.touchEntry(sh, b, own)
 	}
-	return nil
+	return own
 }
 
 // Correction is something that becomes known about a payment after its check.
@@ -343,16 +365,13 @@ func (s *Store) inherit(p *Payment) {
 		return
 	}
 	var habits []habit
-	var payments []recentPayment
 	var buckets *busySubject
 	from := s.lock(p.Former)
 	for _, h := range from.habits.of(p.Former) {
 		habits = append(habits, *h)
 	}
-	for _, e := range from.recent.since(p.Former, 0) {
-		payments = append(payments, *e)
-	}
-	if b := from.busy.find(p.Former); b != nil {
+	payments := from.counts.copyPayments(p.Former)
+	if b := from.counts.find(p.Former).buckets(); b != nil {
 		buckets = &busySubject{totals: b.totals}
 	}
 	from.mu.Unlock()
@@ -369,7 +388,7 @@ func (s *Store) inherit(p *Payment) {
 	for i := len(payments) - 1; i >= 0; i-- {
 		payments[i].subject = p.Subject
 		payments[i].party = 0
-		s.pushRecent(to, &payments[i], p.Now)
+		s.list(to, &payments[i], p)
 	}
 	if buckets != nil {
 		s.mergeBusy(to, p.Subject, buckets, p)
@@ -386,8 +405,5 @@ func (sh *shard) has(subject uint64) bool {
 	for range sh.habits.of(subject) {
 		return true
 	}
-	for range sh.recent.since(subject, 0) {
-		return true
-	}
-	return sh.busy.find(subject) != nil
+	return sh.counts.find(subject) != nil
 }

@@ -1,157 +1,126 @@
 package counters
 
 import (
+	"slices"
+	"unsafe"
+
 	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
 // The tables are far larger than the processor's cache. Each link of a chain is a cache miss, which takes longer
 // than all the arithmetic of a Read. So Warm follows the chains of all subjects in turn, and their misses overlap.
-// It also leaves shortcuts in a chain, with which the next walk loads several links at once.
 
 // MaxWarmed is the number of subjects that [Store.Warm] takes.
-const MaxWarmed = 8
+const MaxWarmed = 16
+
+const lineBytes = 64
 
 // chainWalk follows the chains of one subject. The entries that it points to are being loaded.
 type chainWalk struct {
 	shard *shard // locked; nil when the walk is over
 	habit *habit // nil at the end of its chain
-	link  ringLink
-
-	steps  int
-	passed [shortcutLinks]ringLink // the last entries
+	block *block // likewise
 }
 
-// ringLink is an entry of a ring, or nil, with its age.
-type ringLink struct {
-	*recentPayment
-	age uint64
-}
-
-// shortcutLinks is the number of links that a shortcut spans.
-const shortcutLinks = 4
-
-// Warm loads the entries that Read needs for the subjects of p into the processor's cache. It changes no fact.
-// It holds several locks, so it must not wait for one, and leaves out a subject whose shard is in use.
-func (s *Store) Warm(p *Payment, subjects []uint64) {
+// Warm loads the entries for some subjects, keys and orders into the processor's cache. It changes no fact.
+// It holds several locks of shards, so it must not wait for one, and leaves out a subject whose shard is in use.
+func (s *Store) Warm(subjects, keys, orders []uint64) {
 	var buffer [MaxWarmed]chainWalk
 	walks := buffer[:len(subjects)]
 	for _, subject := range subjects {
 		sh := s.shardOf(subject)
-		prefetch.Line(&sh.mu)
-		prefetch.Line(&sh.recent.limit)
-		prefetch.Line(&sh.busy.entries)
-		prefetch.Line(&sh.habits.length)
+		prefetch.Range(unsafe.Pointer(sh), int(unsafe.Offsetof(sh.counts))+2*lineBytes)
+	}
+	for _, key := range keys {
+		prefetch.Line(s.payments.segmentOf(s.payments.setOf(key)))
+	}
+	for _, order := range orders {
+		prefetch.Line(s.attempts.segmentOf(order))
 	}
 	for i, subject := range subjects {
 		if sh := s.shardOf(subject); sh.mu.TryLock() {
 			walks[i].shard = sh
-			sh.prefetchHeads(subject)
+			prefetch.Line(sh.habits.head(subject))
+			sh.counts.prefetchHead(subject)
+			sh.habits.prefetchChunks()
 		}
 	}
-	readsCounts := p.readsCounts()
-	for i := range walks {
-		walks[i].start(subjects[i], readsCounts)
+	for _, key := range keys {
+		s.payments.prefetch(key)
 	}
-	from := p.At - longestWindow(p.Windows)
+	for _, order := range orders {
+		s.attempts.prefetch(order)
+	}
+	for i := range walks {
+		if w, subject := &walks[i], subjects[i]; w.shard != nil {
+			w.habit, w.block = w.shard.habits.prefetch(*w.shard.habits.head(subject)), w.shard.counts.prefetch(*w.shard.counts.head(subject))
+		}
+	}
 	for goesOn := true; goesOn; {
 		goesOn = false
 		for i := range walks {
 			if walks[i].shard != nil {
-				walks[i].step(from)
+				walks[i].step(subjects[i])
 				goesOn = true
 			}
 		}
 	}
 }
 
-func (sh *shard) prefetchHeads(subject uint64) {
-	prefetch.Line(sh.habits.head(subject))
-	prefetch.Line(sh.recent.head(subject))
-	for i := 0; i < len(sh.busy.subjects); i += 8 {
-		prefetch.Line(&sh.busy.subjects[i])
-	}
-	sh.habits.prefetchChunks()
-	sh.recent.prefetchChunks()
-}
-
-// prefetchChunks loads the numbers of the chunks.
-func (t *chainedTable[Entry]) prefetchChunks() {
-	for i := 0; i < len(t.chunks); i += 16 {
-		prefetch.Line(&t.chunks[i])
-	}
-}
-
-// prefetchNext loads the entries that Add will write.
-func (sh *shard) prefetchNext() {
-	if r := &sh.recent; r.isFull() {
-		prefetch.Line(&r.at(r.next).flags)
-	} else if r.length < r.capacity() {
-		prefetch.Line(&r.at(r.length).flags)
-	}
-	if t := &sh.habits; t.length < t.capacity() {
-		prefetch.Line(&t.at(t.length).flags)
-	}
-}
-
-func (w *chainWalk) start(subject uint64, readsCounts bool) {
-	sh := w.shard
-	if sh == nil {
-		return
-	}
-	sh.prefetchNext()
-	w.habit = sh.habits.prefetch(*sh.habits.head(subject))
-	if b := sh.busy.find(subject); b != nil {
-		b.prefetch()
-	} else if readsCounts {
-		w.link = sh.recent.prefetch(uint64(sh.recent.added - *sh.recent.head(subject)))
-	}
-	w.unlockIfOver()
-}
-
-// step follows one link of each chain. Payments before from are not needed.
-func (w *chainWalk) step(from int64) {
+// step follows one link of each chain.
+func (w *chainWalk) step(subject uint64) {
 	if w.habit != nil {
 		w.habit = w.shard.habits.prefetch(w.habit.next)
 	}
-	if e := w.link; e.recentPayment != nil {
-		w.link = ringLink{}
-		if e.back != 0 && e.at >= from {
-			w.link = w.shard.recent.prefetch(e.age + uint64(e.back))
+	if b, t := w.block, &w.shard.counts; b != nil {
+		if b.subject == subject && b.class < largestClass && b.length == capacities[b.class] {
+			t.prefetch(t.free[b.class+1].first) // Add will move it there
 		}
-		if e.shortcut != 0 {
-			w.shard.recent.prefetch(e.age + uint64(e.shortcut))
-		}
-		w.leaveShortcut(e)
+		w.block = t.prefetch(b.next)
 	}
-	w.unlockIfOver()
-}
-
-// leaveShortcut points an earlier entry of the walk to the current one.
-func (w *chainWalk) leaveShortcut(current ringLink) {
-	earlier := &w.passed[uint(w.steps)%shortcutLinks]
-	if earlier.recentPayment != nil && earlier.shortcut == 0 {
-		earlier.shortcut = uint16(current.age - earlier.age)
-	}
-	*earlier = current
-	w.steps++
-}
-
-func (w *chainWalk) unlockIfOver() {
-	if w.habit == nil && w.link.recentPayment == nil {
+	if w.habit == nil && w.block == nil {
 		w.shard.mu.Unlock()
 		w.shard = nil
 	}
 }
 
-// prefetch loads the entry of an age, if the ring has one. An entry can span two cache lines.
-func (r *recentRing) prefetch(age uint64) ringLink {
-	if age >= uint64(r.length) {
-		return ringLink{}
+// warmEvents is like Warm, for up to MaxWarmed events.
+func (s *Store) warmEvents(events []byte) {
+	subjects, keys, orders := make([]uint64, 0, MaxWarmed), make([]uint64, 0, MaxWarmed), make([]uint64, 0, MaxWarmed)
+	for encoded := range slices.Chunk(events, eventBytes) {
+		if kind := event(encoded[0]); kind == eventCount {
+			subjects = append(subjects, byteOrder.Uint64(encoded[eventSubject:]))
+			keys = append(keys, byteOrder.Uint64(encoded[eventKey:]))
+		} else if kind == eventCheck {
+			orders = append(orders, byteOrder.Uint64(encoded[eventOrder:]))
+		}
 	}
-	e := r.at(r.positionAt(age))
-	prefetch.Line(&e.subject)
-	prefetch.Line(&e.flags)
-	return ringLink{e, age}
+	s.Warm(subjects, keys, orders)
+}
+
+func (t *subjectTable) prefetchHead(subject uint64) { prefetch.Line(t.head(subject)) }
+
+// maxPrefetchedBytes of a block are enough for the processor to go on by itself.
+const maxPrefetchedBytes = 20 * lineBytes
+
+// prefetch loads a block. It returns nil at the end of a chain.
+func (t *subjectTable) prefetch(r blockRef) *block {
+	if r.isNil() {
+		return nil
+	}
+	b := t.pool.at(r)
+	prefetch.Range(unsafe.Pointer(b), min(maxPrefetchedBytes, r.class().bytes()))
+	if r.class() == busyClass {
+		(*busySubject)(b.body()).prefetch()
+	}
+	return b
+}
+
+// prefetchChunks loads the numbers of the chunks, unless they take many cache lines.
+func (t *habitTable) prefetchChunks() {
+	if bytes := len(t.chunks) * 4; 0 < bytes && bytes <= 4*lineBytes {
+		prefetch.Range(unsafe.Pointer(&t.chunks[0]), bytes)
+	}
 }
 
 // prefetch loads the habit to which a link leads. It returns nil at the end of a chain.

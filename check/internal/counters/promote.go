@@ -1,0 +1,88 @@
+package counters
+
+import "slices"
+
+const (
+	// A subject is busy if it has busyPayments within a day, or within the longest window that a rule
+	// reads. One in busyTestEvery of its payments tests that.
+	busyPayments  = 64
+	busyTestEvery = 16
+	// minBusy subjects get buckets even in the smallest store.
+	minBusy               = 2
+	maxThresholdDoublings = 6
+)
+
+// busyReach returns the time within which payments make a subject busy.
+func (p *Payment) busyReach() int64 { return max(day, longestWindow(p.Windows)) }
+
+// busyThreshold returns the number of payments that make a subject busy. Buckets cannot be turned back into a list, so
+// a subject keeps its page as long as it pays at all. The threshold therefore doubles with each sixteenth of the
+// memory that buckets take, which leaves room for a very large newcomer.
+func (s *Store) busyThreshold(t *subjectTable) int {
+	return busyPayments << min(maxThresholdDoublings, 16*max(0, t.busyCount+1-minBusy)*pageBytes/s.limits.bytes)
+}
+
+// findAndPromote returns the first block of a new payment's subject, or nil. If the subject has become busy, it gets
+// its buckets. The key decides which payments test that, so that all nodes do it at the same one. While portions are
+// loaded, buckets would hide the saved payments.
+func (s *Store) findAndPromote(sh *shard, p *Payment) *block {
+	t := &sh.counts
+	first := t.find(p.Subject)
+	if first == nil || first.class == busyClass || mixBits(p.Key)%busyTestEvery != 0 || s.loads.Load() != 0 {
+		return first
+	}
+	count, from := 0, p.Now-p.busyReach()
+	for _, e := range t.payments(p.Subject) {
+		if lead := e.at() - p.Now; maxLead < lead && lead <= hour {
+			return first // p comes from a sibling's backlog, and promote would drop e as dated by a wrong clock
+		}
+		count += int(byteOf(e.at() >= from))
+	}
+	if count < busyPayments || count < s.busyThreshold(t) || s.promote(sh, p.Subject, p) == nil {
+		return first
+	}
+	s.fitMemory(sh, p)
+	return t.find(p.Subject)
+}
+
+// promote moves a subject's payments into buckets. It returns nil if buckets take half of the memory already.
+func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
+	t := &sh.counts
+	if t.busyCount == s.limits.busy {
+		return nil
+	}
+	if t.busyCount == len(t.busy) {
+		t.busy = append(t.busy, 0)
+	}
+	index, r := slices.Index(t.busy, 0), newRef(busyClass, t.pool.take(), 0)
+	b := t.pool.at(r)
+	*b = block{subject: subject, class: busyClass, length: uint16(index)}
+	for list := t.find(subject); list != nil; list = t.find(subject) {
+		for _, entry := range list.entries() {
+			if e := entry.unpack(subject); e.at <= p.Now+maxLead {
+				b.buckets().add(&e, p)
+			}
+		}
+		t.remove(list)
+	}
+	t.link(r, b)
+	t.busy[index] = r
+	t.busyCount++
+	t.blocks++
+	return s.touchBuckets(sh, b)
+}
+
+// mergeBusy merges buckets that may include the payments which the shard has of the subject.
+func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment) {
+	b := s.touchBusy(sh, subject)
+	if b == nil {
+		b = s.promote(sh, subject, p)
+	}
+	if b == nil {
+		sh.noteLoss(min(p.Now, other.last), p.Now)
+		return
+	}
+	b.merge(&other.totals)
+	b.parties.merge(&other.parties)
+	s.fitMemory(sh, p)
+}
