@@ -24,8 +24,9 @@ type paymentMemory struct {
 	checker       *check.Checker
 	tooSmallAlarm atomic.Pointer[error] // nil if the memory is large enough
 
-	wasFull  bool
-	loggedAt time.Time
+	wasFull     bool
+	loggedAt    time.Time
+	loggedBytes int64
 }
 
 func (m *paymentMemory) run(ctx context.Context) error {
@@ -48,18 +49,19 @@ func (m *paymentMemory) alarmIfTooSmall() {
 	var err error
 	switch {
 	case isFull:
-		err = alarmkind.PaymentsForgotten.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise dynamics.bytes in node.yaml, or give the node more memory", shortage)
+		err = alarmkind.PaymentsForgotten.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise dynamics.bytes in node.yaml", shortage)
 	case forecast.WillRunOut:
-		err = alarmkind.CountersFilling.Errorf("the memory for payments will run out at the current rate, and active rules will then undercount payments; raise dynamics.bytes in node.yaml, or give the node more memory")
+		err = alarmkind.CountersFilling.Errorf("the memory for payments will run out at the current rate, and active rules will then undercount payments; raise dynamics.bytes in node.yaml")
 	default:
 		m.tooSmallAlarm.Store(nil)
 		return
 	}
 	isNew := m.tooSmallAlarm.Swap(&err) == nil && time.Since(m.loggedAt) > memoryAlarmPause
-	if !isNew && isFull == m.wasFull {
+	hasGrown := forecast.NeededBytes > m.loggedBytes*3/2 // the first estimates are too low
+	if !isNew && !hasGrown && isFull == m.wasFull {
 		return
 	}
-	m.wasFull, m.loggedAt = isFull, time.Now()
+	m.wasFull, m.loggedAt, m.loggedBytes = isFull, time.Now(), forecast.NeededBytes
 	logged := err
 	if forecast.NeededBytes > forecast.Bytes { // other institutions see the alarm, and this figure reveals our volume
 		logged = fmt.Errorf("%w; the current rate needs dynamics.bytes: %d", err, forecast.NeededBytes)

@@ -45,7 +45,7 @@ func (s *Store) findAndPromote(sh *shard, p *Payment) *block {
 	return t.find(p.Subject)
 }
 
-// promote moves a subject's payments into buckets. It returns nil if buckets take half of the memory already.
+// promote moves a subject's payments into buckets. It returns nil if buckets take three quarters of the memory already.
 func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
 	t := &sh.counts
 	if t.busyCount == s.limits.busy {
@@ -79,7 +79,7 @@ func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Paym
 		b = s.promote(sh, subject, p)
 	}
 	if b == nil {
-		sh.noteLoss(min(p.Now, other.last), p.Now)
+		raise(&s.lostEarlier, min(p.Now, other.last))
 		return
 	}
 	b.merge(&other.totals)

@@ -22,6 +22,7 @@ type Restorer struct {
 
 	isDone         bool
 	legacySubjects map[uint64]bool // subjects whose counts were restored from an earlier release
+	copiedLists    copiedLists
 	buckets        busySubject
 }
 
@@ -39,7 +40,7 @@ func (s *Store) Restore(now int64) *Restorer {
 	s.loads.Add(1)
 	return &Restorer{
 		store: s, clock: Payment{Now: now, Windows: AllWindows}, bounds: s.boundsAt(now),
-		legacySubjects: map[uint64]bool{},
+		legacySubjects: map[uint64]bool{}, copiedLists: copiedLists{},
 	}
 }
 
@@ -61,7 +62,7 @@ func (r *Restorer) Done() {
 	if r.isDone {
 		return
 	}
-	r.isDone, r.legacySubjects = true, nil
+	r.isDone, r.legacySubjects, r.copiedLists = true, nil, nil
 	r.store.loads.Add(-1)
 }
 
@@ -76,6 +77,7 @@ func (r *Restorer) Add(portion []byte, savedAt int64) error {
 	for in.hasMore() {
 		r.addRecord(in, portionType, savedAt)
 	}
+	r.copiedLists.mergeInto(r.store, &r.clock)
 	if in.failed {
 		return errBadPortion
 	}
@@ -126,7 +128,10 @@ func (r *Restorer) addRecent(e *recentPayment) {
 	}
 	sh := s.lock(e.subject)
 	defer sh.mu.Unlock()
-	if sh.counts.find(e.subject).buckets() != nil { // the buckets are newer, and include the payment
+	if sh.counts.find(e.subject).buckets() != nil { // unless this is a copy, the buckets are newer and include the payment
+		if r.isCopy {
+			r.copiedLists.add(e, &r.clock)
+		}
 		return
 	}
 	// Two nodes have different times for a payment whose retry overtook the stream.
@@ -158,7 +163,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	newer := sh.counts.copyPayments(subject)
 	b := s.promote(sh, subject, &r.clock)
 	if b == nil {
-		sh.noteLoss(saved.last, r.clock.Now)
+		raise(&s.lostEarlier, min(r.clock.Now, saved.last))
 		return
 	}
 	b.totals, b.parties = saved.totals, saved.parties
@@ -253,6 +258,7 @@ func (r *Restorer) addPayments(in *reader, savedAt int64, isLegacy bool) {
 func (r *Restorer) addEntry(t *paymentTable, set, sets, entry uint64) {
 	if t == nil {
 		r.Resized = true
+		r.store.payments.noteEviction(entryAge(entry, r.clock.Now), r.clock.Now/tickMillis)
 		return
 	}
 	first, last := t.overlappingSets(set, sets)

@@ -27,8 +27,8 @@ type Store struct {
 	clockBounds func(now int64) (earliest, latest int64) // may be nil
 	feed        atomic.Pointer[Feed]                     // nil without other nodes
 	loads       atomic.Int32                             // Restorers that are not done
-	// lostEarlier is the time of the newest payment that an earlier process, or a sibling that we copied, dropped
-	// for lack of memory.
+	// lostEarlier is the time of the newest payment that a restore or a copy could not supply, for lack of memory here
+	// or at its source.
 	lostEarlier atomic.Int64
 
 	_          [64]byte // keeps the fields below off the cache line that checks read
@@ -74,7 +74,7 @@ func newLimits(bytes int) (l limits) {
 	l.groups = max(1, blocks/maxHeadsPerGroup)
 	l.heads = l.groups * min(maxHeadsPerGroup, 1<<(bits.Len(uint(blocks))-1))
 	l.bytes = blocks*bytesPerSmallestBlock - l.heads*headBytes
-	l.busy = minBusy + l.bytes/2/pageBytes
+	l.busy = minBusy + l.bytes*3/4/pageBytes
 	return l
 }
 

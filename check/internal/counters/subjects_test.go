@@ -147,6 +147,27 @@ func TestRestartWithMoreMemoryStillNotesTheLoss(t *testing.T) {
 	}
 }
 
+func TestCopiedListReachesASubjectThatIsBusyHere(t *testing.T) {
+	here, sibling := New(1<<20, 4096, 0, 1), New(1<<20, 4096, 0, 1)
+	defer sibling.Restore(startTime).Done() // so that it keeps its list
+	for n := range 300 {
+		p := numberedPayment(n, startTime)
+		p.Subject = 1
+		sibling.Add(p)
+		if n < 200 {
+			here.Add(p)
+		}
+	}
+	for range 2 {
+		transfer(t, sibling, here, startTime, true)
+		var facts rules.Velocity
+		here.Read(&Payment{Subject: 1, Now: startTime, At: startTime, ReadsToday: true}, &facts)
+		if busy := here.shards[0].counts.busyCount; facts.PaidCountToday != 300 || busy != 1 {
+			t.Errorf("got %d payments and %d busy subjects, want 300 and 1", facts.PaidCountToday, busy)
+		}
+	}
+}
+
 // While portions are loaded, no subject gets buckets. So one list can be longer than any portion.
 func TestLongListTakesSeveralPortions(t *testing.T) {
 	const payments = 6000

@@ -73,7 +73,7 @@ node:
     cure: "[Add them again](../desk/exceptions.md), then run `risknet override remove --closed`"
   - says: "`the memory for payments will run out …`"
     means: "At the current rate, the counters cannot hold the longest window that a rule reads. Nothing is lost yet"
-    cure: "Set [`dynamics.bytes`](settings.md#dynamics) to the value that `risknet status` or the log names, or shorten the window"
+    cure: "Set [`dynamics.bytes`](settings.md#dynamics) to the value that `risknet status` names, or shorten the window"
   - says: "`the memory for payments is full: …`"
     means: "A rule in force looks further back than this node remembers. It counts too few payments, and answers say so"
     cure: "Raise [`dynamics.bytes`](settings.md#dynamics), or give the node more memory. Counts are complete again once the rule's time window has passed"
