@@ -20,9 +20,8 @@ type VelocityCounters struct {
 	subjects  int   // habits that are kept in addition to those of SetMaxHabits
 	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
 
-	isRestoring  atomic.Bool // saved data is being loaded; see Restore
-	isIncomplete atomic.Bool // see SetIncomplete
-	rate         trafficRate
+	isRestoring  atomic.Bool                // saved data is being loaded; see Restore
+	isIncomplete atomic.Bool                // see SetIncomplete
 	keyChanges   atomic.Pointer[keyChanges] // nil while the first token key is the only one
 }
 

@@ -63,29 +63,6 @@ func (s *Store) RepeatRetention(now int64) time.Duration {
 	return retentionSince(max(s.payments.lostUntil.Load(), now-day), now)
 }
 
-// Traffic counts live payments, once for each subject.
-type Traffic struct {
-	All int64
-	// Listed leaves out busy subjects, whose payments take no further memory.
-	Listed int64
-}
-
-func (t *Traffic) add(p *Payment, isBusy bool) {
-	if !p.IsPast {
-		t.All++
-		t.Listed += int64(byteOf(!isBusy))
-	}
-}
-
-// Traffic returns the traffic since the store was made.
-func (s *Store) Traffic() (total Traffic) {
-	s.eachShard(func(sh *shard) {
-		total.All += sh.traffic.All
-		total.Listed += sh.traffic.Listed
-	})
-	return total
-}
-
 // Subjects returns about the number of subjects with counts. One with hundreds of listed payments counts more than once.
 func (s *Store) Subjects() (count int) {
 	s.eachShard(func(sh *shard) { count += sh.counts.blocks })

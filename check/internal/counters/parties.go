@@ -35,8 +35,8 @@ func (a Party) matches(b Party) bool {
 
 // partyList counts the counterparties of a subject that is not busy exactly.
 type partyList struct {
-	parties [2 * busyPayments]Party
-	times   [2 * busyPayments]int64 // of each one's newest payment
+	parties [4 * busyPayments]Party
+	times   [4 * busyPayments]int64 // of each one's newest payment
 	length  int
 	// seen spares most new counterparties the search. Its word is chosen by the bits of a short hash.
 	seen [shortPartyBit]uint32

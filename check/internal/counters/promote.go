@@ -5,11 +5,11 @@ import "slices"
 const (
 	// A subject is busy if it has busyPayments within a day, or within the longest window that a rule
 	// reads. One in busyTestEvery of its payments tests that.
-	busyPayments  = 64
+	busyPayments  = 32
 	busyTestEvery = 16
 	// minBusy subjects get buckets even in the smallest store.
 	minBusy               = 2
-	maxThresholdDoublings = 6
+	maxThresholdDoublings = 7
 )
 
 // busyReach returns the time within which payments make a subject busy.

@@ -33,6 +33,7 @@ type Store struct {
 
 	_          [64]byte // keeps the fields below off the cache line that checks read
 	unfinished atomic.Pointer[unfinishedGroup]
+	rate       trafficRate
 	headMemory hugepages.Slab[blockRef]
 	resizing   sync.Mutex // for new tables in resized
 	uniqueKeys atomic.Uint64

@@ -125,6 +125,7 @@ func (b *Builder) Build() *History {
 		p := &h.Payments[i]
 		h.Subjects(p, func(role risk.Role, _ ID) { roles[role] = true })
 	}
+	h.fields[fieldAmount] = h.fields[fieldAmount] || slices.ContainsFunc(h.Payments, func(p Payment) bool { return p.Amount != 0 })
 	for role, isPresent := range roles {
 		h.fields[risk.Role(role).String()] = isPresent
 	}

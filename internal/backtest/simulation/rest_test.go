@@ -19,7 +19,7 @@ import (
 func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	world := DefaultWorld()
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
-	payments := world.Generate()
+	payments, customers := world.Generate(), world.Customers
 	simulate := func(payments []Payment, restThreshold uint16, liars int) (*Tally, error) {
 		o := defaultOptions()
 		o.RestThreshold = restThreshold
@@ -37,9 +37,15 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	group.Go(func() (err error) { withoutRest, err = simulate(payments, 0, 0); return err })
 	group.Go(func() (err error) { honest, err = simulate(payments, 3, 0); return err })
 	group.Go(func() (err error) {
-		attacked, err = simulate(withSmallPayments(payments, world.Customers), 3, 2)
+		attacked, err = simulate(withSmallPayments(payments, customers), 3, 2)
 		return err
 	})
+	// Those terminals are compromised for as long as their case lasts, which leaves nothing to save. These are cleaned sooner.
+	world.TerminalDays = 14
+	cleanedSooner := world.Generate()
+	var soonWithoutRest, soonWithRest *Tally
+	group.Go(func() (err error) { soonWithoutRest, err = simulate(cleanedSooner, 0, 0); return err })
+	group.Go(func() (err error) { soonWithRest, err = simulate(cleanedSooner, 3, 0); return err })
 	if err := group.Wait(); err != nil {
 		t.Fatal(err)
 	}
@@ -50,8 +56,9 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 			t.Errorf("%s: frauds caught at compromised terminals fell by more than 10%%", name)
 		}
 	}
-	if honest.Stopped >= withoutRest.Stopped {
-		t.Errorf("%d good payments are stopped with rest, and %d without", honest.Stopped, withoutRest.Stopped)
+	if soonWithRest.Stopped >= soonWithoutRest.Stopped || 10*soonWithRest.Frauds[compromised] < 9*soonWithoutRest.Frauds[compromised] {
+		t.Errorf("frauds / good payments stopped: %d / %d with rest, and %d / %d without",
+			soonWithRest.Frauds[compromised], soonWithRest.Stopped, soonWithoutRest.Frauds[compromised], soonWithoutRest.Stopped)
 	}
 }
 
