@@ -271,7 +271,11 @@ func (n *openedRelease) wantAnswers(t *testing.T, identifiers []CheckedIdentifie
 		if !containsAll(reasonListings, earlier.ReasonListings) || earlier.Listed && !answer.Listed {
 			t.Errorf("%s %q: want the listings %v as reasons, got %v", earlier.Kind, earlier.Text, earlier.ReasonListings, reasonListings)
 		}
-		if earlierAdvice, currentAdvice := mustParseAdvice(t, earlier.Advice), mustParseAdvice(t, answer.Advice); currentAdvice < earlierAdvice || currentAdvice > earlierAdvice && containsAll(earlier.ReasonListings, reasonListings) {
+		earlierAdvice, currentAdvice := mustParseAdvice(t, earlier.Advice), mustParseAdvice(t, answer.Advice)
+		if hasOneReportBesideWatchlist(answer) { // up to v0.5.0, the watchlist entry corroborated it
+			earlierAdvice = min(earlierAdvice, risk.StepUp)
+		}
+		if currentAdvice < earlierAdvice || currentAdvice > earlierAdvice && containsAll(earlier.ReasonListings, reasonListings) {
 			t.Errorf("%s %q: the advice changed from %s to %s", earlier.Kind, earlier.Text, earlierAdvice, currentAdvice)
 		}
 		ownListings, relatedListings := n.listings(t, earlier.Kind, earlier.Text)
@@ -279,6 +283,11 @@ func (n *openedRelease) wantAnswers(t *testing.T, identifiers []CheckedIdentifie
 			t.Errorf("%s %q: want listings %v and related %v; got %v and %v", earlier.Kind, earlier.Text, earlier.OwnListings, earlier.RelatedListings, ownListings, relatedListings)
 		}
 	}
+}
+
+func hasOneReportBesideWatchlist(answer *apiv1.CheckResponse) bool {
+	isWatched := slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool { return r.List == "watch" })
+	return isWatched && len(answer.Weights) == 1 && answer.Weights[0].Origins == 1 && !answer.Weights[0].Authority
 }
 
 func containsAll(ids, wantIDs []string) bool {
