@@ -129,7 +129,7 @@ func (p *plan) countedSubjects(payment *history.Payment) (count int) {
 }
 
 // The counters take their memory as payments arrive, up to these bytes for each subject of the busiest
-// month. With ampleBytes, every subject that is busy gets its buckets. With leastBytes, the others stay
+// month. With ampleBytes, most subjects that are busy get buckets. With leastBytes, the others stay
 // exact in their place.
 const (
 	ampleBytes    = 1024
