@@ -30,6 +30,7 @@ func TestAwaitEndsAtTheFirstOutputThatFits(t *testing.T) {
 			t.Parallel()
 			cmd := exec.Command("await", append(strings.Fields(flags), "sh", "-c", attempt)...)
 			cmd.Dir = t.TempDir()
+			cmd.Env = append(cmd.Environ(), "SECONDS=1000") // an inherited clock must not use up the timeout
 			if got, err := cmd.Output(); err != nil || string(got) != want {
 				t.Errorf("got %q, %v; want %q", got, err, want)
 			}
