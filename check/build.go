@@ -48,12 +48,18 @@ func (c *Checker) Rebuild(ctx context.Context) error {
 		source = c.limitMemory(source)
 	}
 	base, err := c.build(ctx, source, viewAtStart.Version)
-	if err == nil && !c.installBase(viewAtStart, base) {
-		err = errSuperseded
+	if err == nil {
+		base.inheritHints(&viewAtStart.filter)
+		if !c.installBase(viewAtStart, base) {
+			err = errSuperseded
+		}
 	}
 	if err != nil {
 		c.thawRecent(viewAtStart)
 		return c.reportBuildError(ctx, err)
+	}
+	if viewAtStart.filter.base.isUnbuilt || viewAtStart.filter.base.hints == nil {
+		signal(c.warmSignal)
 	}
 	c.counters.builds.Add(1)
 	return nil
@@ -130,6 +136,7 @@ func (c *Checker) Reset(ctx context.Context, source Source, b Batch) error {
 		return c.reportBuildError(ctx, err)
 	}
 	c.replaceState(source, &b, base)
+	signal(c.warmSignal)
 	c.counters.builds.Add(1)
 	return nil
 }
@@ -137,10 +144,9 @@ func (c *Checker) Reset(ctx context.Context, source Source, b Batch) error {
 // replaceState installs a view of a new state.
 func (c *Checker) replaceState(source Source, b *Batch, base *index) {
 	sets := c.compileRules(c.Load().rules, b)
-	cacheStep := c.membershipCache.invalidateAll()
 	c.updateView(func(v *View) bool {
 		v.update(b, sets)
-		v.source, v.generation, v.cacheStep = source, v.generation+1, cacheStep
+		v.source, v.generation, v.latestTime = source, v.generation+1, b.Time
 		v.filter = filter{recent: emptyLayer(), base: base}
 		return true
 	})
@@ -174,6 +180,9 @@ func (c *Checker) build(ctx context.Context, source Source, version uint64) (*in
 	base.sizeAtFullBuild = len(base.fingerprints)
 	if err := builder.verify(base); err != nil {
 		return nil, err
+	}
+	if c.hasRoomForHints(len(base.fingerprints)) {
+		base.hints = make([]uint64, len(base.fingerprints))
 	}
 	c.counters.falsePositiveRateBits.Store(math.Float64bits(measureFalsePositives(base)))
 	return base, nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/risknet/risknet/internal/listinghint"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -200,11 +201,12 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 				isOverridden = true
 				w.addReason(overrideReason(exception, i))
 			}
-			wantSum, listed := w.findKey(fingerprint, key)
+			found, listed := w.findKey(fingerprint, key)
 			if !listed {
 				continue
 			}
-			list, gotSum, err := readListings(w.view.source, w.view.Version, key, w.now)
+			wantSum := found.sum()
+			list, gotSum, err := w.view.readListings(found, key, w.now)
 			if errors.Is(err, ErrGone) && !isLastTry {
 				return false
 			}
@@ -215,6 +217,7 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 				w.reportDamage(key, err, i)
 				continue
 			}
+			found.setHint(listinghint.ForListings(list, w.view.latestTime))
 			if isExcepted && exception.HasListing() && exception.hasCurrentListing(list, w.now) {
 				w.addReason(overrideReason(exception, i))
 			}
@@ -255,18 +258,18 @@ func (w *workspace) canSkip(fingerprint uint64) bool {
 	return !w.view.filter.mayContain(fingerprint) && !w.exceptions.mayContain(fingerprint)
 }
 
-// findKey reports whether a key is listed, and returns the checksum of its listings. It also counts
+// findKey reports whether a key is listed, and returns its slot. It also counts
 // Bloom filter hits and false positives.
-func (w *workspace) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed bool) {
-	result, sum := w.view.filter.lookup(fingerprint, key)
+func (w *workspace) findKey(fingerprint uint64, key Key) (found slot, listed bool) {
+	result, found := w.view.filter.lookup(fingerprint, key)
 	if result == miss {
-		return 0, false
+		return slot{}, false
 	}
 	w.checker.counters.filterHits.Add(1)
 	if result == falseHit {
 		w.checker.counters.falseHits.Add(1)
 	}
-	return sum, result == hit
+	return found, result == hit
 }
 
 // reportDamage raises an alarm and adds [Config.DamageAdvice] to the verdict, because the token is

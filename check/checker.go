@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listinghint"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -13,14 +14,13 @@ type Checker struct {
 	config Config
 	hasher hasher
 
-	membershipCache *membershipCache
-
 	view           atomic.Pointer[View]
 	viewCompleteAt atomic.Pointer[time.Time]        // see MarkViewComplete
 	ownControls    atomic.Pointer[OwnControlsState] // nil while they are complete, and cannot become old
 
 	building    atomic.Bool
 	buildSignal chan struct{} // signaled when the filter may need a build
+	warmSignal  chan struct{} // signaled when a new base lacks hints
 	counters    statistics
 }
 
@@ -31,7 +31,7 @@ func New(config Config) (*Checker, error) {
 		return nil, err
 	}
 	i18n.Preload() // reasons have a Chinese text, and no check should wait for the catalogue
-	c := &Checker{config: config, hasher: newHasher(config.Seed), membershipCache: newMembershipCache(config.Members), buildSignal: make(chan struct{}, 1)}
+	c := &Checker{config: config, hasher: newHasher(config.Seed), buildSignal: make(chan struct{}, 1), warmSignal: make(chan struct{}, 1)}
 	c.view.Store(&View{
 		policy: risk.DefaultPolicy(), protections: &risk.ProtectionIndex{}, exceptions: c.EmptyExceptions(), identities: c.EmptyExceptions(),
 		filter: filter{recent: emptyLayer(), base: newIndex(nil, bloomBlocks(0))},
@@ -53,6 +53,8 @@ type Batch struct {
 	// checker looks them up in the Source.
 	Linked   []KeySum
 	Unlinked []KeySum
+	// Hints[i] describes the listing of Linked[i]. It is for this module's use, and may be nil.
+	Hints []listinghint.Change
 
 	// Rules holds the active rule set, followed by older sets to use if it does not compile. Rules is
 	// empty if neither the active set nor the related fields below have changed. Version 0 means that
@@ -111,7 +113,6 @@ func (c *Checker) ApplyBatch(b Batch) {
 	}
 	listed, gone := c.computeChanges(old, &b)
 	sets := c.compileRules(old.rules, &b)
-	cacheStep := c.membershipCache.invalidate(c.hasher, &b)
 	var from, to *layer // cached across retries, unless the recent layer changes
 	c.updateView(func(v *View) bool {
 		if v.filter.recent != from {
@@ -119,7 +120,7 @@ func (c *Checker) ApplyBatch(b Batch) {
 			to = from.with(c.hasher, listed, gone)
 		}
 		v.update(&b, sets)
-		v.filter.recent, v.cacheStep = to, cacheStep
+		v.filter.recent = to
 		return true
 	})
 	if c.needsBuild() {
@@ -128,10 +129,12 @@ func (c *Checker) ApplyBatch(b Batch) {
 }
 
 // signalBuild wakes Run to check whether a build is needed.
-func (c *Checker) signalBuild() {
+func (c *Checker) signalBuild() { signal(c.buildSignal) }
+
+func signal(wake chan<- struct{}) {
 	select {
-	case c.buildSignal <- struct{}{}:
-	default: // Run has not seen the last signal yet
+	case wake <- struct{}{}:
+	default: // the receiver has not seen the last signal yet
 	}
 }
 
@@ -142,28 +145,69 @@ func (c *Checker) needsBuild() bool {
 	return f.base.isUnbuilt || f.recent.size() >= c.config.recentKeys(len(f.base.fingerprints))
 }
 
-// computeChanges splits a batch's keys into those that are listed, with their new checksums, and
-// those that no longer have listings.
-func (c *Checker) computeChanges(old *View, b *Batch) (listed []KeySum, gone []Key) {
-	checksumDeltas := make(map[Key]ListingChecksum, len(b.Linked)+len(b.Unlinked))
-	for _, t := range b.Linked {
-		checksumDeltas[t.Key] += t.Sum
-	}
-	lost := make(map[Key]bool, len(b.Unlinked))
-	for _, t := range b.Unlinked {
-		checksumDeltas[t.Key] += t.Sum
-		lost[t.Key] = true
-	}
-	for k, sum := range checksumDeltas {
-		if result, before := old.filter.lookup(c.hasher.fingerprint(k), k); result == hit && before == 0 {
-			sum = 0 // an unknown checksum stays unknown
-		} else {
-			sum += before
+// listingChange is the effect of a batch on one key.
+type listingChange struct {
+	delta       ListingChecksum
+	written     listinghint.Hint // of the listings that the batch has written
+	hasWritten  bool
+	hasModified bool // a listing from before the batch was changed, replaced or removed
+	hasRemoved  bool
+}
+
+func changesByKey(b *Batch) map[Key]listingChange {
+	changes := make(map[Key]listingChange, len(b.Linked)+len(b.Unlinked))
+	for i, t := range b.Linked {
+		var listing listinghint.Change
+		if len(b.Hints) == len(b.Linked) {
+			listing = b.Hints[i]
 		}
-		if sum == 0 && lost[k] && isGone(old.source, b.Version, k) {
+		change := changes[t.Key]
+		if change.hasWritten {
+			listing.Hint = listing.Hint.With(change.written)
+		}
+		change.delta += t.Sum
+		change.written, change.hasWritten = listing.Hint, true
+		change.hasModified = change.hasModified || !listing.IsNew
+		changes[t.Key] = change
+	}
+	for _, t := range b.Unlinked {
+		change := changes[t.Key]
+		change.delta += t.Sum
+		change.hasModified, change.hasRemoved = true, true
+		changes[t.Key] = change
+	}
+	return changes
+}
+
+// hintAfter returns the hint of a key that was listed before the batch.
+func (c *listingChange) hintAfter(before listinghint.Hint) listinghint.Hint {
+	switch {
+	case !c.hasModified:
+		return before.With(c.written)
+	case before.IsSole():
+		return c.written
+	default: // the old expiry may be that of the modified listing
+		return listinghint.Unknown.With(c.written)
+	}
+}
+
+// computeChanges splits a batch's keys into those that are listed, with their new checksums and hints, and
+// those that no longer have listings.
+func (c *Checker) computeChanges(old *View, b *Batch) (listed []listedKey, gone []Key) {
+	changes := changesByKey(b)
+	listed = make([]listedKey, 0, len(changes))
+	for k, change := range changes {
+		sum, hint := change.delta, change.written
+		if result, before := old.filter.lookup(c.hasher.fingerprint(k), k); result == hit {
+			sum, hint = sum+before.sum(), change.hintAfter(before.hint())
+			if before.sum() == 0 {
+				sum = 0 // an unknown checksum stays unknown
+			}
+		}
+		if sum == 0 && change.hasRemoved && isGone(old.source, b.Version, k) {
 			gone = append(gone, k)
 		} else {
-			listed = append(listed, KeySum{k, sum})
+			listed = append(listed, listedKey{KeySum{k, sum}, hint})
 		}
 	}
 	return listed, gone
@@ -182,6 +226,7 @@ func isGone(source Source, version uint64, k Key) bool {
 // update applies a batch to everything in the view except the filter.
 func (v *View) update(b *Batch, sets *nextRules) {
 	v.Version, v.Head, v.Time = b.Version, b.Head, b.Time
+	v.latestTime = max(v.latestTime, b.Time)
 	if b.Policy != nil {
 		v.policy = b.Policy
 	}

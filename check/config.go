@@ -26,8 +26,8 @@ type Config struct {
 	// Nil disables counting.
 	Dynamics *VelocityCounters
 
-	// Members is the size of the cache that remembers which tokens are members of a list; see
-	// [Checker.Member]. A token takes about 20 bytes. Zero means no cache.
+	// Members is positive if [Checker.Member] will be used. [Checker.Warm] then loads the membership
+	// expiry of all listed tokens. The number itself has no effect.
 	Members int
 
 	// The Nobody function reports whether a value is a placeholder that identifies nobody, such as

@@ -13,7 +13,7 @@ const maxGrowth = 16
 // into a copy of the base. Otherwise it builds a new one.
 //
 // A build reads every token twice. With a build for each growth by a 64th, a growing network would
-// read each listing dozens of times. Folding only copies ten bytes for each token. But it has only
+// read each listing dozens of times. Folding only copies 18 bytes for each token. But it has only
 // fingerprints, so it cannot remove keys, and it does not know the sum of two keys with the same
 // fingerprint. The next build corrects that. There is a build each time the set has grown to
 // sixteen times its size.
@@ -42,7 +42,7 @@ func (c *Checker) fold() bool {
 		c.thawRecent(pinned)
 		return false
 	}
-	base := f.base.fold(f.frozen.added)
+	base := f.base.fold(f.frozen.added, c.hasRoomForHints(len(f.base.fingerprints)+len(f.frozen.added.fingerprints)))
 	c.counters.falsePositiveRateBits.Store(math.Float64bits(measureFalsePositives(base)))
 	return c.installBase(pinned, base)
 }
@@ -55,10 +55,10 @@ func (x *index) canFold(l *layer) bool {
 // fold returns a copy of the base with the fingerprints of a layer. The bloom filter is made again
 // only after it has an eighth more keys than it was made for, because that costs seven cache misses
 // for each fingerprint.
-func (x *index) fold(added *index) *index {
+func (x *index) fold(added *index, hasRoomForHints bool) *index {
 	next := &index{sizeAtFullBuild: x.sizeAtFullBuild, blocks: x.blocks}
 	more := added.entries()
-	next.merge(x, more)
+	next.merge(x, more, hasRoomForHints && x.hints != nil)
 	if need := baseBlocks(len(next.fingerprints)); need*8 > x.blocks*9 {
 		next.blocks = need
 		next.markAll(next.fingerprints)

@@ -77,7 +77,7 @@ func TestFoldedBaseEqualsANewBase(t *testing.T) {
 		entries := func(n int, what string) []entry {
 			var list []entry
 			for _, p := range rapid.SliceOfN(rapid.Uint64Range(0, 4096), 0, n).Draw(t, what) {
-				list = append(list, entry{p << 52, ListingChecksum(1 + p%7)})
+				list = append(list, entry{fingerprint: p << 52, sum: ListingChecksum(1 + p%7)})
 			}
 			return sortEntries(list)
 		}
@@ -91,11 +91,11 @@ func TestFoldedBaseEqualsANewBase(t *testing.T) {
 			for _, e := range more {
 				all[e.fingerprint] = e.sum
 			}
-			base = base.fold(newIndex(more, bloomBlocks(len(more))))
+			base = base.fold(newIndex(more, bloomBlocks(len(more))), true)
 		}
 		for p, want := range all {
-			if sum, found := base.find(p); !found || sum != want || !base.mayContain(p) {
-				t.Fatalf("print %x: sum %d found %v, want %d", p, sum, found, want)
+			if got, found := base.find(p); !found || got.sum() != want || !base.mayContain(p) {
+				t.Fatalf("print %x: sum %d found %v, want %d", p, got.sum(), found, want)
 			}
 		}
 		if len(base.fingerprints) != len(all) || baseBlocks(len(all))*8 > base.blocks*9 {
@@ -130,16 +130,16 @@ func BenchmarkFold(b *testing.B) {
 	const keys = 1 << 20
 	list := make([]entry, keys)
 	for i := range list {
-		list[i] = entry{uint64(i) * 0x9e3779b97f4a7c15, ListingChecksum(i)}
+		list[i] = entry{fingerprint: uint64(i) * 0x9e3779b97f4a7c15, sum: ListingChecksum(i)}
 	}
 	list = sortEntries(list)
 	more := make([]entry, keys/64)
 	for i := range more {
-		more[i] = entry{uint64(keys+i) * 0x9e3779b97f4a7c15, ListingChecksum(i)}
+		more[i] = entry{fingerprint: uint64(keys+i) * 0x9e3779b97f4a7c15, sum: ListingChecksum(i)}
 	}
 	base, layer := newIndex(list, baseBlocks(keys)), newIndex(sortEntries(more), bloomBlocks(len(more)))
 	for b.Loop() {
-		base.fold(layer)
+		base.fold(layer, true)
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(more)), "ns/key")
 }

@@ -42,7 +42,7 @@ func (b *indexBuilder) add(fingerprint uint64, sum ListingChecksum) {
 func (p *builderPart) appendTo(list []entry) []entry {
 	for i, fingerprints := range p.fingerprints {
 		for j, fingerprint := range fingerprints {
-			list = append(list, entry{fingerprint, p.sums[i][j]})
+			list = append(list, entry{fingerprint: fingerprint, sum: p.sums[i][j]})
 		}
 	}
 	return list
@@ -70,7 +70,7 @@ func (b *indexBuilder) verify(x *index) error {
 		for j, fingerprints := range p.fingerprints {
 			for k, fingerprint := range fingerprints {
 				want := p.sums[j][k]
-				if sum, found := x.find(fingerprint); !found || !x.mayContain(fingerprint) || sum != want && sum != 0 {
+				if s, found := x.find(fingerprint); !found || !x.mayContain(fingerprint) || s.sum() != want && s.sum() != 0 {
 					return errMisses
 				}
 			}

@@ -4,15 +4,19 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
+	"sync/atomic"
 
 	"github.com/bits-and-blooms/bloom/v3"
+
+	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
 // The Bloom filter is divided into blocks of one cache line, and all bits of a key are in the same
 // block. A lookup therefore costs one memory access, where an ordinary Bloom filter with 10 million
 // keys needs several. In exchange, a false-positive rate of 0.14% requires 15 bits per key instead
 // of 13.8 (measured with 200,000 keys). A false positive costs only a search of the sorted
-// fingerprints. The whole index uses 12 bytes per key.
+// fingerprints. The whole index uses 12 bytes per key, and its hints 8 more.
 const (
 	blockBits       = 512
 	bloomBitsPerKey = 15
@@ -23,6 +27,7 @@ const (
 type entry struct {
 	fingerprint uint64
 	sum         ListingChecksum
+	hint        listinghint.Hint
 }
 
 // sortEntries sorts entries and merges those with the same fingerprint. If their checksums differ,
@@ -35,20 +40,21 @@ func sortEntries(list []entry) []entry {
 		if last < 0 || kept[last].fingerprint != e.fingerprint {
 			kept = append(kept, e)
 		} else if kept[last].sum != e.sum {
-			kept[last].sum = 0
+			kept[last] = entry{fingerprint: e.fingerprint}
 		}
 	}
 	return kept
 }
 
 // index is a set of fingerprints, each with the checksum of its key's listings. A Bloom filter
-// answers most lookups, and the rest search a sorted slice. It never changes once it is shared.
+// answers most lookups, and the rest search a sorted slice. Once it is shared, only its hints change.
 type index struct {
 	bloom  *bloom.BloomFilter
 	blocks uint64
 
 	fingerprints []uint64          // sorted and unique
 	sums         []ListingChecksum // sums[i] belongs to fingerprints[i]
+	hints        []uint64          // likewise, accessed atomically; nil if memory is short. See hints.go
 	bucketStarts []uint32          // start of each bucket in fingerprints, then len(fingerprints)
 	shift        uint              // a fingerprint's bucket is fingerprint >> shift
 
@@ -73,6 +79,7 @@ func bloomBlocks(n int) uint64 {
 func newIndex(list []entry, blocks uint64) *index {
 	x := emptyIndex(blocks)
 	x.fingerprints, x.sums = make([]uint64, 0, len(list)), make([]ListingChecksum, 0, len(list))
+	x.hints = make([]uint64, 0, len(list))
 	x.appendEntries(list)
 	x.buildBuckets()
 	return x
@@ -85,8 +92,27 @@ func emptyIndex(blocks uint64) *index {
 // appendEntries adds sorted entries, which must all sort after the existing entries.
 func (x *index) appendEntries(list []entry) {
 	for _, e := range list {
-		x.fingerprints, x.sums = append(x.fingerprints, e.fingerprint), append(x.sums, e.sum)
+		x.appendEntry(e)
 		x.addToBloom(e.fingerprint)
+	}
+}
+
+func (x *index) appendEntry(e entry) {
+	x.fingerprints, x.sums = append(x.fingerprints, e.fingerprint), append(x.sums, e.sum)
+	if x.hints != nil {
+		x.hints = append(x.hints, uint64(e.hint))
+	}
+}
+
+// appendRange adds the entries [from, to) of another index.
+func (x *index) appendRange(other *index, from, to int) {
+	x.fingerprints, x.sums = append(x.fingerprints, other.fingerprints[from:to]...), append(x.sums, other.sums[from:to]...)
+	if x.hints != nil {
+		hints := x.hints
+		for i := from; i < to; i++ {
+			hints = append(hints, atomic.LoadUint64(&other.hints[i]))
+		}
+		x.hints = hints
 	}
 }
 
@@ -97,7 +123,7 @@ func (x *index) with(more []entry) *index {
 		return x
 	}
 	next := &index{}
-	next.merge(x, more)
+	next.merge(x, more, x.hints != nil)
 	if next.blocks = bloomBlocks(len(next.fingerprints)); next.blocks != x.blocks {
 		next.markAll(next.fingerprints)
 	} else {
@@ -111,27 +137,29 @@ func (x *index) with(more []entry) *index {
 }
 
 // merge makes x the union of an index and a short list. It copies whole ranges of the index.
-func (x *index) merge(old *index, more []entry) {
+func (x *index) merge(old *index, more []entry, keepsHints bool) {
 	n := len(old.fingerprints) + len(more)
 	x.fingerprints, x.sums = make([]uint64, 0, n), make([]ListingChecksum, 0, n)
-	fingerprints, sums := old.fingerprints, old.sums
-	for _, e := range more {
-		at, found := slices.BinarySearch(fingerprints, e.fingerprint)
-		x.fingerprints, x.sums = append(x.fingerprints, fingerprints[:at]...), append(x.sums, sums[:at]...)
-		x.fingerprints, x.sums = append(x.fingerprints, e.fingerprint), append(x.sums, e.sum)
-		if found {
-			at++
-		}
-		fingerprints, sums = fingerprints[at:], sums[at:]
+	if keepsHints {
+		x.hints = make([]uint64, 0, n)
 	}
-	x.fingerprints, x.sums = append(x.fingerprints, fingerprints...), append(x.sums, sums...)
+	next := 0
+	for _, e := range more {
+		smaller, found := slices.BinarySearch(old.fingerprints[next:], e.fingerprint)
+		x.appendRange(old, next, next+smaller)
+		x.appendEntry(e)
+		if next += smaller; found {
+			next++
+		}
+	}
+	x.appendRange(old, next, len(old.fingerprints))
 }
 
 // entries returns all entries in order.
 func (x *index) entries() []entry {
 	list := make([]entry, len(x.fingerprints))
 	for i := range list {
-		list[i] = entry{x.fingerprints[i], x.sums[i]}
+		list[i] = entry{x.fingerprints[i], x.sums[i], slot{x, i}.hint()}
 	}
 	return list
 }
@@ -166,7 +194,7 @@ func (x *index) addToBloom(p uint64) {
 }
 
 // keysPerBucket is an upper bound on the average bucket size. A bucket spans a few cache lines, and
-// a search reads three of those lines.
+// a search reads one or two of them.
 const keysPerBucket = 64
 
 // buildBuckets divides the sorted fingerprints into buckets.
@@ -213,22 +241,55 @@ func (x *index) bloomMayContain(p uint64) bool {
 	return x.bloom.TestLocations(at[:])
 }
 
-// find looks up a fingerprint and returns its checksum. An index that is not built yet matches
-// every fingerprint and returns 0, the unknown checksum.
-func (x *index) find(p uint64) (ListingChecksum, bool) {
-	if x.isUnbuilt {
-		return 0, true
+// slot is the position of a key in an index. The zero slot has an unknown checksum and no hint.
+type slot struct {
+	index *index
+	at    int
+}
+
+func (s slot) sum() ListingChecksum {
+	if s.index == nil {
+		return 0
 	}
+	return s.index.sums[s.at]
+}
+
+// estimate returns the bounds of a fingerprint's bucket, and its likely position there. Fingerprints are spread
+// evenly, so the estimate is rarely off by more than a cache line.
+func (x *index) estimate(p uint64) (from, likely, to int) {
 	bucket := p >> x.shift
-	from := x.bucketStarts[bucket]
-	at, found := slices.BinarySearch(x.fingerprints[from:x.bucketStarts[bucket+1]], p)
-	if !found {
-		return 0, false
+	from, to = int(x.bucketStarts[bucket]), int(x.bucketStarts[bucket+1])
+	offset, _ := bits.Mul64(p<<(64-x.shift), uint64(to-from))
+	return from, from + int(offset), to
+}
+
+// prefetchEntry loads the fingerprint and the hint that find will probably return.
+func (x *index) prefetchEntry(p uint64) {
+	if _, likely, _ := x.estimate(p); likely < len(x.hints) {
+		prefetch.Line(&x.fingerprints[likely])
+		prefetch.Line(&x.hints[likely])
 	}
-	return x.sums[int(from)+at], true
+}
+
+// find looks up a fingerprint. An index that is not built yet matches every fingerprint, with the zero slot.
+func (x *index) find(p uint64) (slot, bool) {
+	if x.isUnbuilt {
+		return slot{}, true
+	}
+	from, at, to := x.estimate(p)
+	for at > from && x.fingerprints[at-1] >= p {
+		at--
+	}
+	for at < to && x.fingerprints[at] < p {
+		at++
+	}
+	if at == to || x.fingerprints[at] != p {
+		return slot{}, false
+	}
+	return slot{x, at}, true
 }
 
 // size returns the index's memory use in bytes.
 func (x *index) size() int {
-	return int(x.blocks*blockBits/8) + 10*len(x.fingerprints) + 4*len(x.bucketStarts)
+	return int(x.blocks*blockBits/8) + 10*len(x.fingerprints) + 8*len(x.hints) + 4*len(x.bucketStarts)
 }

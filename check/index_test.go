@@ -13,7 +13,7 @@ import (
 func entriesFor(fingerprints []uint64, sum ListingChecksum) []entry {
 	list := make([]entry, len(fingerprints))
 	for i, p := range fingerprints {
-		list[i] = entry{p, sum}
+		list[i] = entry{fingerprint: p, sum: sum}
 	}
 	return sortEntries(list)
 }
@@ -33,8 +33,8 @@ func TestIndexHasExactlyItsFingerprints(t *testing.T) {
 			t.Fatalf("the fingerprints are %v, want those of %v", x.fingerprints, want)
 		}
 		for p, sum := range want {
-			if got, found := x.find(p); !x.mayContain(p) || !found || got != sum {
-				t.Fatalf("%d is missed: filter %v, fingerprints %v, sum %d of %d", p, x.mayContain(p), found, got, sum)
+			if got, found := x.find(p); !x.mayContain(p) || !found || got.sum() != sum {
+				t.Fatalf("%d is missed: filter %v, fingerprints %v, sum %d of %d", p, x.mayContain(p), found, got.sum(), sum)
 			}
 		}
 		for _, p := range rapid.SliceOf(fingerprint).Draw(t, "others") {
@@ -50,7 +50,7 @@ func TestBuilderIndexesAllKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fingerprint := rapid.OneOf(rapid.Uint64(), rapid.Uint64Range(0, 50), rapid.Uint64Range(1<<56-50, 1<<56+50))
 		list := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) entry {
-			return entry{fingerprint.Draw(t, "print"), rapid.Uint16Range(1, 2).Draw(t, "sum")}
+			return entry{fingerprint: fingerprint.Draw(t, "print"), sum: rapid.Uint16Range(1, 2).Draw(t, "sum")}
 		}), 0, 300).Draw(t, "list")
 		var g indexBuilder
 		for _, e := range list {

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+
+	"github.com/risknet/risknet/internal/listinghint"
 )
 
 // layer holds changes to the set of listed keys. A key is a hashed identifier with its kind. Here,
 // a key is "listed" if it has at least one listing, regardless of the list or the listing's state.
 //
-// For an added key, the layer stores only a fingerprint (a short hash) and a checksum. A removed
+// For an added key, the layer stores only a fingerprint (a short hash), a checksum and a hint. A removed
 // key is stored in full, because two keys can share a fingerprint, and removing the fingerprint
 // would remove both.
 type layer struct {
@@ -26,9 +28,14 @@ func (l *layer) isRemoved(k Key) bool {
 	return found
 }
 
-// with returns a layer that combines l with the given changes. It does not modify l. Each key in
-// listed comes with the checksum of its listings. No key may be in both lists.
-func (l *layer) with(h hasher, listed []KeySum, unlisted []Key) *layer {
+// listedKey is a key with the checksum of its listings, and their hint.
+type listedKey struct {
+	KeySum
+	hint listinghint.Hint
+}
+
+// with returns a layer that combines l with the given changes. It does not modify l. No key may be in both lists.
+func (l *layer) with(h hasher, listed []listedKey, unlisted []Key) *layer {
 	if len(listed) == 0 && len(unlisted) == 0 {
 		return l
 	}
@@ -61,10 +68,10 @@ func (l *layer) mergeOver(h hasher, old *layer) *layer {
 	return &layer{added: old.added.with(l.added.entries()), removed: slices.Compact(removed)}
 }
 
-func entriesOf(h hasher, listed []KeySum) []entry {
+func entriesOf(h hasher, listed []listedKey) []entry {
 	list := make([]entry, len(listed))
 	for i, keySum := range listed {
-		list[i] = entry{h.fingerprint(keySum.Key), keySum.Sum}
+		list[i] = entry{h.fingerprint(keySum.Key), keySum.Sum, keySum.hint}
 	}
 	return sortEntries(list)
 }
@@ -112,28 +119,32 @@ func (f *filter) prefetch(fingerprints []uint64) (sum uint64) {
 	return sum
 }
 
-// lookup searches for the fingerprint of k, from the newest layer to the base. A match does not
-// count if the same layer or a newer one has removed k. For a hit, lookup also returns the checksum
-// of the key's listings.
-func (f *filter) lookup(fingerprint uint64, k Key) (lookupResult, ListingChecksum) {
-	result := miss
-	if f.recent.added.mayContain(fingerprint) {
-		result = falseHit
-		if sum, found := f.recent.added.find(fingerprint); found && !f.recent.isRemoved(k) {
-			return hit, sum
+// lookup searches for the fingerprint of k. For a hit, it also returns the key's slot.
+func (f *filter) lookup(fingerprint uint64, k Key) (lookupResult, slot) {
+	if !f.mayContain(fingerprint) {
+		return miss, slot{}
+	}
+	if s, found := f.find(fingerprint, k); found {
+		return hit, s
+	}
+	return falseHit, slot{}
+}
+
+// find searches the fingerprints from the newest layer to the base, for a caller that has tested the Bloom filters. A
+// match does not count if the same layer or a newer one has removed k.
+func (f *filter) find(fingerprint uint64, k Key) (slot, bool) {
+	for _, l := range [...]*layer{f.recent, f.frozen} {
+		if l == nil {
+			continue
+		}
+		if l.isRemoved(k) {
+			return slot{}, false
+		}
+		if l.added.mayContain(fingerprint) {
+			if s, found := l.added.find(fingerprint); found {
+				return s, true
+			}
 		}
 	}
-	if f.frozen != nil && f.frozen.added.mayContain(fingerprint) {
-		result = falseHit
-		if sum, found := f.frozen.added.find(fingerprint); found && !f.recent.isRemoved(k) && !f.frozen.isRemoved(k) {
-			return hit, sum
-		}
-	}
-	if !f.base.mayContain(fingerprint) {
-		return result, 0
-	}
-	if sum, found := f.base.find(fingerprint); found && !f.recent.isRemoved(k) && (f.frozen == nil || !f.frozen.isRemoved(k)) {
-		return hit, sum
-	}
-	return falseHit, 0
+	return f.base.find(fingerprint)
 }

@@ -81,7 +81,8 @@ func compareWithSource(t *rapid.T, c *Checker, source *testSource) {
 	page, v := (*source.pages.Load())[source.last], c.Load()
 	for n := range 45 {
 		k := keyNumber(n)
-		known, sum := v.filter.lookup(c.hasher.fingerprint(k), k)
+		known, found := v.filter.lookup(c.hasher.fingerprint(k), k)
+		sum := found.sum()
 		if got, want := known == hit, len(page[k]) > 0; got != want {
 			t.Fatalf("key %d at version %d: the filter says %v, the book %v", n, source.last, got, want)
 		}

@@ -3,7 +3,6 @@ package check
 import (
 	"context"
 	"errors"
-	"hash/maphash"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -33,10 +32,9 @@ func queryMembership(t testing.TB, c *Checker, q *Query) bool {
 	return listed
 }
 
-func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
+func TestListingsAreReadOnceUntilABatchTouchesTheirToken(t *testing.T) {
 	source, k := newTestSource(), keyNumber(1)
 	now := int64(1_700_000_000_000)
-	// In a small cache, two tokens may share a slot, so a change to one would invalidate both.
 	c := newChecker(t, source, 0, Config{Members: 1 << 19, MaxAge: time.Hour * 24, Now: func() time.Time { return time.UnixMilli(now) }})
 	q, reads := queryFor(k), source.countReads()
 	expect := func(what string, listed bool, read int64) {
@@ -58,14 +56,16 @@ func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 	expect("gone", false, 0)
 
 	soon := authorityListing(k, 9)
-	soon.Listing.Item.Expiry = now + 3*expiryUnitMillis
+	soon.Listing.Item.Expiry = now + 3*time.Hour.Milliseconds()
 	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{soon} }, []Key{k}, nil))
 	expect("a listing that expires soon", true, 1)
-	now += expiryUnitMillis
+	now += time.Hour.Milliseconds()
 	expect("before the listing expires", true, 0)
-	now += 2 * expiryUnitMillis
-	expect("after the listing expires", false, 1)
-	now -= 2 * expiryUnitMillis
+	now += 2 * time.Hour.Milliseconds()
+	expect("when the listing expires", false, 1)
+	now += time.Hour.Milliseconds()
+	expect("an hour later", false, 0)
+	now -= 3 * time.Hour.Milliseconds()
 
 	q.Payment.Purpose = risk.PurposeAML
 	expect("for another purpose", true, 1)
@@ -94,13 +94,15 @@ func TestMemberReportsAStaleView(t *testing.T) {
 	}
 }
 
-// After each batch, the answer must match the new state, whatever other goroutines have cached
-// meanwhile. There are far more tokens than slots in the cache.
-func TestMembershipCacheStaysCorrectUnderConcurrentQueries(t *testing.T) {
+// After each batch, the answer must match the new state, whatever hints other goroutines have written
+// meanwhile, also while the filter is rebuilt.
+func TestMembershipStaysCorrectUnderConcurrentQueries(t *testing.T) {
 	source, keys := newTestSource(), keysFrom(1, 60)
-	c := newChecker(t, source, 0, Config{Members: 16, MaxAge: time.Hour})
-	done := make(chan struct{})
+	c := newChecker(t, source, 0, Config{Members: 16, MaxAge: time.Hour, RecentKeys: 5})
+	ctx, stop := context.WithCancel(t.Context())
+	done := ctx.Done()
 	var readers sync.WaitGroup
+	readers.Go(func() { c.Run(ctx) })
 	for range 3 {
 		readers.Go(func() {
 			q, v := queryFor(keys[0]), &risk.Verdict{}
@@ -134,30 +136,8 @@ func TestMembershipCacheStaysCorrectUnderConcurrentQueries(t *testing.T) {
 			}
 		}
 	}
-	close(done)
+	stop()
 	readers.Wait()
-}
-
-func TestWarmCacheAvoidsReads(t *testing.T) {
-	source, keys := newTestSource(), keysFrom(1, 600)
-	c := newChecker(t, source, 0, Config{Members: 10_000, MaxAge: time.Hour})
-	c.ApplyBatch(source.list(keys...))
-	c.membershipCache.allocate() // normally done by the first query
-	if err := c.warm(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	reads, missed := source.countReads(), 0
-	for _, k := range keys {
-		if !queryMembership(t, c, queryFor(k)) {
-			t.Fatal("Member reports a listed token as unlisted")
-		}
-	}
-	if missed = int(reads.Load()); missed > len(keys)/20 { // tokens that share a slot evict each other
-		t.Errorf("%d of %d were read", missed, len(keys))
-	}
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	c.Warm(ended) // must not block
 }
 
 func BenchmarkMember(b *testing.B) {
@@ -207,7 +187,7 @@ func TestLookupTokensAgreesWithMember(t *testing.T) {
 	if listed, undetermined := countStatuses(); listed != 0 || undetermined < 200 {
 		t.Errorf("before anything was read, %d are known and %d undetermined", listed, undetermined)
 	}
-	if listed, undetermined := countStatuses(); listed < 195 || listed+undetermined > 205 {
+	if listed, undetermined := countStatuses(); listed != 200 || undetermined != 0 {
 		t.Errorf("after all were read, %d are known and %d undetermined", listed, undetermined)
 	}
 	empty, err := New(Config{})
@@ -219,21 +199,22 @@ func TestLookupTokensAgreesWithMember(t *testing.T) {
 	}
 }
 
-// The first query allocates the cache, so an earlier batch has no entries to invalidate. If that
-// query still reads the state from before the batch, its answer must not be cached.
-func TestFirstQueryDoesNotCacheAnOutdatedAnswer(t *testing.T) {
-	m, h, k := newMembershipCache(16), newHasher(maphash.MakeSeed()), keyNumber(1)
-	batch, fingerprint, until := &Batch{Linked: []KeySum{{Key: k}}}, h.fingerprint(k), int64(10*expiryUnitMillis)
-	before := m.invalidate(h, batch)
-	now := m.invalidate(h, batch)
-	m.allocate()
-	if m.add(fingerprint, before, until); m.has(fingerprint, 0) {
-		t.Error("an answer from before the batch was cached")
+func TestMembershipIsReadFromTheSourceIfMemoryIsShort(t *testing.T) {
+	source, keys := newTestSource(), keysFrom(1, 100)
+	source.list(keys...)
+	c := newChecker(t, source, source.last, Config{MaxAge: time.Hour, Room: func(count int) error {
+		if count > len(keys) {
+			return errors.New("there is no memory")
+		}
+		return nil
+	}})
+	reads := source.countReads()
+	for range 2 {
+		if !queryMembership(t, c, queryFor(keys[0])) {
+			t.Error("a listed token is no member")
+		}
 	}
-	if m.add(fingerprint, now, until); !m.has(fingerprint, 0) {
-		t.Error("an answer from after the batch was not cached")
-	}
-	if m.invalidate(h, batch); m.has(fingerprint, 0) {
-		t.Error("the token is still cached after a later batch changed it")
+	if bytes := c.Stats().Bytes; reads.Load() != 2 || bytes > 14*len(keys) {
+		t.Errorf("got %d reads and a filter of %d bytes, want 2 reads and no hints", reads.Load(), bytes)
 	}
 }

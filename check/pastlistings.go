@@ -52,9 +52,9 @@ func (p *PastListings) readLists(ledgerSize uint64) error {
 		for _, lookup := range p.query.Subjects[i].Asked {
 			var list []risk.ListingDetail
 			key := Key{lookup.Kind, lookup.Token}
-			if result, wantDigest := p.view.filter.lookup(p.checker.hasher.fingerprint(key), key); result == hit {
+			if result, found := p.view.filter.lookup(p.checker.hasher.fingerprint(key), key); result == hit {
 				allListings, gotDigest, err := readListings(p.view.source, p.view.Version, key, p.paymentTime)
-				if err == nil && gotDigest != wantDigest && wantDigest != 0 {
+				if err == nil && gotDigest != found.sum() && found.sum() != 0 {
 					err = &DamageError{Version: p.view.Version, Key: key}
 				}
 				if err != nil {

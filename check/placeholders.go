@@ -26,8 +26,8 @@ func (w *workspace) dropPlaceholderListings(q *Query, subject int, lookup *risk.
 	return hubListings
 }
 
-// isPlaceholder reports whether a token represents a placeholder. [Checker.Member] must bypass its
-// cache for such a token, because only the hub's listings count.
+// isPlaceholder reports whether a token represents a placeholder. [Checker.Member] must read the
+// listings of such a token, because only the hub's listings count.
 func (c *Checker) isPlaceholder(q *Query, subject, tokenIndex int) bool {
 	if c.config.Nobody == nil {
 		return false

@@ -26,7 +26,7 @@ type View struct {
 	protections *risk.ProtectionIndex // the subjects under protection
 	source      Source                // nil until there is a state
 	generation  uint64                // how often the state has been replaced; see Reset
-	cacheStep   uint64                // sequence number of the last batch or reset; see membershipCache
+	latestTime  int64                 // the highest Time of this generation; hints are not valid before it
 	filter      filter
 	exceptions  *Exceptions   // the institution's own exceptions
 	ownLists    *ownLists     // nil if there are none
@@ -67,8 +67,8 @@ func (c *Checker) ListingChecksum(version uint64, k Key) (ListingChecksum, bool)
 	if v.Version != version || v.source == nil {
 		return 0, false
 	}
-	result, sum := v.filter.lookup(c.hasher.fingerprint(k), k)
-	return sum, result == hit && sum != 0
+	_, found := v.filter.lookup(c.hasher.fingerprint(k), k)
+	return found.sum(), found.sum() != 0
 }
 
 // Wait blocks until the ledger has at least size leaves, and returns the view at that point.

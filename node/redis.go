@@ -50,8 +50,7 @@ func (n *Node) redisCaller(conn net.Conn) Identity {
 	return Identity{}
 }
 
-// listedTokenCacheSize returns how many listed tokens the checker should cache. Only the Redis
-// port needs that cache.
+// listedTokenCacheSize returns the value for check.Config.Members. Only the Redis port queries membership.
 func listedTokenCacheSize(cfg *Config) int {
 	if cfg.Listen.Redis == "" {
 		return 0

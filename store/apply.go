@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/envelope"
+	"github.com/risknet/risknet/internal/listinghint"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -74,6 +75,8 @@ type TransactionChanges struct {
 
 	Linked   []TokenChange // tokens with a new or changed listing
 	Unlinked []TokenChange // tokens that have lost a listing; they may still have others
+
+	Hints []listinghint.Change // Hints[i] belongs to Linked[i]; for this module's use
 
 	ScopesChanged, EpochsChanged, RulesChanged, NodesChanged, RevocationsChanged, InstitutionsChanged, PolicyChanged, ProtectionsChanged bool
 	PermitsChanged                                                                                                                       bool // also set if products or institution codes changed
@@ -296,6 +299,7 @@ func (c *stateTxn) commit() error {
 	if err := m.gen.audit.verify(); err != nil {
 		return err // the commands may have missed records, so their results must not be stored
 	}
+	hints := c.changedHints(clock.Time)
 	// If we crash here, nothing was changed, and raft delivers the entries again.
 	fault.Point("store: before commit")
 	if err := c.txn.CommitAt(m.version(), nil); err != nil {
@@ -309,7 +313,7 @@ func (c *stateTxn) commit() error {
 	m.gen.recordVersion(m.version(), c.writes)
 	linked, unlinked := c.changedTokens()
 	s.opts.OnCut(TransactionChanges{
-		Version: m.version(), Head: m.head, Time: clock.Time, Protocol: protocol, Linked: linked, Unlinked: unlinked,
+		Version: m.version(), Head: m.head, Time: clock.Time, Protocol: protocol, Linked: linked, Unlinked: unlinked, Hints: hints,
 		ScopesChanged: c.changed[risk.TableScopes], EpochsChanged: c.changed[risk.TableEpochs],
 		RulesChanged: c.changed[risk.TableRulesHead] || c.changed[risk.TableRulesActivation] || c.changed[risk.TableStagedRules], NodesChanged: c.changed[risk.TableNodes],
 		RevocationsChanged: c.changed[risk.TableRevocations], InstitutionsChanged: c.changed[risk.TableInstitutions],

@@ -58,9 +58,8 @@ const (
 	redisIdleTimeout     = 10 * time.Minute
 )
 
-// ListedTokenCacheSize is the number of blacklisted tokens (keyed hashes of identifiers) that a node
-// caches to answer SISMEMBER. Each token takes 20 bytes. The cache is configured by
-// check.Config.Members.
+// ListedTokenCacheSize is the value of check.Config.Members for a node that answers SISMEMBER. It limits
+// nothing: such a node keeps the membership expiry of every listed token in memory.
 const ListedTokenCacheSize = 2 << 20
 
 // NewRedis returns a Redis server backed by checks.
@@ -224,7 +223,7 @@ func (r *Redis) validateLookupPurpose(caller identity.Identity) error {
 
 var errStaleData = errors.New("this node has lost touch with the others; ask another one")
 
-// lookupMembers fills in the results of lookups. The checker's in-memory filter and cache resolve
+// lookupMembers fills in the results of lookups. The checker's in-memory filter resolves
 // most values. The rest go through the slower [Redis.isListed].
 func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) {
 	if err := r.validateLookupPurpose(caller); err != nil {

@@ -40,7 +40,7 @@ func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.
 // to the rules and the policy.
 func BatchOf(changes store.TransactionChanges) check.Batch {
 	return check.Batch{Version: changes.Version, Head: changes.Head, Time: changes.Time, Protocol: changes.Protocol,
-		Linked: toKeySums(changes.Linked), Unlinked: toKeySums(changes.Unlinked)}
+		Linked: toKeySums(changes.Linked), Unlinked: toKeySums(changes.Unlinked), Hints: changes.Hints}
 }
 
 func toKeySums(list []store.TokenChange) []check.KeySum {

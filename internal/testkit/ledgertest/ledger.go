@@ -65,6 +65,21 @@ func (l *Ledger) CreateNetwork(secret [32]byte) {
 // its items is refused.
 func (l *Ledger) Apply(author Author, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
 	l.t.Helper()
+	id, result := l.Try(author, p, items, bodies)
+	if result.Refusal != nil {
+		l.t.Fatalf("command %d: %v", l.index, result.Refusal)
+	}
+	for _, o := range result.Outcomes {
+		if o.Status == risk.Refused {
+			l.t.Fatalf("command %d: an item was refused: %s", l.index, o.Refusal)
+		}
+	}
+	return id
+}
+
+// Try is like Apply, but returns a refusal in the result.
+func (l *Ledger) Try(author Author, p risk.Params, items []risk.Item, bodies []risk.Body) (risk.Hash, risk.Result) {
+	l.t.Helper()
 	now := l.At.UnixMilli()
 	c := &risk.Command{Network: l.Network, Author: author.ID, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
 	for i := range author.Keys {
@@ -77,15 +92,10 @@ func (l *Ledger) Apply(author Author, p risk.Params, items []risk.Item, bodies [
 	l.index++
 	entry := risk.Entry{At: now, Proposer: risk.ID{7}, Signed: signed}
 	applied := l.Store.Apply([]store.Entry{{Index: l.index, Term: 1, Kind: store.Command, Data: entry.Encode()}})[0]
-	if applied.Err != nil || applied.Result.Refusal != nil {
-		l.t.Fatalf("command %d: %v, %v", l.index, applied.Err, applied.Result.Refusal)
+	if applied.Err != nil {
+		l.t.Fatalf("command %d: %v", l.index, applied.Err)
 	}
-	for _, o := range applied.Result.Outcomes {
-		if o.Status == risk.Refused {
-			l.t.Fatalf("command %d: an item was refused: %s", l.index, o.Refusal)
-		}
-	}
-	return signed.ID()
+	return signed.ID(), applied.Result
 }
 
 // Report blacklists hashed phone numbers for one day, and returns the id of the first new listing.
