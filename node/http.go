@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/node/connect"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/keepalive"
@@ -79,9 +80,10 @@ func (n *Node) routes() *routes {
 	return r
 }
 
-// withHTTPPeer gives a new connection the place in which callerOfHTTP remembers its caller.
+// withHTTPPeer gives a new connection the place in which callerOfHTTP remembers its caller. It also lets the load
+// shedder see how long the connection's requests have waited.
 func withHTTPPeer(ctx context.Context, conn net.Conn) context.Context {
-	return peer.NewContext(ctx, &peer.Peer{Addr: conn.RemoteAddr()})
+	return peer.NewContext(socketwait.NewContext(ctx, conn), &peer.Peer{Addr: conn.RemoteAddr()})
 }
 
 // callerOfHTTP returns the identity in the client certificate of a request. The server speaks only HTTP/1, so a

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/brake"
@@ -236,6 +237,9 @@ func (n *Node) listen() error {
 		listener, err := n.env.Listen(l.address)
 		if err != nil {
 			return problem.Errorf("listen.%s: %w; use an address of this machine with a free port", l.name, err)
+		}
+		if l.into == &n.listeners.http {
+			listener = socketwait.Listen(listener)
 		}
 		*l.into = n.disk.descriptors.listeners.Listen(n.creds, listener, n.cfg.Limits.Connections)
 	}

@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
@@ -45,6 +46,35 @@ func httpStatus(code codes.Code) int {
 }
 
 func writeError(w http.ResponseWriter, httpCode int, st *status.Status) {
+	writeErrorBody(w, httpCode, encodeError(st))
+}
+
+func writeErrorBody(w http.ResponseWriter, httpCode int, body []byte) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(httpCode)
+	_, _ = w.Write(body)
+}
+
+// encodedError is a status with its JSON.
+type encodedError struct {
+	status *status.Status
+	body   []byte
+}
+
+// writeCallError reuses the JSON of the last refusal. An overloaded node returns the same status again and again, and
+// encoding it would cost as much as a check.
+func (h *Handler) writeCallError(w http.ResponseWriter, st *status.Status) {
+	last := h.lastRefusal.Load()
+	if last == nil || last.status != st {
+		last = &encodedError{st, encodeError(st)}
+		if st.Code() == codes.ResourceExhausted {
+			h.lastRefusal.Store(last)
+		}
+	}
+	writeErrorBody(w, httpStatus(st.Code()), last.body)
+}
+
+func encodeError(st *status.Status) []byte {
 	body := errorMessage{Code: connectCodes[st.Code()].name, Message: st.Message()}
 	if body.Code == "" {
 		body.Code = connectCodes[codes.Unknown].name
@@ -56,9 +86,9 @@ func writeError(w http.ResponseWriter, httpCode int, st *status.Status) {
 		}
 		body.Details = append(body.Details, d)
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(httpCode)
-	encoder := json.NewEncoder(w)
+	var encoded bytes.Buffer
+	encoder := json.NewEncoder(&encoded)
 	encoder.SetEscapeHTML(false)
 	_ = encoder.Encode(body)
+	return encoded.Bytes()
 }

@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -49,6 +50,8 @@ type Config struct {
 type Handler struct {
 	config  Config
 	methods map[string]*method // by path
+
+	lastRefusal atomic.Pointer[encodedError]
 }
 
 type method struct {
@@ -104,8 +107,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := h.call(w, r, m)
 	if err != nil {
-		st := status.Convert(err)
-		writeError(w, httpStatus(st.Code()), st)
+		h.writeCallError(w, status.Convert(err))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

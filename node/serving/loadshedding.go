@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/node/wire"
 )
 
@@ -26,6 +27,8 @@ import (
 //	on arrival of its headers, if the queue will probably take too long
 //	when it is dequeued, if it waited too long or its caller gave up
 //	between the checks of a batch, if the caller gave up
+//
+// A check in JSON has already waited when its headers are read; see [jsonQueue].
 //
 // Nothing is refused while the queue is short, so that a brief stall of the machine causes no
 // refusals. Calls other than checks are never refused.
@@ -42,6 +45,8 @@ type loadShedder struct {
 	callCost           atomic.Int64 // estimated delay per queued call, in ns
 
 	started [startedSlots]atomic.Int64 // serial numbers of the calls that started last
+
+	json jsonQueue
 
 	queuedBytes atomic.Int64 // bytes of queued messages on all streams
 
@@ -111,6 +116,10 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 		return ctx, nil
 	}
 	now := l.clock()
+	if waited, isKnown := socketwait.Waited(ctx); isKnown && l.maxWait > 0 && l.json.start(now, waited, l.maxWait) {
+		l.refusedLate.Inc()
+		return ctx, l.errOverloaded
+	}
 	ahead := l.lastAcceptedSerial.Load() - l.lastStartedSerial.Load()
 	if l.isOverloaded(now, ahead) {
 		l.refusedOnArrival.Inc()

@@ -47,6 +47,9 @@ type trackedConn struct {
 	registered, closed bool
 }
 
+// NetConn returns the wrapped connection.
+func (c *trackedConn) NetConn() net.Conn { return c.Conn }
+
 func (r *connRegistry) trackAccepted(conn net.Conn, release func()) *trackedConn {
 	return &trackedConn{Conn: conn, registry: r, release: release, inbound: true}
 }
