@@ -42,10 +42,14 @@ func (m *paymentMemory) run(ctx context.Context) error {
 	return nil
 }
 
-// alarmIfTooSmall ignores forgotten habits, because a large acquirer always forgets some idle customers.
+// losesCounts ignores forgotten habits, because a large acquirer always forgets some idle customers.
+func losesCounts(shortage *check.MemoryShortage) bool {
+	return shortage != nil && !shortage.ReadsHabits
+}
+
 func (m *paymentMemory) alarmIfTooSmall() {
 	forecast, shortage := m.checker.ForecastMemory(), m.checker.FindMemoryShortage()
-	isFull := shortage != nil && !shortage.ReadsHabits
+	isFull := losesCounts(shortage)
 	var err error
 	switch {
 	case isFull:
@@ -75,15 +79,13 @@ func (m *paymentMemory) status() *apiv1.CounterMemory {
 	if f == nil {
 		return nil
 	}
+	shortage := m.checker.FindMemoryShortage()
 	status := &apiv1.CounterMemory{
-		Bytes: f.Bytes, WindowMs: f.Window.Milliseconds(), NeededBytes: f.NeededBytes, TooSmall: f.WillRunOut, RepeatsMs: f.Repeats.Milliseconds(),
+		Bytes: f.Bytes, WindowMs: f.Window.Milliseconds(), NeededBytes: f.NeededBytes, RepeatsMs: f.Repeats.Milliseconds(),
+		TooSmall: f.WillRunOut || losesCounts(shortage),
 	}
-	switch shortage := m.checker.FindMemoryShortage(); {
-	case shortage == nil:
-	case shortage.ReadsHabits:
+	if shortage != nil && shortage.ReadsHabits {
 		status.HabitsMs = max(1, shortage.Remembered.Milliseconds())
-	default:
-		status.TooSmall = true
 	}
 	return status
 }
