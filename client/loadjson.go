@@ -43,14 +43,14 @@ func (c *Client) runJSONLoadTest(ctx context.Context, l Load, newSource func(int
 		defer cancel()
 		next := newSource(i)
 		for started, ok := p.next(ctx); ok; started, ok = p.next(ctx) {
-			err := postCheck(drainCtx, transports[i], url, next().wire[0].ReadOnlyData())
+			pause, err := postCheck(drainCtx, transports[i], url, next().wire[0].ReadOnlyData())
 			if err == nil {
 				stats.recordLatency(started, 1, 0)
 				continue
 			}
 			stats.recordFailure(err, 1)
 			if p == nil {
-				loop.Pause(ctx, time.Millisecond)
+				loop.Pause(ctx, max(pause, time.Millisecond))
 			}
 		}
 	})
@@ -70,28 +70,40 @@ func openConnection(ctx context.Context, transport *http.Transport, address stri
 	}
 }
 
-// postCheck sends one check, and returns an error unless the answer has an advice.
-func postCheck(ctx context.Context, transport *http.Transport, url string, body []byte) error {
+// postCheck sends one check, and returns an error unless the answer has an advice. For a refusal, it also returns
+// the pause that the node asks for.
+func postCheck(ctx context.Context, transport *http.Transport, url string, body []byte) (pause time.Duration, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	request.Header.Set("Content-Type", "application/json")
 	response, err := transport.RoundTrip(request)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
 	switch {
 	case err != nil:
-		return err
+		return 0, err
 	case response.StatusCode == http.StatusTooManyRequests:
-		return status.Error(codes.ResourceExhausted, response.Status)
+		return retryDelayIn(answer), status.Error(codes.ResourceExhausted, response.Status)
 	case response.StatusCode != http.StatusOK || !bytes.Contains(answer, []byte(`"advice"`)):
-		return errors.New(response.Status)
+		return 0, errors.New(response.Status)
 	}
-	return nil
+	return 0, nil
+}
+
+// retryDelayIn returns the delay in the RetryInfo of an error in JSON, or zero.
+func retryDelayIn(refusal []byte) (delay time.Duration) {
+	var message struct {
+		Details []struct{ Debug struct{ RetryDelay string } }
+	}
+	if json.Unmarshal(refusal, &message) == nil && len(message.Details) > 0 {
+		delay, _ = time.ParseDuration(message.Details[0].Debug.RetryDelay) // zero if malformed
+	}
+	return delay
 }
 
 // encodeJSONCheck uses the names of the .proto file, which a node accepts too. It is faster than protojson.

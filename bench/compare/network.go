@@ -66,7 +66,7 @@ type network struct {
 	nodes     []plannedNode
 	client    *client.Client // of the hub, at the first node
 	listed    int            // members that are listed until now
-	learnt    bool           // the Redis door has them by heart
+	learnt    bool           // the node has been idle since they were listed
 	customers int            // of the realistic load, once it is prepared
 	checks    int            // of the realistic load, that the node has answered
 	beside    *badgerTimes   // what badger takes for as much

@@ -2,10 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/risknet/risknet/client"
 )
 
 // overloadTrials ask for twice of what the node answers at most, at a rate that does
@@ -27,6 +31,41 @@ func (n *network) overloadTrials(o options) []trial {
 		}})
 	}
 	return trials
+}
+
+// crowdOfCallers is more than a node can answer within limits.check_wait.
+const crowdOfCallers = 1000
+
+// manyConnections lets one certificate stand for the whole crowd.
+var manyConnections = []string{"RISKNET_NODE_LIMITS_CONNECTIONS_EACH=2000"}
+
+// jsonOverloadTrial compares a crowd of callers, who honor the retry delay of a refusal, with the usual fifty.
+func (n *network) jsonOverloadTrial(o options) trial {
+	answers := row{name: "overload-json", peer: "own peak", unit: "checks/s"}
+	refusals, p99 := row{name: "overload-json-refused", unit: "checks/s"}, row{name: "overload-json-p99", unit: "ms"}
+	return trial{rows: []row{answers, refusals, p99}, measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
+		peak, err := n.sendJSON(ctx, o.runDuration, 50)
+		if err != nil {
+			return nil, nil, err
+		}
+		if peak.refusals > 0 {
+			return nil, nil, errors.New("the node refused checks of fifty callers")
+		}
+		crowd, err := n.sendJSON(ctx, o.runDuration, crowdOfCallers)
+		ours = valuesByRow{answers.name: crowd.answers, refusals.name: crowd.refusals, p99.name: crowd.p99Millis}
+		return valuesByRow{answers.name: peak.answers}, ours, err
+	}}
+}
+
+// jsonRun has the answers and refusals per second, and the p99 of the answers.
+type jsonRun struct{ answers, refusals, p99Millis float64 }
+
+func (n *network) sendJSON(ctx context.Context, duration time.Duration, callers int) (jsonRun, error) {
+	r, err := n.sendLoad(ctx, client.Load{Mode: "json", Duration: duration, Callers: callers, Subjects: subjectsPerCheck, Raw: true})
+	if err != nil {
+		return jsonRun{}, err
+	}
+	return jsonRun{float64(r.Checks) / r.Seconds, float64(r.Refused) / r.Seconds, r.Percentile(99).Seconds() * 1000}, nil
 }
 
 // besideCaller is a load, and what one caller meets with who asks meanwhile.

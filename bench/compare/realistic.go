@@ -23,7 +23,7 @@ const (
 )
 
 func (n *network) realisticTrials(o options) []trial {
-	trials := []trial{n.memoryTrial(o), n.listedTrial(o)}
+	trials := []trial{n.memoryTrial(o), n.redisServiceTrial(o), n.listedTrial(o)}
 	for _, mode := range realisticModes {
 		trials = append(trials, n.rateTrial(o, mode))
 	}

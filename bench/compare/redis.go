@@ -40,7 +40,7 @@ func (n *network) redisTrials(o options) []trial {
 	return trials
 }
 
-// coldRedisTrial sends the first commands after an import. Each run has a new node with an empty cache.
+// coldRedisTrial sends the first commands after an import. Each run has a new node.
 func coldRedisTrial(o options) trial {
 	ask := func(ctx context.Context, port string) (float64, error) {
 		return redisBenchmark(ctx, port, 16, o.redisSetSize, subjectsPerCheck, max(1000, o.redisSetSize/10))
@@ -172,8 +172,16 @@ func startRedis(ctx context.Context, members int) (port string, stop func(), err
 	return port, stop, nil
 }
 
-// fillRedis waits for the server, too.
 func fillRedis(ctx context.Context, port string, members int) error {
+	values := make([]string, members)
+	for i := range values {
+		values[i] = member(i)
+	}
+	return addToRedisSet(ctx, port, "risk:device", values)
+}
+
+// addToRedisSet first waits for the server to start.
+func addToRedisSet(ctx context.Context, port, key string, values []string) error {
 	var conn net.Conn
 	err := error(nil)
 	for range 100 {
@@ -186,37 +194,27 @@ func fillRedis(ctx context.Context, port string, members int) error {
 		return err
 	}
 	defer conn.Close()
-	in, out := bufio.NewReader(conn), bufio.NewWriter(conn)
-	const each = 500
-	for at := 0; at < members && ctx.Err() == nil; at += each {
-		last := min(members, at+each)
-		fmt.Fprintf(out, "*%d\r\n$4\r\nSADD\r\n$11\r\nrisk:device\r\n", 2+last-at)
-		for i := at; i < last; i++ {
-			fmt.Fprintf(out, "$%d\r\n%s\r\n", len(member(i)), member(i))
-		}
-		if err := out.Flush(); err != nil {
+	in := bufio.NewReader(conn)
+	for chunk := range slices.Chunk(values, 500) {
+		if _, err := conn.Write(appendCommand(nil, append([]string{"SADD", key}, chunk...)...)); err != nil {
 			return err
 		}
-		if answer, err := in.ReadString('\n'); err != nil || !strings.HasPrefix(answer, ":") {
-			return fmt.Errorf("redis: %q, %w", answer, err)
+		if err := errors.Join(readRedisReplies(in, 1), ctx.Err()); err != nil {
+			return err
 		}
 	}
-	return ctx.Err()
+	return nil
 }
 
-// cacheListedTokens lists the members, and waits until the node has them by heart, which it begins
-// when somebody asks.
+// cacheListedTokens lists the members, and waits until the node is idle. Until v0.5.0, a node filled a cache in the
+// background after the first query, so --against needs that query.
 func (n *network) cacheListedTokens(ctx context.Context, members int) error {
 	if err := n.list(ctx, members); err != nil || n.learnt {
 		return err
 	}
-	if err := run(ctx, "redis-cli", "-p", portOf(n.nodes[0].Resp), "SISMEMBER", "risk:device", member(0)); err != nil {
+	if err := knows(ctx, portOf(n.nodes[0].Resp), members); err != nil {
 		return err
 	}
-	fmt.Println("waiting until the node has learnt them by heart …")
 	n.learnt = true
-	if err := n.idle(ctx); err != nil {
-		return err
-	}
-	return knows(ctx, portOf(n.nodes[0].Resp), members)
+	return n.idle(ctx)
 }

@@ -4,7 +4,7 @@ import "slices"
 
 // suitesOf are all rows, in the order in which they are measured.
 func suitesOf(o options) []suite {
-	one := &network{size: 1, rules: 100}
+	one := &network{size: 1, rules: 100, environment: manyConnections}
 	realistic := &network{size: 1}
 	five := &network{size: 5}
 	sendsImages := &network{size: 3, environment: cuts}
@@ -12,7 +12,7 @@ func suitesOf(o options) []suite {
 	return []suite{
 		{network: realistic, trials: realistic.realisticTrials(o)},
 		{trials: []trial{inProcessTrial(o)}},
-		{network: one, trials: slices.Concat([]trial{one.checkTrial(o)}, one.overloadTrials(o), one.redisTrials(o))},
+		{network: one, trials: slices.Concat([]trial{one.checkTrial(o)}, one.overloadTrials(o), []trial{one.jsonOverloadTrial(o)}, one.redisTrials(o))},
 		{trials: []trial{coldRedisTrial(o)}},
 		{network: five, trials: five.protectionTrials(o)},
 		{trials: []trial{importTrial(o)}},

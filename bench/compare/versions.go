@@ -32,7 +32,7 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 		network *network
 	}{{"before", &program{dir: current.dir, path: otherPath}, nil}, {"now", current, nil}}
 	for i := range sides {
-		n := &network{size: 1, rules: 100}
+		n := &network{size: 1, rules: 100, environment: manyConnections}
 		if err := n.start(ctx, sides[i].program); err != nil {
 			return fmt.Errorf("%s: %w", sides[i].name, err)
 		}
@@ -75,6 +75,10 @@ func (o *options) benchmarks() ([]benchmark, error) {
 			return formatRate(n.checksPerSecond(ctx, checkLoads[row], o.runDuration))
 		}})
 	}
+	available = append(available, benchmark{row: "overload-json", measure: func(ctx context.Context, n *network) (string, error) {
+		run, err := n.sendJSON(ctx, o.runDuration, crowdOfCallers)
+		return fmt.Sprintf("%.0f answers/s %.0f refusals/s %.1f p99-ms", run.answers, run.refusals, run.p99Millis), err
+	}})
 	for _, depth := range []int{1, 16, 128} {
 		available = append(available, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
 			return errors.Join(ensureRedisInstalled(ctx), n.cacheListedTokens(ctx, o.redisSetSize))
