@@ -60,6 +60,12 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 	}
 }
 
+// RuleSetHash returns the hash that [Client.PublishRules] gives a rule set.
+func RuleSetHash(source []byte) []byte {
+	hash := sha256.Sum256(maskComments(source))
+	return hash[:]
+}
+
 func newestVersion(sets *apiv1.RuleSetsResponse, hash []byte) (version uint32) {
 	for _, set := range sets.GetRuleSets() {
 		if bytes.Equal(set.Hash, hash) {

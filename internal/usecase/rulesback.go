@@ -19,7 +19,7 @@ const rulesRollbackCooldown = 10 * time.Minute
 // RollBackRules puts an earlier set of the hub back in force.
 type RollBackRules struct {
 	From *uint32 // the set that must be in force; nil for any
-	To   uint32  // zero for the set before it
+	To   uint32  // zero for the last set with another text
 	Now  time.Time
 }
 
@@ -34,7 +34,9 @@ func (r RollBackRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan,
 		return nil, err
 	}
 	plan := state.newPlan(&risk.RollbackRules{From: from})
-	if r.To != 0 {
+	if r.To == 0 {
+		plan.node = node
+	} else {
 		if err := state.require(risk.KindRestoreRules, i18n.Textf("use risknet rules activate %d", r.To)); err != nil {
 			return nil, err
 		}

@@ -111,6 +111,8 @@ type RulesPlan struct {
 	StopLimitPPM uint32      // of that set
 	EndedRollout uint32      // the set whose rollout the command ends, or zero
 	Rule         *rules.Rule // the rule that is turned off
+
+	node explain.Node // set for a rollback to the previous text
 }
 
 func (s *RulesState) newPlan(params risk.Params) *RulesPlan {
@@ -127,7 +129,11 @@ func (p *RulesPlan) SideEffects() []i18n.Text {
 
 // Apply signs the command, and sends it unless the author writes a draft.
 func (p *RulesPlan) Apply(ctx context.Context, author *client.Author) (*apiv1.Receipt, error) {
-	return author.Do(ctx, p.Params, nil, nil)
+	receipt, err := author.Do(ctx, p.Params, nil, nil)
+	if err != nil || p.node == nil {
+		return receipt, err
+	}
+	return p.rollBackCopies(ctx, author, receipt)
 }
 
 // RulesTrialWarnings warns if a set has stopped more payments in its trial than the brake will let it.
@@ -209,6 +215,7 @@ func (p *RulesPlan) putInForce(ctx context.Context, node explain.Node, version, 
 		return err
 	}
 	p.StopLimitPPM = stopLimitPPM
+	p.Warnings = append(p.Warnings, p.Before.RollbackWarnings(p.Source)...)
 	p.NeedsQuorum = p.Before.needsApproval(p.Source) || stopLimitPPM > risk.DefaultStopLimit
 	return nil
 }

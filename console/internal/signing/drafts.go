@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -366,6 +367,9 @@ func (h *Handlers) signOrSendDraft(
 	}
 	if _, missing := draft.Signers(); action == "sign" || len(missing) > 0 {
 		return 0, h.saveInstitutionNames(pc, draft)
+	}
+	if err := usecase.VerifyRulesDraft(pc.Context(), h.Node, draft); err != nil {
+		return 0, err
 	}
 	receipts, err := draft.Send(pc.Context(), signer)
 	if alreadySent, ok := errors.AsType[*client.SentBeforeError](err); ok {

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -293,6 +294,9 @@ func (d *openedDraft) nextStep() i18n.Text {
 func (d *openedDraft) send(cmd *cobra.Command) error {
 	sender, err := client.NewCosigner(d.client)
 	if err != nil {
+		return err
+	}
+	if err := usecase.VerifyRulesDraft(cmd.Context(), d.client, d.draft); err != nil {
 		return err
 	}
 	cli.EnableRetries(cmd, sender)

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"crypto/sha256"
 	"errors"
 	"io/fs"
 	"slices"
@@ -85,6 +84,7 @@ func previewRules(
 		}
 	}
 	noteRuleChanges(cmd, c, plan.Before.Active, plan.Source)
+	shared.NoteWarnings(cmd, plan.Warnings)
 	trial := tryRulesOnLastDay(cmd, plan.Source)
 	signer.AttachTrial(trial)
 	shared.NoteWarnings(cmd, usecase.RulesTrialWarnings(trial, plan.StopLimitPPM, plan.Before.Active))
@@ -110,8 +110,7 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 		if err != nil {
 			return 0, err
 		}
-		sum := sha256.Sum256(source)
-		hash = string(sum[:])
+		hash = string(client.RuleSetHash(source))
 	}
 	for _, set := range sets.RuleSets {
 		if hash == "" || string(set.Hash) == hash {

@@ -61,12 +61,12 @@ func (o *ownCommand) putInForce(plan *usecase.OwnRulesPlan, question string) err
 
 func addOwnStopLimitFlag(cmd *cobra.Command) {
 	limit := cli.Percentage(risk.DefaultStopLimit)
-	cmd.Flags().Var(&limit, "may-stop", "with --here: share of all payments that the set may stop in addition to those that the previous set stops; to change it, publish the same file again")
+	cmd.Flags().Var(&limit, "may-stop", "with --here or --activate: share of all payments that the set may stop in addition to those that the previous set stops; to change it, publish the same file again")
 }
 
-// stopLimit returns the value of --may-stop in millionths, or zero if the flag is not given.
-func (o *ownCommand) stopLimit() uint32 {
-	flag := o.cmd.Flags().Lookup("may-stop")
+// stopLimitOf returns the value of --may-stop in millionths, or zero if the flag is not given.
+func stopLimitOf(cmd *cobra.Command) uint32 {
+	flag := cmd.Flags().Lookup("may-stop")
 	if limit, ok := flag.Value.(*cli.Percentage); ok && flag.Changed {
 		return uint32(*limit)
 	}
@@ -78,7 +78,7 @@ func (o *ownCommand) publish() error {
 	if err != nil {
 		return err
 	}
-	plan, err := o.plan(usecase.ChangeOwnRules{Action: usecase.OwnRulesPublish, Source: source, StopLimitPPM: o.stopLimit()})
+	plan, err := o.plan(usecase.ChangeOwnRules{Action: usecase.OwnRulesPublish, Source: source, StopLimitPPM: stopLimitOf(o.cmd)})
 	if err != nil {
 		return shared.NoteRuleProblems(o.cmd, err, o.arg)
 	}

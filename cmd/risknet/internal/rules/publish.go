@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -52,8 +53,9 @@ once. It can only add to the network's answer, and nothing of it reaches the led
 	addTrialFlag(cmd)
 	addOwnStopLimitFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if cmd.Flags().Changed("may-stop") {
-			return cli.Usagef("may-stop: needs --here; for the hub's set, pass it to risknet rules activate")
+		stopLimit := stopLimitOf(cmd)
+		if stopLimit != 0 && !*activate {
+			return cli.Usagef("may-stop: needs --here or --activate, because the limit applies when a set becomes active")
 		}
 		if err := validateDraftFlag(cmd, *activate); err != nil {
 			return err
@@ -69,12 +71,15 @@ once. It can only add to the network's answer, and nothing of it reaches the led
 			Warnings: warningsOf(program),
 		}
 		noteWarnings(cmd, args[0], out.Warnings)
-		activeVersion, summary := noteChangesFromActive(cmd, source)
+		state, summary := noteChangesFromActive(cmd, source)
 		out.Summary = summary
+		if *activate && state != nil && state.IsActiveText(source) {
+			return keepActiveSet(cmd, state, &out, stopLimit, *yes)
+		}
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
-		if *activate {
-			shared.NoteWarnings(cmd, usecase.RulesTrialWarnings(trial, risk.DefaultStopLimit, activeVersion))
+		if *activate && state != nil {
+			shared.NoteWarnings(cmd, usecase.RulesTrialWarnings(trial, cmp.Or(stopLimit, risk.DefaultStopLimit), state.Active))
 		}
 		set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(out.Rules, "rule"))
 		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
@@ -91,7 +96,7 @@ once. It can only add to the network's answer, and nothing of it reaches the led
 				return err
 			}
 			if *activate {
-				if _, err := client.ActivateRules(cmd.Context(), signer, out.Version); err != nil {
+				if err := activateRuleSet(cmd, c, signer, out.Version, stopLimit); err != nil {
 					return err
 				}
 				out.State = "active"
@@ -100,6 +105,33 @@ once. It can only add to the network's answer, and nothing of it reaches the led
 		})
 	}
 	return cmd
+}
+
+func activateRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, version, stopLimitPPM uint32) error {
+	plan, err := usecase.ActivateRules{Version: version, StopLimitPPM: stopLimitPPM}.Plan(cmd.Context(), c)
+	if err == nil {
+		_, err = plan.Apply(cmd.Context(), signer)
+	}
+	return err
+}
+
+// keepActiveSet answers a repeated publication of the active text. A new version would become the target of the next
+// rollback, so only a changed stop limit is sent.
+func keepActiveSet(cmd *cobra.Command, state *usecase.RulesState, out *publicationJSON, stopLimitPPM uint32, yes bool) error {
+	out.Version, out.State = state.Active, "active"
+	if stopLimitPPM == 0 || stopLimitPPM == state.MayStop {
+		cli.Note(cmd, "this text is already active, so nothing was published")
+		return cli.Emit(cmd, out, out.print)
+	}
+	if err := cli.Confirm(cmd, yes, "Let rule set %d stop an extra %s of all payments?", state.Active, explain.FormatMillionths(stopLimitPPM)); err != nil {
+		return err
+	}
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		if err := activateRuleSet(cmd, c, signer, state.Active, stopLimitPPM); err != nil {
+			return err
+		}
+		return cli.Emit(cmd, out, out.print)
+	})
 }
 
 // validateDraftFlag rejects --draft without --activate. A draft collects a second signature, and
@@ -142,22 +174,23 @@ func (p publicationJSON) print(w io.Writer) {
 // the prompt.
 const activeRulesTimeout = 10 * time.Second
 
-// noteChangesFromActive prints how source differs from the active set. It returns the active
-// version and the differences, or zero and no differences if no node answers.
-func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uint32, summary []string) {
+// noteChangesFromActive prints how source differs from the active set. It returns the rule sets
+// and the differences, or nil and no differences if no node answers.
+func noteChangesFromActive(cmd *cobra.Command, source []byte) (state *usecase.RulesState, summary []string) {
 	c, err := cli.Dial(cmd)
 	if err != nil {
-		return 0, []string{}
+		return nil, []string{}
 	}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(cmd.Context(), activeRulesTimeout)
 	defer cancel()
-	sets, err := c.RuleSets(ctx)
+	state, err = usecase.ReadRulesState(ctx, c)
 	if err != nil {
 		cli.Note(cmd, "failed to read the active rule set, so rules that would be removed are not shown: %v", err)
-		return 0, []string{}
+		return nil, []string{}
 	}
-	return sets.Active, noteRuleChanges(cmd, c, sets.Active, source)
+	shared.NoteWarnings(cmd, state.RollbackWarnings(source))
+	return state, noteRuleChanges(cmd, c, state.Active, source)
 }
 
 type mergedRulesJSON struct {
@@ -247,11 +280,11 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 		return out, err
 	}
 	defer c.Close()
-	sets, err := c.RuleSets(cmd.Context())
+	state, err := usecase.ReadRulesState(cmd.Context(), c)
 	if err != nil {
 		return out, err
 	}
-	out.Before = sets.Active
+	out.Before = state.Active
 	if out.Before == 0 {
 		return out, problem.Errorf("rules: cannot add rules because no set is in force; publish a complete set with risknet rules publish --activate")
 	}
@@ -289,6 +322,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 		cli.Note(cmd, "%s in the active set would be replaced: %s",
 			i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
 	}
+	shared.NoteWarnings(cmd, state.RollbackWarnings(merged.Source))
 	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
 	return out, nil
 }
