@@ -458,6 +458,13 @@ groups:
           summary: "The certificate of {{ $labels.instance }} expires within 30 days. After that, other nodes refuse it."
           log: "this node's certificate ends at"
           runbook: docs/operate/certificates.md
+      - alert: RisknetCallerCertificateExpires
+        expr: risknet_own_caller_certificate_expires_timestamp_seconds > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The client certificate of {{ $labels.name }} expires within 30 days, or has expired. After that, it cannot connect to {{ $labels.instance }}."
+          log: "the client certificate of "
+          runbook: docs/operate/certificates.md#when-a-client-certificate-expires
       - alert: RisknetCertificateHosts
         expr: risknet_alarm{alarm="certificate_hosts"} == 1
         labels: {severity: critical}

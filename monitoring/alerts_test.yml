@@ -183,6 +183,17 @@ tests:
           - {labels: '{alertname="RisknetDecisionsShort"}', value: 1}
           - {labels: '{alertname="RisknetAllowedDecisionsShort"}', value: 1}
 
+  - name: the certificate of a caller expires
+    interval: 1m
+    input_series:
+      - {series: 'up{job="risknet", instance="n1"}', values: 1x90}
+      - {series: 'risknet_own_caller_certificate_expires_timestamp_seconds{instance="n1", name="till-7", role="member"}', values: 172800x90}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="RisknetCallerCertificateExpires", name="till-7"}', value: 1}
+
   - name: each alarm of a node has its own alert
     interval: 1m
     input_series:

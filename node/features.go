@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/backups"
+	"github.com/risknet/risknet/node/internal/callers"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/endings"
@@ -75,6 +76,7 @@ type features struct {
 	losses          *losses.Keeper
 	ownControls     *owncontrols.Guard
 	backups         *backups.Service
+	callers         *callers.Keeper
 }
 
 // newEnv returns the environment shared by the features. The node's certificate must be loaded. The
@@ -93,9 +95,13 @@ func (n *Node) newEnv() *env.Env {
 func (n *Node) openFeatures() (err error) {
 	f := &n.features
 	f.shared = shared.New(f.env)
+	if f.callers, err = callers.Open(f.env, f.shared, n.creds); err != nil {
+		return err
+	}
 	f.closedDays = closeddays.New(f.env, n.store)
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		resp := n.Status()
+		resp.Alarms = append(resp.Alarms, textsOf(f.callers.AlarmsFor(ctx))...)
 		resp.Recording = n.features.recordingFor(ctx, n.disk)
 		if callerOf(ctx).Institution == f.env.Institution() {
 			resp.OwnControls = f.ownControls.Status()
@@ -244,6 +250,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 		siblings.Run(ctx, f.env, f.env.OwnData.CopySteps()...)
 		return nil
 	})
+	group.Go(func() error { return f.callers.Run(ctx) })
 	group.Go(func() error { return f.closedDays.Run(ctx) })
 	group.Go(func() error { return reopenIfDamaged(f.lookback.Run(ctx)) })
 	group.Go(func() error { return f.stoppedPayments.Run(ctx) })

@@ -11,6 +11,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/alarms"
+	"github.com/risknet/risknet/node/internal/callers"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
@@ -32,7 +33,7 @@ func (n *Node) newMetrics() *metrics {
 	}, []string{"result"})
 	m.registry.MustRegister(m.submits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }},
-		alarms.NewMetricOfKinds(n.log, n.allAlarms))
+		alarms.NewMetricOfKinds(n.log, n.allAlarms), callers.Metric{Keeper: n.features.callers})
 	m.registerProgram(&n.base, n.Ready)
 	m.registerView(n.checker, n.institution)
 	m.registerRaft(n.replication, &n.features)

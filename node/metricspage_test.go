@@ -88,7 +88,7 @@ A node serves its metrics for Prometheus at ` + "`/metrics`" + ` of ` + "`listen
 |---|---|---|---|
 `)
 	for _, a := range readAlerts(t) {
-		text := strings.NewReplacer("{{ $labels.instance }}", "NODE", "{{ $labels.field }}", "FIELD", "{{ $value | humanize1024 }}B", "…",
+		text := strings.NewReplacer("{{ $labels.instance }}", "NODE", "{{ $labels.field }}", "FIELD", "{{ $labels.name }}", "NAME", "{{ $value | humanize1024 }}B", "…",
 			"{{ $value | humanizeDuration }}", "…").Replace(a.Annotations.Summary + " " + a.Annotations.Description)
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", a.Alert, a.Labels.Severity, strings.TrimSpace(text), a.For)
 	}

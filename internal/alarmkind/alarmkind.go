@@ -17,9 +17,10 @@ const (
 	None  Kind = ""
 	Other Kind = "other" // an alarm that was logged without a kind
 
-	// These two have metrics of their own, and no label.
-	NotReady       Kind = "not_ready"
-	ListingDamaged Kind = "listing_damaged"
+	// These three have metrics of their own, and no label.
+	NotReady          Kind = "not_ready"
+	ListingDamaged    Kind = "listing_damaged"
+	CallerCertificate Kind = "caller_certificate"
 
 	LastWords           Kind = "last_words"
 	OwnDataLost         Kind = "own_data_lost"

@@ -48,6 +48,7 @@ var Kinds = []string{
 	"{alarm}tls.certificate: was not issued by a CA in tls.ca",
 	"{alarm}open connections go on until one of the two restarts",
 	"{alarm}this node's certificate ends at",
+	"{alarm}the client certificate of ",
 	"{alarm}this node does not listen at the address in its record",
 	"{alarm}tls.certificate: does not name",
 	"{alarm}this node's certificate was revoked",

@@ -55,6 +55,7 @@ var englishThatIsData = map[string][]string{
 		"tls.certificate: was not issued by a CA in tls.ca",
 		"open connections go on until one of the two restarts",
 		"this node's certificate ends at",
+		"the client certificate of ",
 		"this node does not listen at the address in its record",
 		"tls.certificate: does not name",
 		"this node's certificate was revoked",

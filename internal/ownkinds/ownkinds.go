@@ -12,6 +12,7 @@ var inChinese = map[string]string{
 	"alerts":             "回溯提醒",
 	"answers":            "决策记录",
 	"brake":              "自动回退",
+	"callers":            "调用方证书的有效期",
 	"closed-days":        "已报送日",
 	"complaints":         "待受理的异议申诉和产品申请",
 	"confirmations":      "送达确认",

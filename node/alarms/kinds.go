@@ -79,6 +79,8 @@ var kinds = []kind{
 	// either node restarts.
 	{alarmkind.CertificateRefused, []string{"open connections go on until one of the two restarts"}, condition},
 	{alarmkind.CertificateEnds, []string{"this node's certificate ends at"}, condition},
+	// Other institutions can read risknet_alarm, so this kind has a private metric instead.
+	{alarmkind.CallerCertificate, []string{"the client certificate of "}, condition},
 	{alarmkind.Misplaced, []string{"this node does not listen at the address in its record"}, condition},
 	{alarmkind.CertificateHosts, []string{"tls.certificate: does not name"}, condition},
 	{alarmkind.CertificateRevoked, []string{"this node's certificate was revoked"}, event},
@@ -96,5 +98,5 @@ func indexOf(name alarmkind.Kind) int {
 
 // hasLabel reports whether the metric risknet_alarm shows the kind.
 func (k kind) hasLabel() bool {
-	return k.name != alarmkind.NotReady && k.name != alarmkind.ListingDamaged
+	return k.name != alarmkind.NotReady && k.name != alarmkind.ListingDamaged && k.name != alarmkind.CallerCertificate
 }

@@ -20,6 +20,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/callers"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -110,6 +111,9 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 		conn, err := s.Dial(n)
 		if err != nil {
 			return row
+		}
+		if n.Institution == s.Institution() && s.Caller(ctx).Institution == n.Institution {
+			ctx = callers.RequestAlarms(ctx)
 		}
 		if nodeStatus, err = apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{}); err != nil {
 			return row

@@ -27,7 +27,7 @@ const reloadInterval = 2 * time.Second
 // If the certificate expires within expiryWarningPeriod, the node logs an alarm every
 // alarmInterval.
 const (
-	expiryWarningPeriod = 30 * 24 * time.Hour
+	expiryWarningPeriod = identity.ExpiryWarningPeriod
 	alarmInterval       = 24 * time.Hour
 )
 

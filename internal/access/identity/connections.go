@@ -42,7 +42,8 @@ type trackedConn struct {
 	release  func() // called once when the connection is closed; may be nil
 	inbound  bool
 
-	fingerprint        Fingerprint // registry.mu guards these four fields
+	fingerprint        Fingerprint        // registry.mu guards these five fields
+	caller             *CallerCertificate // nil if the connection is outbound
 	chains             [][]*x509.Certificate
 	registered, closed bool
 }

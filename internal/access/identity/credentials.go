@@ -25,6 +25,8 @@ type Credentials struct {
 	hosts   atomic.Pointer[[]string] // hosts at which other nodes reach this one; nil if unknown
 	conns   connRegistry
 
+	onConnect func(CallerCertificate) // see WatchCallers; may be nil
+
 	// ReloadError is the reason why replaced files could not be loaded, or nil.
 	ReloadError atomic.Pointer[error]
 	// RefusalError lists the peers whose handshakes with this node fail because one side rejects
@@ -93,7 +95,12 @@ func (c *Credentials) ServerTLS(listener Listener) *tls.Config {
 					if err != nil {
 						return err
 					}
-					return c.conns.register(hello.Conn, state.PeerCertificates[0], programChains)
+					leaf := state.PeerCertificates[0]
+					if err := c.conns.register(hello.Conn, leaf, programChains); err != nil {
+						return err
+					}
+					c.recordCaller(hello.Conn, newCallerCertificate(peer, leaf, programChains))
+					return nil
 				},
 			}, nil
 		}}

@@ -10,12 +10,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/alarmtext"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
 // certificateWarningPeriod is how far in advance "cluster status" warns of a certificate's expiry.
-const certificateWarningPeriod = 30 * 24 * time.Hour
+const certificateWarningPeriod = identity.ExpiryWarningPeriod
 
 // CertificateWarnings returns a warning for each node whose certificate expires soon or has
 // expired.
