@@ -4,6 +4,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -139,6 +141,23 @@ func (f *networkWriter) writeAuthority() error {
 	return f.writeAll(".", map[string][]byte{"ca.pem": f.ca.CertificatePEM(), caKeyFile: key})
 }
 
+// issue issues a certificate of the hub. It saves a copy next to the CA, so that the certificate can be
+// revoked after its holder has left.
+func (f *networkWriter) issue(role, name string, hosts []string) (cert, key []byte, err error) {
+	cert, key, err = f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: role, Name: name}, hosts, f.Now)
+	if err != nil {
+		return nil, nil, err
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := identity.SaveIssued(filepath.Join(f.dir.tempPath, "ca.pem"), pair.Leaf); err != nil {
+		return nil, nil, fmt.Errorf("dir: %w", err)
+	}
+	return cert, key, nil
+}
+
 func (f *networkWriter) ledgerName() string { return "risknet/" + f.Name }
 
 // writeFirstNode writes the first node's directory. It contains only what that node needs.
@@ -151,7 +170,7 @@ func (f *networkWriter) writeFirstNode() error {
 	if err != nil {
 		return err
 	}
-	cert, key, err := f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: node.RoleNode, Name: f.Node}, hostsOf(Request{Raft: f.Raft, API: f.API, HTTP: f.HTTP}), f.Now)
+	cert, key, err := f.issue(node.RoleNode, f.Node, hostsOf(Request{Raft: f.Raft, API: f.API, HTTP: f.HTTP}))
 	if err != nil {
 		return err
 	}
@@ -215,7 +234,7 @@ func (f *networkWriter) sign(params risk.Params) (*risk.Signed, error) {
 // writeHub writes the hub's keys and profile. The profile lists only Threshold keys. The others are
 // spares.
 func (f *networkWriter) writeHub() error {
-	cert, key, err := f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: node.RoleHub, Name: f.Institution}, nil, f.Now)
+	cert, key, err := f.issue(node.RoleHub, f.Institution, nil)
 	if err != nil {
 		return err
 	}
@@ -276,7 +295,7 @@ func (f *networkWriter) writeSigners() error {
 	}
 	for i := range f.keys {
 		name := fmt.Sprintf("signer-%d", i+1)
-		cert, key, err := f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: node.RoleHub, Name: name}, nil, f.Now)
+		cert, key, err := f.issue(node.RoleHub, name, nil)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/usecase/joining"
@@ -142,7 +143,7 @@ func (h *Handlers) approveRequest(pc *web.Page) error {
 	}
 	answered := &answeredRequest{Institution: request.Terms().Institution}
 	for _, certificate := range request.Certificates {
-		answered.CopyErr = cmp.Or(answered.CopyErr, joining.SaveIssued(h.Node.Profile().CA, certificate))
+		answered.CopyErr = cmp.Or(answered.CopyErr, identity.SaveIssued(h.Node.Profile().CA, certificate))
 	}
 	if answered.Answer, err = approval.Apply(pc.Context(), author); err != nil {
 		return err

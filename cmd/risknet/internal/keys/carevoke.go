@@ -6,13 +6,12 @@ import (
 	"io"
 	"slices"
 
-	"github.com/risknet/risknet/internal/usecase/joining"
-
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -79,7 +78,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 	return cmd
 }
 
-// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in joining.IssuedDir.
+// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in identity.IssuedDir.
 func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
@@ -92,7 +91,7 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		issued = slices.DeleteFunc(issued, func(i shared.IssuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
 			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate",
-				joining.IssuedDir(c.Profile().CA), institution)
+				identity.IssuedDir(c.Profile().CA), institution)
 		}
 		valid, err := shared.FilterValidCertificates(cmd, c, issued)
 		if err != nil {

@@ -11,8 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/usecase/joining"
-
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
@@ -48,23 +46,23 @@ func ReadAuthority(ca, caKey string) (*node.Authority, error) {
 func SaveCertificateCopy(cmd *cobra.Command, caFile string, pemData []byte) {
 	cert, err := parseCertificate(pemData)
 	if err == nil {
-		err = joining.SaveIssued(caFile, cert)
+		err = identity.SaveIssued(caFile, cert)
 	}
 	if err != nil {
 		cli.Note(cmd, "warning: failed to save a copy of this certificate: %v; keep a copy yourself, because you need it to revoke the certificate when its holder leaves", err)
 	}
 }
 
-// IssuedCertificate is a certificate read from joining.IssuedDir.
+// IssuedCertificate is a certificate read from identity.IssuedDir.
 type IssuedCertificate struct {
 	node.Identity
 	node.Fingerprint
 	cert *x509.Certificate
 }
 
-// ReadCertificateCopies returns the certificates in joining.IssuedDir, or nil if the directory does not exist.
+// ReadCertificateCopies returns the certificates in identity.IssuedDir, or nil if the directory does not exist.
 func ReadCertificateCopies(caFile string) ([]IssuedCertificate, error) {
-	files, err := os.ReadDir(joining.IssuedDir(caFile))
+	files, err := os.ReadDir(identity.IssuedDir(caFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -76,7 +74,7 @@ func ReadCertificateCopies(caFile string) ([]IssuedCertificate, error) {
 		if filepath.Ext(file.Name()) != ".pem" {
 			continue
 		}
-		cert, err := ReadCertificate(filepath.Join(joining.IssuedDir(caFile), file.Name()))
+		cert, err := ReadCertificate(filepath.Join(identity.IssuedDir(caFile), file.Name()))
 		if err != nil {
 			return nil, err
 		}
