@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -186,6 +187,19 @@ func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author)
 	return author.Drafting(cosigners...), nil
 }
 
+type excludedCosignerKey struct{}
+
+// ExcludeCosigner keeps [ChooseCosigners] from picking a key by default. --cosigner can still name it.
+func ExcludeCosigner(cmd *cobra.Command, id risk.ID) {
+	cmd.SetContext(context.WithValue(cmd.Context(), excludedCosignerKey{}, id))
+}
+
+// withoutExcludedCosigner returns keys without the key that was passed to [ExcludeCosigner].
+func withoutExcludedCosigner(cmd *cobra.Command, keys []risk.ID) []risk.ID {
+	excluded, _ := cmd.Context().Value(excludedCosignerKey{}).(risk.ID)
+	return slices.DeleteFunc(slices.Clone(keys), func(id risk.ID) bool { return id == excluded })
+}
+
 // ChooseCosigners returns the keys that must sign a draft in addition to ownKeys. A draft always
 // needs at least two keys in total.
 //
@@ -207,6 +221,10 @@ func ChooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []ri
 		case !slices.Contains(chosen, id):
 			chosen = append(chosen, id)
 		}
+	}
+	if len(chosen) == 0 {
+		otherKeys = withoutExcludedCosigner(cmd, otherKeys)
+		usualCosigners = withoutExcludedCosigner(cmd, usualCosigners)
 	}
 	missingCount := max(threshold, 2) - len(ownKeys) - len(chosen)
 	switch {

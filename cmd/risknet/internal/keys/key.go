@@ -3,6 +3,7 @@
 package keys
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -161,7 +162,10 @@ never be used again.
 
 The hub can retire a key of another institution, for example after a theft. One hub key is enough
 to sign that command. Retiring one of the hub's own keys requires the full number of hub signatures
-(usually two).`,
+(usually two).
+
+Retiring a key does not revoke its holder's certificate. If the holder has left, also run "risknet
+ca revoke". With --draft, the key being retired is never the default cosigner.`,
 		Example: "  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d\n  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d --after 7d",
 		Args:    cobra.NoArgs}
 	idText := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
@@ -184,13 +188,19 @@ to sign that command. Retiring one of the hub's own keys requires the full numbe
 		if err := confirmIfLastKey(cmd, *yes, resolveReporter, id); err != nil {
 			return err
 		}
-		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, i18n.Text) {
+		cli.ExcludeCosigner(cmd, id) // its holder may have left, or be a thief
+		err = changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, i18n.Text) {
 			result := i18n.Textf("key %s of %s is retired", id, reporterID)
 			if retireAt != 0 {
 				result = i18n.Textf("key %s of %s is retired as of %s", id, reporterID, cli.TimeText(retireAt))
 			}
 			return &risk.RetireKey{Reporter: reporterID, Key: id, At: retireAt}, keyChangeJSON{ID: id.String()}, result
 		})
+		if _, isDrafted := errors.AsType[*client.AddedToDraftError](err); err == nil || isDrafted {
+			cli.Note(cmd, "next: if the key's holder has left or the key was stolen, the hub must also revoke the holder's certificate, "+
+				"which can still read from the network: risknet ca revoke --certificate FILE")
+		}
+		return err
 	}
 	return cmd
 }

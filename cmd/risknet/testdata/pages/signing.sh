@@ -63,4 +63,16 @@ refused bea risknet sign hospital.draft --subject merchant=0102/4712
 bea page hub/signing#what-the-second-person-sees 1
 as auditor risknet institution names --openings bea/openings.txt
 
+# Bea leaves. Her key is Ann's usual cosigner, but the draft goes to the spare key.
+id_of() { risknet key show "$1" -o json | jq -r .id; }
+cp -r net/issued .
+ann page hub/signing#a-signer-leaves 1 KEY="$(id_of bea/signing.key)"
+says "to be signed by key $(id_of net/profiles/hub/spare.key) "
+says 'next: .* risknet ca revoke'
+ann risknet sign retire.draft --key net/profiles/hub/spare.key --send
+bea risknet key list -o json | jq -e 'map(.state) | sort == ["active", "active", "retired"]'
+ann page hub/signing#a-signer-leaves 2 signer-2=bea
+says 'hub/bea is revoked'
+refused bea risknet key list
+
 all_typed hub/signing
