@@ -125,6 +125,14 @@ func (p *Profile) sealingKeys() (keys [][]byte, err error) {
 	return nil, cmp.Or(err, errNoSealingKeys)
 }
 
+// HasSealingKey reports whether the profile's sealing_keys include the private key for public.
+func (p *Profile) HasSealingKey(public []byte) bool {
+	return slices.ContainsFunc(p.SealingKeys, func(file string) bool {
+		derived, err := publicSealingKey(file)
+		return err == nil && bytes.Equal(derived, public)
+	})
+}
+
 // KeyCoverage reports how much of a complaint can be decrypted with one of the profile's keys.
 // public identifies that key. needsOtherKey is true if a step requires another of the profile's
 // keys. hasUnreadable is true if a step cannot be decrypted with any of them.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -324,6 +325,9 @@ Afterwards, add FILE as the first entry of sealing_keys in your profile. Complai
 now can be decrypted only with your older keys, so keep those keys in the list until the complaints
 have ended.
 
+An institution has one current key, which colleagues share. If your profile lacks that key, the
+command warns before it replaces the key, and asks for confirmation at a terminal.
+
 An auditor that makes an encryption key can read all later complaints, with their answers and
 decisions. Every institution gets a message in its inbox about the auditor's new key.`,
 		Example: "  risknet --profile member.yaml key seal --out acme.seal",
@@ -331,8 +335,12 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 	}
 	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			if err := confirmSealingKeyReplacement(cmd, c, signer.Reporter, *yes); err != nil {
+				return err
+			}
 			public, err := client.NewSealingKey(*file)
 			if err != nil {
 				return fmt.Errorf("out: %w", err)
@@ -351,4 +359,25 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 		})
 	}
 	return cmd
+}
+
+// confirmSealingKeyReplacement warns if the institution already has a sealing key. If the profile lacks
+// that key, it is probably a colleague's, so a person at a terminal must also confirm.
+func confirmSealingKeyReplacement(cmd *cobra.Command, c *client.Client, reporter risk.ID, yes bool) error {
+	published, _, err := c.SealingKeys(cmd.Context())
+	if err != nil {
+		return err
+	}
+	current := published[reporter.String()]
+	switch {
+	case current == nil:
+		return nil
+	case c.Profile().HasSealingKey(current):
+		cli.Note(cmd, "the new key replaces your institution's current sealing key; give the new file to every colleague who reads complaints or reports")
+		return nil
+	}
+	cli.Note(cmd, "warning: your institution already has a sealing key, and this profile lacks it. A new key replaces it: "+
+		"you cannot read earlier complaints and closed days, and your colleagues cannot read later ones. "+
+		"Unless the current key is lost, get its file from a colleague and add it to sealing_keys instead")
+	return cli.Confirm(cmd, yes || !cli.IsTerminal(os.Stdin), "Replace the sealing key?")
 }
