@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -202,14 +203,32 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 	}); err != nil {
 		return nil, err
 	}
-	entryID := "complaints_passed"
-	if req.About == topicPermit {
-		entryID = "products_asked"
-	}
+	entryID := entryIDOf(req.About)
 	if err := s.inbox.Put(entryID, func(e *apiv1.InboxEntry) bool { e.What = entryID; return true }); err != nil {
 		return nil, env.InternalError(err)
 	}
 	return &apiv1.PassToHubResponse{Node: s.Config.Name}, nil
+}
+
+// entryIDOf returns the id of the hub's inbox entry for the pending requests of a topic.
+func entryIDOf(topic string) string {
+	if topic == topicPermit {
+		return "products_asked"
+	}
+	return "complaints_passed"
+}
+
+// closeEntryIfHandled closes a topic's inbox entry if none of its requests is pending. It looks at the
+// requests while the inbox is locked, so a request that arrives meanwhile reopens the entry.
+func (s *Service) closeEntryIfHandled(topic string) error {
+	return s.inbox.Put(entryIDOf(topic), func(e *apiv1.InboxEntry) bool {
+		pending, err := s.pendingRequests()
+		hasSameEntry := func(request *apiv1.PassedComplaints) bool { return entryIDOf(request.About) == entryIDOf(topic) }
+		if err == nil && !slices.ContainsFunc(pending, hasSameEntry) {
+			e.State = inbox.StateDone
+		}
+		return false
+	})
 }
 
 // PassedToHub lets the hub's staff fetch the requests that other institutions have sent. It returns
@@ -220,6 +239,11 @@ func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest
 	decryptedIDs := slices.DeleteFunc(req.Drop, func(id string) bool { _, err := risk.ParseHash(id); return err != nil })
 	if err := s.hubRequests.Remove(decryptedIDs...); err != nil {
 		return nil, err
+	}
+	if len(decryptedIDs) > 0 {
+		if err := s.closeEntryIfHandled(req.About); err != nil {
+			return nil, env.InternalError(err)
+		}
 	}
 	pending, err := s.pendingRequests()
 	if err != nil {

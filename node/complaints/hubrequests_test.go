@@ -169,3 +169,28 @@ func TestLegacyRequestFilesAreMigrated(t *testing.T) {
 		t.Errorf("got %v, %v; want no requests", resp, err)
 	}
 }
+
+func TestInboxEntryClosesWithTheLastRequestOfItsTopic(t *testing.T) {
+	hub := newTestNetwork(t, "hub").nodes["hub"]
+	for _, request := range []*apiv1.PassToHubRequest{
+		{Sealed: []byte("first")}, {Sealed: []byte("second")}, {Sealed: []byte("product"), About: topicPermit},
+	} {
+		if _, err := hub.KeepForHub(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		topic, entry, wantState string
+	}{{"", "complaints_passed", ""}, {"", "complaints_passed", "done"}, {topicPermit, "products_asked", "done"}} {
+		pending, err := hub.PassedToHub(t.Context(), &apiv1.PassedToHubRequest{About: step.topic})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := hub.PassedToHub(t.Context(), &apiv1.PassedToHubRequest{About: step.topic, Drop: []string{pending.Passed[0].Id}}); err != nil {
+			t.Fatal(err)
+		}
+		if got := hub.inbox.(fakeInbox)[step.entry].State; got != step.wantState {
+			t.Errorf("%s, after handling one of %d requests: got state %q, want %q", step.entry, len(pending.Passed), got, step.wantState)
+		}
+	}
+}
