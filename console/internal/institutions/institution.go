@@ -160,7 +160,7 @@ func (h *Handlers) buildStageCommand(pc *web.Page, values url.Values) (*signing.
 	}
 	cmd.Params, cmd.Apply = plan.Params, plan.Apply
 	cmd.NeedsQuorum = plan.NeedsQuorum || values.Get("quorate") != ""
-	if request.To == risk.StageSuspended {
+	if request.To == risk.StageSuspended || request.To == risk.StageExited {
 		cmd.ExtraWarnings, err = h.warnAboutRemainingPermits(pc, reporter.String())
 	}
 	return cmd, err

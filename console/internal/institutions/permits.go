@@ -210,7 +210,7 @@ func (h *Handlers) planPermitRequest(pc *web.Page) (*web.Plan, error) {
 }
 
 // warnAboutRemainingPermits returns a warning if an institution would keep product permits after
-// its suspension.
+// its suspension or exit.
 func (h *Handlers) warnAboutRemainingPermits(pc *web.Page, reporter string) ([]string, error) {
 	institution, _ := h.candidate(reporter).Opening() // on error, the name is empty and no code is found
 	code, products, err := client.PermittedProducts(pc.Context(), h.Node, institution.Name)

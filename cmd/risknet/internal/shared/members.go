@@ -126,4 +126,7 @@ func NoteWarningsAndCleanup(cmd *cobra.Command, c *client.Client, warnings []str
 	for _, warning := range addDepartureWarnings(warnings, members) {
 		cli.Note(cmd, "warning: %s", cli.OneLine(warning))
 	}
+	if err := noteRemainingPermits(cmd, c, members); err != nil {
+		cli.Note(cmd, "warning: institutions that have left may still have product permits: %v", usecase.CauseText(err))
+	}
 }

@@ -116,6 +116,9 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 		cli.Note(cmd, "%s", warning)
 	}
 	shared.PrintAlarms(cmd, ownRows)
+	if out.Role == node.RoleHub {
+		shared.NoteWarningsAndCleanup(cmd, c, nil)
+	}
 	out.warnOfOwnControls(cmd)
 	out.warnOfDifferentSettings(cmd)
 	return readErr
