@@ -12,6 +12,8 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	grpcstatus "google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -40,6 +42,8 @@ type statusJSON struct {
 	Drafts *int          `json:"drafts"`
 
 	BrakedOwnRules []string `json:"braked_own_rules,omitempty"`
+
+	isGuest bool // the endpoint is another institution's node
 }
 
 type nodeJSON struct {
@@ -115,7 +119,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	for _, warning := range shared.CertificateWarnings(ownRows, time.Now()) {
 		cli.Note(cmd, "%s", warning)
 	}
-	shared.PrintAlarms(cmd, ownRows)
+	shared.PrintAlarms(cmd, append(ownRows, out.hostRows(network.Nodes, nodes.Rows)...))
 	if out.Role == node.RoleHub {
 		shared.NoteWarningsAndCleanup(cmd, c, nil)
 	}
@@ -152,6 +156,16 @@ func (s *statusJSON) addNodes(rows []*apiv1.StatusRow) (ownRows []*apiv1.StatusR
 	return ownRows
 }
 
+// hostRows returns the row of the node that a guest uses. Its alarms include those about the guest's
+// own certificates.
+func (s *statusJSON) hostRows(nodes []*apiv1.Node, rows []*apiv1.StatusRow) []*apiv1.StatusRow {
+	host := slices.IndexFunc(nodes, func(n *apiv1.Node) bool { return n.Api == s.Endpoint && n.Institution != s.Institution })
+	if !s.isGuest || host < 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(rows), func(row *apiv1.StatusRow) bool { return row.Name != nodes[host].Name })
+}
+
 func (s *statusJSON) readStage(ctx context.Context, c *client.Client) error {
 	if c.Profile().Reporter == "" {
 		return nil
@@ -174,6 +188,10 @@ func (s *statusJSON) readInbox(ctx context.Context, c *client.Client) error {
 		groups = countEntry(groups, entry)
 		return nil
 	})
+	if grpcstatus.Code(err) == codes.PermissionDenied { // only the institution's own nodes have its inbox
+		s.isGuest = true
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -256,6 +274,9 @@ func (s *statusJSON) printNodes(w io.Writer) {
 }
 
 func (s *statusJSON) printWaiting(w io.Writer) {
+	if s.isGuest {
+		cli.Printf(w, "the node at %s belongs to another institution, so it has no inbox for you\n", s.Endpoint)
+	}
 	if s.Inbox == nil {
 		return
 	}
