@@ -305,7 +305,6 @@ type OwnExceptions struct {
 // [OwnExceptions] settings.
 func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.Receipt) error {
 	var list, plainList []*apiv1.Override
-	epoch := uint32(run.Keys.ring.Epochs()[0]) // listings use the newest epoch
 	for i, outcome := range receipt.Outcomes {
 		if outcome.Status == risk.Refused.String() {
 			continue
@@ -328,7 +327,7 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 			Reporter:     run.Reporter.String(),
 			ListedAtLeaf: receipt.Leaf,
 			Comment:      fmt.Sprintf("listed by this institution itself, code %02d", item.Code),
-			Tokens:       []*apiv1.AskedListing{{Epoch: epoch, Token: command.keys[i].token[:]}},
+			Tokens:       []*apiv1.AskedListing{{Epoch: uint32(content.Epoch), Token: command.keys[i].token[:]}},
 		}
 		if item.Scope != (risk.Scope{}) {
 			override.Scope = &apiv1.Scope{Family: uint32(item.Scope.Family), Length: uint32(item.Scope.Length)}
