@@ -114,7 +114,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	case run.To == nil:
 		return run.countDryRun(report, subjects...)
 	default:
-		return run.enqueueCase(row, parts)
+		return run.enqueueRecord(row, parts)
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (run *importRun) buildCase(report *Report, parts []casePart) (err error) {
 	}
 	run.count(&run.result.Stale)
 	for i := range parts {
-		if ended, err := run.hasEnded(report, parts[i].key); err != nil {
+		if ended, err := run.hasEnded(report, parts[i].subject, parts[i].key); err != nil {
 			return &exportError{err}
 		} else if !ended {
 			return nil
@@ -161,23 +161,6 @@ func (run *importRun) recordCase(report *Report, parts []casePart) (isRepeated b
 	}
 	run.subjects.count = min(run.subjects.count, countBefore+1) // a case counts as one record
 	return isRepeated
-}
-
-// enqueueCase adds a case to the next command.
-func (run *importRun) enqueueCase(row Row, parts []casePart) error {
-	if !run.next.hasSpaceFor(parts) {
-		if err := run.submitNext(false); err != nil {
-			return err
-		}
-	}
-	for i := range parts {
-		run.recordMove(parts[i].subject, parts[i].token, &parts[i].item)
-		run.next.add(row, parts[i].key, parts[i].item, parts[i].body)
-	}
-	if len(run.next.items) == risk.MaxItems {
-		return run.submitNext(false)
-	}
-	return nil
 }
 
 // outcomesByRecord returns one outcome per record of the command, merging the outcomes within each
@@ -350,29 +333,30 @@ type rehashCandidates map[string]*rehashCandidate
 // a key change. Such a case is ended once its identifiers are listed under their new tokens.
 type rehashCandidate struct {
 	size          int
-	listing       risk.ListingID // any listing of the case; ending it ends the whole case
+	listings      []risk.ListingID
 	keys          []listingKey
 	hasNewerToken bool // an identifier of the case has a newer token
 }
 
-func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err error) {
+func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) error {
 	entry := c[l.CaseId]
 	if entry == nil {
 		entry = &rehashCandidate{size: len(l.Identifiers)}
-		entry.listing, err = risk.ParseItemID(l.Id)
 		c[l.CaseId] = entry
 	}
+	id, err := risk.ParseItemID(l.Id)
+	entry.listings = append(entry.listings, id)
 	entry.keys = append(entry.keys, key)
 	entry.hasNewerToken = entry.hasNewerToken || hasNewerToken
 	return err
 }
 
 // findSupersededCases finds the outdated cases whose identifiers have all been relisted under their
-// newest tokens, and returns one listing from each. It adds the keys of the up-to-date cases to
-// listedKeys.
+// newest tokens, and returns the first listing of each apart from the others. It adds the keys of the
+// up-to-date cases to listedKeys.
 func (c rehashCandidates) findSupersededCases(
 	newTokens listingMoves, listedKeys map[listingKey]bool,
-) (endedListings []risk.ListingID) {
+) (first, others []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
 			if !entry.hasNewerToken {
@@ -383,10 +367,11 @@ func (c rehashCandidates) findSupersededCases(
 	for _, entry := range c {
 		isMissing := func(key listingKey) bool { return !listedKeys[newTokens.newest(key)] }
 		if entry.hasNewerToken && len(entry.keys) == entry.size && !slices.ContainsFunc(entry.keys, isMissing) {
-			endedListings = append(endedListings, entry.listing)
+			first = append(first, entry.listings[0])
+			others = append(others, entry.listings[1:]...)
 		}
 	}
-	return endedListings
+	return first, others
 }
 
 // mergeReasonsByCase shortens another institution's answer to a payment check. Such an answer has

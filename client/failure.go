@@ -174,7 +174,7 @@ var refusalHints = map[risk.Refusal]error{
 	risk.BodyMismatch:  problem.Errorf("{body mismatch}the network refused it"),
 	risk.Unsupported:   problem.Errorf("{unsupported}the network refused it"),
 	risk.NothingToDo:   problem.Errorf("{refusal}there is nothing to do"),
-	risk.Cleared: problem.Errorf("the listing was lifted as an error; to list the subject again, %s",
+	risk.Cleared: problem.Errorf("the listing was lifted as an error; to list the subject again, %s; otherwise remove it from the file",
 		problem.Remedy("import this record alone with the reference or date of the new evidence (--reference, --occurred-to)",
 			"import this record alone with the reference or date of the new evidence (“Number of the case”, “It ended on”)")),
 }

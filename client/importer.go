@@ -99,6 +99,7 @@ type Importer struct {
 	// bare numbers. If it is nil, the merchant table is used, and ImportResult.AmbiguousCodes counts those records.
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
+	node               *Client // nil without PrepareImport
 	codeTableChoice    codeTableState
 	marksLedger        bool // the ledger marks the commands and the end of an import
 	allowsUnknownCodes bool // institution codes need not be in the directory
@@ -157,6 +158,9 @@ type importRun struct {
 	ended    map[listingKey]bool // nil until the first stale record
 	moves    listingMoves        // nil if older listings are not replaced
 	comparisons
+
+	earlier     *earlierListings        // nil until the first record that has an older token
+	linkSources map[risk.ListingID]bool // nil until a company is about to move
 
 	isInOtherFile func(*apiv1.Listing) bool // set if the source has other files that may contain a listing
 
@@ -311,7 +315,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	key := listingKey{lookup.Kind, lookup.Token, item.List, item.Code, item.Origin}
 	if err == nil && report.isStale() {
 		run.count(&run.result.Stale)
-		ended, exportErr := run.hasEnded(&report, key)
+		ended, exportErr := run.hasEnded(&report, subject, key)
 		if exportErr != nil {
 			return exportErr
 		}
@@ -327,8 +331,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	case run.To == nil:
 		return run.countDryRun(&report, subject)
 	default:
-		run.recordMove(subject, lookup, &item)
-		return run.enqueueItem(row, key, item, body)
+		return run.enqueueRecord(row, []casePart{{subject: subject, token: lookup, key: key, item: item, body: body}})
 	}
 	return nil
 }
@@ -409,10 +412,20 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	return report, subject, err
 }
 
-// enqueueItem adds an item to the next command.
-func (run *importRun) enqueueItem(row Row, key listingKey, item risk.Item, body risk.Body) error {
-	run.next.add(row, key, item, body)
-	if len(run.next.items) == risk.MaxItems || run.next.bytes > maxCommandBytes {
+// enqueueRecord adds the items of a record to the next command.
+func (run *importRun) enqueueRecord(row Row, parts []casePart) error {
+	if err := run.chooseTokens(parts); err != nil {
+		return err
+	}
+	if !run.next.hasSpaceFor(parts) {
+		if err := run.submitNext(false); err != nil {
+			return err
+		}
+	}
+	for i := range parts {
+		run.next.add(row, parts[i].key, parts[i].item, parts[i].body)
+	}
+	if len(run.next.items) == risk.MaxItems {
 		return run.submitNext(false)
 	}
 	return nil
@@ -660,6 +673,9 @@ type ImportResult struct {
 	// Moved counts the listings that were replaced because the token key or the identifier's normal form has
 	// changed.
 	Moved int
+	// Unmoved counts the records that stay under the older token key, because their listing is suspended, disputed
+	// or capped, or has a link.
+	Unmoved int
 	// Kept counts listings that are absent from the file but were not lifted, because they are newer than the file.
 	Kept int
 	// KeptUnnamed counts listings that are absent from the file but were not lifted; see [Importer.KeepsUnnamed].
@@ -716,6 +732,7 @@ type ImportResult struct {
 func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
 	// Past supplies the listings of earlier imports.
 	im.Past = c
+	im.node = c
 	im.HubKeys = c.Profile().HubKeys()
 	im.Reporter = reporter
 	if im.Own != nil { // the import also sets local overrides

@@ -33,6 +33,8 @@ type Keyring struct {
 	hasCardsWithoutLuhn bool
 	// marksPastPayments is set if all nodes accept the field "past" in a check.
 	marksPastPayments bool
+	// hasCases is set if the network supports cases, and so [risk.LiftKeepingCase].
+	hasCases bool
 }
 
 // pastPaymentsProtocol is the first protocol in which a check can be marked as past.
@@ -42,6 +44,7 @@ const pastPaymentsProtocol = 9
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerAdviceFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
+	k.hasCases = in.Protocol >= CasesProtocol
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key
 	for _, key := range in.Keys {

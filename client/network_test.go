@@ -151,7 +151,7 @@ func (n *fakeNetwork) Export(_ context.Context, includeEnded bool, each func(*ap
 		}
 		m := &apiv1.Listing{Id: id.String(), Kind: key.Kind.String(), Epoch: uint32(content.Epoch), Token: key.Token[:], Code: uint32(key.Code),
 			List: key.List.String(), Reporter: l.Reporter.String(), Origin: l.Item.Origin.Kind.String(), SourceDateMs: l.Item.SourceDate,
-			ExpiresAtMs: l.Item.Expiry, EndedAtMs: l.EndedAt, ReportedAtMs: l.ReportedAt}
+			ExpiresAtMs: l.Item.Expiry, EndedAtMs: l.EndedAt, ReportedAtMs: l.ReportedAt, State: l.StateAt(time.Now().UnixMilli()).String()}
 		if !l.Item.Origin.Ref.IsZero() {
 			m.OriginRef = l.Item.Origin.Ref.String()
 		}

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
@@ -84,7 +85,7 @@ var errStale = problem.Errorf("expires: the listing has ended, and this copy of 
 
 // hasEnded reports whether a listing was imported earlier and has since ended. Only imports of this
 // copy or a newer copy count. A stale copy must not revive such a listing.
-func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
+func (run *importRun) hasEnded(report *Report, s token.Subject, key listingKey) (bool, error) {
 	if run.Past == nil { // no source of earlier listings
 		return false, nil
 	}
@@ -95,7 +96,19 @@ func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 		}
 		run.ended = ended
 	}
-	return run.ended[key], nil
+	hasEnded, wasListed := run.ended[key]
+	if wasListed || run.Keys == nil {
+		return hasEnded, nil
+	}
+	for _, old := range run.Keys.ring.ReplacedTokens(s) {
+		key.token = old.Token
+		oldHasEnded, isFound := run.ended[key]
+		if isFound && !oldHasEnded {
+			return false, nil
+		}
+		wasListed = wasListed || isFound
+	}
+	return wasListed, nil
 }
 
 // readEnded returns a map that is true for each key whose listings have all ended. A key identifies
@@ -217,7 +230,7 @@ func (c *changeCollector) countListingsIn(set *listingSet, message *apiv1.ListCh
 // changes when the key is rotated or the identifier's normal form changes. Reporting the subject
 // again then creates a second listing, and only the reporter knows that the two are related. So an
 // import "moves" the listing: it lifts (ends) the old one once the new one exists. Listings still
-// under an old key are lost when that key is retired.
+// under an old key are lost when that key is retired. oldtokens.go has the listings that must not move.
 
 // listingMoves maps an older listing to the new token of its subject.
 type listingMoves map[listingKey]risk.Token
@@ -234,13 +247,6 @@ func (m listingMoves) newest(key listingKey) listingKey {
 		key.token = token
 	}
 	return key
-}
-
-// recordMove maps a subject's older tokens to its newest token.
-func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item *risk.Item) {
-	if run.moves != nil {
-		run.moves.add(newest, run.Keys.ring.ReplacedTokens(s), item)
-	}
 }
 
 // liftMoved lifts old listings that have a replacement under the newest token. If the import stops
@@ -261,7 +267,9 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, isMoved := run.moves[key]; l.CaseId != "" {
+		_, isMoved := run.moves[key]
+		isMoved = isMoved && decided.Of(l, run.Template.now) != decided.Disputed // any lift would concede
+		if l.CaseId != "" {
 			err = cases.add(l, key, isMoved)
 		} else if isMoved {
 			olderListings[key], err = risk.ParseItemID(l.Id)
@@ -273,17 +281,35 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
 	}
-	toLift := cases.findSupersededCases(run.moves, current)
+	toLift, restOfCases := cases.findSupersededCases(run.moves, current)
 	for key, id := range olderListings {
 		if current[run.moves.newest(key)] {
 			toLift = append(toLift, id)
 		}
 	}
-	liftedBefore := run.result.Lifted
-	err = run.liftWithdrawn(ctx, toLift, "It was replaced by a listing under the newer token key or normal form.")
-	run.result.Moved = run.result.Lifted - liftedBefore
-	run.result.Lifted = liftedBefore
+	const note = "It was replaced by a listing under the newer token key or normal form."
+	if !run.Keys.hasCases {
+		restOfCases = nil // a withdrawal ends the whole case
+	}
+	if _, err := run.liftSuperseded(ctx, restOfCases, note); err != nil { // a case counts once
+		return err
+	}
+	run.result.Moved, err = run.liftSuperseded(ctx, toLift, note)
 	return err
+}
+
+// liftSuperseded ends listings that have a replacement, and returns their number. It uses
+// [risk.LiftKeepingCase], because the network counts early withdrawals as the reporter's errors.
+func (run *importRun) liftSuperseded(ctx context.Context, ids []risk.ListingID, note string) (int, error) {
+	reason := risk.LiftKeepingCase
+	if !run.Keys.hasCases { // such a network knows neither this reason nor that penalty
+		reason = risk.LiftWithdrawn
+	}
+	liftedBefore := run.result.Lifted
+	err := run.liftWithReason(ctx, reason, ids, note)
+	count := run.result.Lifted - liftedBefore
+	run.result.Lifted = liftedBefore
+	return count, err
 }
 
 // An institution may maintain several lists of its own. Each report carries a mark, which is a
@@ -355,6 +381,9 @@ func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey
 	if !run.isPublicList || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
 	}
+	if decided.Of(l, run.Template.now) == decided.Disputed { // a lift would concede
+		return false
+	}
 	c.origin = run.Template.Item.Origin
 	isListed, _ := run.subjects.find(c, key.token)
 	return isListed
@@ -370,10 +399,8 @@ func (run *importRun) liftReplaced(ctx context.Context, ids []string) error {
 			return err
 		}
 	}
-	liftedBefore := run.result.Lifted
-	err := run.liftWithdrawn(ctx, listings, "It was replaced by a listing of the same public list.")
-	run.result.Moved += run.result.Lifted - liftedBefore
-	run.result.Lifted = liftedBefore
+	count, err := run.liftSuperseded(ctx, listings, "It was replaced by a listing of the same public list.")
+	run.result.Moved += count
 	return err
 }
 

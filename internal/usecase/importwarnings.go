@@ -56,6 +56,7 @@ func (p *ImportPlan) warningsAfter(result *client.ImportResult, keys *client.Key
 	p.warnOfOldFile(&w, result)
 	w.addListingsKept(result, p.Rows.MissingFile())
 	w.addSuspended(result)
+	w.addUnmoved(result.Unmoved)
 	w.addPredictedShrinkage(result.PredictedShrinkage)
 	return w
 }
@@ -125,6 +126,13 @@ func (w *Warnings) addSuspended(result *client.ImportResult) {
 		w.add(WarnStaySuspended, i18n.Textf("%s stay suspended by the hub. If this list is correct, ask the hub to resume them", listings))
 	default:
 		w.add(WarnStaySuspended, i18n.Textf("%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import", listings))
+	}
+}
+
+func (w *Warnings) addUnmoved(count int) {
+	if count > 0 {
+		w.add(WarnListingsKept, i18n.Textf("kept %s under the old token key, because a move would override a suspension, a complaint, a cap or a link; keep importing the list as usual",
+			i18n.Count(count, "listing")))
 	}
 }
 

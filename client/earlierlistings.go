@@ -1,0 +1,204 @@
+package client
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/risk"
+)
+
+// earlierListing has the fields of one of our listings that determine whether its subject may move.
+type earlierListing struct {
+	id, report risk.ListingID // report is the same for all listings of a case
+	size       uint8          // number of listings in the report
+	origin     risk.Origin    // as stored, possibly with a list's older mark
+	source     risk.Origin    // with the list's current mark
+	plainToken risk.Token
+	advice     risk.Advice
+	decision   decided.Decision
+	isVictim   bool
+	isCurrent  bool
+}
+
+// earlierListings indexes our listings, including ended ones. The keys have no origin.
+type earlierListings struct {
+	byKey map[listingKey][]earlierListing
+	// mayRestrictMoves is false if no listing has a decision or can have a link.
+	mayRestrictMoves bool
+}
+
+func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) error {
+	_, stored, err := claimAndKey(l)
+	if err != nil {
+		return err
+	}
+	id, err := risk.ParseItemID(l.Id)
+	if err != nil {
+		return err
+	}
+	now := run.Template.now
+	e := earlierListing{
+		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
+		origin: stored.origin, source: stored.origin,
+		decision: decided.Of(l, now), isVictim: l.Role == risk.CaseRoleVictim.String(), isCurrent: !decided.HasEnded(l, now),
+	}
+	if current, isFormer := run.sources[e.origin]; isFormer {
+		e.source = current
+	}
+	if l.CaseId != "" {
+		if e.report, err = risk.ParseItemID(l.CaseId); err != nil {
+			return err
+		}
+	}
+	if e.decision == decided.Capped {
+		if e.advice, err = risk.ParseAdvice(l.Advice); err != nil {
+			return err
+		}
+	}
+	copy(e.plainToken[:], l.PlainToken)
+	stored.origin = risk.Origin{}
+	index.byKey[stored] = append(index.byKey[stored], e)
+	index.mayRestrictMoves = index.mayRestrictMoves || e.decision != decided.None || stored.kind == risk.KindCompany
+	return nil
+}
+
+// loadEarlierListings returns an index that covers the tokens of a record. It exports all our listings once.
+// A single report has no run.Past, and looks up only its own subjects.
+func (run *importRun) loadEarlierListings(parts []casePart, tokens [][]risk.TokenLookup) (*earlierListings, error) {
+	if run.earlier != nil {
+		return run.earlier, nil
+	}
+	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
+	add := func(l *apiv1.Listing) error { return run.indexListing(index, l) }
+	if run.Past == nil {
+		return index, run.lookupOwnListings(parts, tokens, add)
+	}
+	if err := run.exportOwn(run.ctx, run.Past, true, add); err != nil {
+		return nil, err
+	}
+	if !index.mayRestrictMoves {
+		index.byKey = nil
+	}
+	run.earlier = index
+	return index, nil
+}
+
+func (run *importRun) lookupOwnListings(parts []casePart, tokens [][]risk.TokenLookup, visit func(*apiv1.Listing) error) error {
+	visit = filterByReporter(run.Reporter.String(), visit)
+	for i := range parts {
+		var asked []*apiv1.AskedToken
+		for _, lookup := range tokens[i] {
+			for _, t := range run.storedForms(lookup.Token, parts[i].item.Origin) {
+				asked = append(asked, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: t[:]})
+			}
+		}
+		listings, err := run.node.ListingsOf(run.ctx, parts[i].item.Kind.String(), asked)
+		if err != nil {
+			return err
+		}
+		for _, l := range listings {
+			if err := visit(l); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// storedForms returns a token, and the [risk.Mark] that replaces it some time after a clearing.
+func (run *importRun) storedForms(t risk.Token, origin risk.Origin) [2]risk.Token {
+	return [2]risk.Token{t, risk.Token(risk.MarkOf(t, run.Reporter, origin))}
+}
+
+// earlierMatch is an earlier listing of one identifier of a record.
+type earlierMatch struct {
+	*earlierListing
+	part  int // the identifier's index in the record
+	under risk.TokenLookup
+	isOld bool // under is not the newest token
+}
+
+// findEarlierListings returns our listings of a record's identifiers with the same list and risk code, or nil
+// if none can restrict a move. tokens has each identifier's tokens, the newest first.
+func (run *importRun) findEarlierListings(parts []casePart, tokens [][]risk.TokenLookup) ([]earlierMatch, error) {
+	index, err := run.loadEarlierListings(parts, tokens)
+	if err != nil || !index.mayRestrictMoves {
+		return nil, err
+	}
+	var matches []earlierMatch
+	for i := range parts {
+		item := &parts[i].item
+		for n, lookup := range tokens[i] {
+			for _, t := range run.storedForms(lookup.Token, item.Origin) {
+				listings := index.byKey[listingKey{kind: item.Kind, token: t, list: item.List, code: item.Code}]
+				for j := range listings {
+					matches = append(matches, earlierMatch{earlierListing: &listings[j], part: i, under: lookup, isOld: n > 0})
+				}
+			}
+		}
+	}
+	return matches, nil
+}
+
+// earlierReport has the matches that belong to one case or single listing.
+type earlierReport []earlierMatch
+
+// continuedReports returns the reports of the same source that a record would update if it had their tokens.
+// As in package risk, their identifiers are a subset or a superset of the record's.
+func continuedReports(matches []earlierMatch, parts []casePart) []earlierReport {
+	var reports []earlierReport
+	for _, m := range matches {
+		if m.source != parts[0].item.Origin {
+			continue
+		}
+		if i := slices.IndexFunc(reports, func(r earlierReport) bool { return r[0].report == m.report }); i >= 0 {
+			reports[i] = append(reports[i], m)
+		} else {
+			reports = append(reports, earlierReport{m})
+		}
+	}
+	return slices.DeleteFunc(reports, func(r earlierReport) bool { return len(r) != len(parts) && len(r) != int(r[0].size) })
+}
+
+func (r earlierReport) hasOldToken() bool {
+	return slices.ContainsFunc(r, func(m earlierMatch) bool { return m.isOld })
+}
+
+// hasLink reports whether the hub has linked a merchant to a listing of the report.
+func (run *importRun) hasLink(r earlierReport) (bool, error) {
+	i := slices.IndexFunc(r, func(m earlierMatch) bool { return m.under.Kind == risk.KindCompany })
+	if i < 0 || run.node == nil || run.moves == nil {
+		return false, nil
+	}
+	if run.linkSources == nil {
+		sources, err := run.node.linkSources(run.ctx, run.Template.now)
+		if err != nil {
+			return false, err
+		}
+		run.linkSources = sources
+	}
+	return run.linkSources[r[i].id], nil
+}
+
+// linkSources returns the listings that have a current link. Only the hub reports links.
+func (c *Client) linkSources(ctx context.Context, now time.Time) (map[risk.ListingID]bool, error) {
+	network, err := c.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	hub, err := risk.ParseID(network.Hub)
+	if err != nil {
+		return nil, err
+	}
+	sources := map[risk.ListingID]bool{}
+	err = c.ExportByReporter(ctx, hub, true, func(l *apiv1.Listing) error {
+		if source, ok := decided.LinkSource(l, now); ok {
+			sources[source] = true
+		}
+		return nil
+	})
+	return sources, err
+}

@@ -1,0 +1,192 @@
+package client
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/risk"
+)
+
+// A move must not override a decision; see package decided. So if a subject has a decision under an older token,
+// an import reports it under that token. The network then treats the record as it did before the token changed:
+// it renews a suspended, disputed or capped listing, and refuses a cleared subject without new evidence.
+// Once no decision applies, the next import moves the listing.
+
+// chooseTokens prepares a record that was built with its newest tokens. It either records the move, or
+// rewrites the parts to use older tokens.
+func (run *importRun) chooseTokens(parts []casePart) error {
+	if run.moves == nil && run.node == nil {
+		return nil
+	}
+	var tokens [][]risk.TokenLookup // nil for most records
+	for i := range parts {
+		if replaced := run.Keys.ring.ReplacedTokens(parts[i].subject); len(replaced) > 0 {
+			if tokens == nil {
+				tokens = make([][]risk.TokenLookup, len(parts))
+			}
+			tokens[i] = replaced
+		}
+	}
+	if tokens == nil {
+		return nil
+	}
+	for i := range parts {
+		tokens[i] = slices.Insert(tokens[i], 0, parts[i].token)
+	}
+	staying, err := run.findDecisions(parts, tokens)
+	if err != nil {
+		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
+	}
+	if len(staying) > 0 {
+		return run.useOldTokens(parts, staying)
+	}
+	if run.moves != nil {
+		for i := range parts {
+			run.moves.add(parts[i].token, tokens[i][1:], &parts[i].item)
+		}
+	}
+	return nil
+}
+
+// findDecisions returns the listings whose tokens a record must keep.
+func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLookup) (staying []earlierMatch, err error) {
+	matches, err := run.findEarlierListings(parts, tokens)
+	if err != nil || len(matches) == 0 {
+		return nil, err
+	}
+	reports := continuedReports(matches, parts)
+	for _, r := range reportsToUpdate(reports, len(parts)) {
+		mustStay, err := run.mustStay(r, parts)
+		if err != nil {
+			return nil, err
+		}
+		if mustStay {
+			staying = append(staying, r...)
+		}
+	}
+	if len(staying) > 0 {
+		return staying, nil
+	}
+	return findClearing(matches, reports, parts[0].item.Origin), nil
+}
+
+// reportsToUpdate returns the current reports under older tokens that a record of this size updates or replaces.
+// As in package risk, a report with exactly the record's identifiers takes precedence.
+func reportsToUpdate(reports []earlierReport, size int) []earlierReport {
+	var exact, others []earlierReport
+	for _, r := range reports {
+		isExact := len(r) == size && int(r[0].size) == size
+		switch {
+		case !r[0].isCurrent:
+		case isExact && !r.hasOldToken():
+			return nil // it has already moved
+		case isExact:
+			exact = append(exact, r)
+		case r.hasOldToken():
+			others = append(others, r)
+		}
+	}
+	if len(exact) > 0 {
+		return exact
+	}
+	return others
+}
+
+// mustStay reports whether replacing a current report by the record would override a decision. A link counts
+// as one, because it ends with its source.
+func (run *importRun) mustStay(r earlierReport, parts []casePart) (bool, error) {
+	for _, m := range r {
+		if m.decision == decided.Suspended || m.decision == decided.Disputed {
+			return true, nil
+		}
+		if m.decision != decided.Capped {
+			continue
+		}
+		content, err := risk.DecodeListingBody(parts[m.part].body.Data)
+		if err != nil {
+			return false, err
+		}
+		if m.advice < content.Action || m.isVictim && content.Part != risk.CaseRoleVictim {
+			return true, nil
+		}
+	}
+	return run.hasLink(r)
+}
+
+// findClearing returns the latest cleared listing of a record's subject, if it has an older token and still
+// applies. As in package risk, the subject is the first identifier, and all our own lists are one source.
+func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.Origin) []earlierMatch {
+	var latest *earlierMatch
+	for i := range matches {
+		m := &matches[i]
+		isSameSource := m.origin == origin || m.origin.Kind == risk.OriginOwn && origin.Kind == risk.OriginOwn
+		if m.part == 0 && m.decision == decided.Cleared && isSameSource && (latest == nil || m.isNewerThan(latest)) {
+			latest = m
+		}
+	}
+	if latest == nil || !latest.isOld {
+		return nil
+	}
+	for _, r := range reports {
+		if r[0].part == 0 && (r[0].isCurrent || r[0].isNewerThan(latest)) {
+			return nil // the network has accepted this record despite the clearing
+		}
+	}
+	return []earlierMatch{*latest}
+}
+
+func (m *earlierMatch) isNewerThan(other *earlierMatch) bool { return m.id.Leaf > other.id.Leaf }
+
+// useOldTokens rewrites a record so that the network matches it with the given listings. Its other
+// identifiers get their tokens of the same epoch.
+func (run *importRun) useOldTokens(parts []casePart, listings []earlierMatch) error {
+	first, ring := listings[0], run.Keys.ring
+	for i := range parts {
+		part := &parts[i]
+		lookup := lookupInEpoch(ring.ListingTokens(part.subject), first.under.Epoch)
+		plain := lookupInEpoch(ring.PlainTokens(part.subject), first.under.Epoch).Token
+		if j := slices.IndexFunc(listings, func(m earlierMatch) bool { return m.part == i }); j >= 0 {
+			lookup = listings[j].under
+			if listings[j].isCurrent || plain == lookup.Token {
+				plain = listings[j].plainToken
+			}
+		}
+		if first.isCurrent { // under a newer mark, the record would count as another list's
+			part.item.Origin = first.origin
+		}
+		if err := part.setTokens(lookup, plain); err != nil {
+			return err
+		}
+	}
+	if first.isCurrent && first.under.Epoch != ring.Newest() {
+		run.count(&run.result.Unmoved)
+	}
+	return nil
+}
+
+// lookupInEpoch returns the zero value if no lookup has this epoch.
+func lookupInEpoch(lookups []risk.TokenLookup, epoch risk.Epoch) risk.TokenLookup {
+	for _, lookup := range lookups {
+		if lookup.Epoch == epoch {
+			return lookup
+		}
+	}
+	return risk.TokenLookup{}
+}
+
+func (p *casePart) setTokens(lookup risk.TokenLookup, plain risk.Token) error {
+	content, err := risk.DecodeListingBody(p.body.Data)
+	if err != nil {
+		return err
+	}
+	content.Token, content.PlainToken, content.Epoch = lookup.Token, plain, lookup.Epoch
+	data, err := content.Encode()
+	if err != nil {
+		return err
+	}
+	p.token, p.body = lookup, risk.NewBody(data)
+	p.item.Commitment = p.body.Commit()
+	p.key.token, p.key.origin = lookup.Token, p.item.Origin
+	return nil
+}

@@ -1,0 +1,86 @@
+// Package decided recognizes the listings on which the hub or a complaint has acted.
+//
+// Such a decision is stored with the listing, and so applies to one token. A report of the same subject under
+// another token, after a key rotation or a merger, would escape it. Imports therefore leave these listings
+// where they are, and closing an epoch has to account for them.
+package decided
+
+import (
+	"context"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+)
+
+// Decision says what restricts a listing. The API does not show the terms on which a complaint was closed,
+// so Capped and Cleared include some listings whose complaint had no effect.
+type Decision uint8
+
+// The decisions.
+const (
+	None      Decision = iota
+	Suspended          // by the hub
+	Disputed           // a complaint is open
+	Capped             // a ruling may have limited its advice
+	Cleared            // ended, and a new report may need new evidence
+)
+
+// Of returns the decision about a listing.
+func Of(l *apiv1.Listing, now time.Time) Decision {
+	hadComplaint := l.Complaint != ""
+	switch {
+	case l.State == risk.LiftedError.String():
+		return Cleared
+	case l.State == risk.Undone.String():
+		return None
+	case HasEnded(l, now) && hadComplaint:
+		return Cleared
+	case HasEnded(l, now):
+		return None
+	case l.State == risk.Suspended.String():
+		return Suspended
+	case l.VerifiesFromMs != 0:
+		return Disputed
+	case hadComplaint && (l.Advice != risk.Deny.String() || l.Role == risk.CaseRoleVictim.String()):
+		return Capped
+	}
+	return None
+}
+
+// HasEnded reports whether a listing was lifted or has expired.
+func HasEnded(l *apiv1.Listing, now time.Time) bool {
+	return l.EndedAtMs != 0 || l.ExpiresAtMs <= now.UnixMilli()
+}
+
+// LinkSource returns the listing that a current link depends on. ok is false for any other listing.
+func LinkSource(l *apiv1.Listing, now time.Time) (source risk.ListingID, ok bool) {
+	if l.Origin != risk.OriginLink.String() || HasEnded(l, now) {
+		return source, false
+	}
+	ref, err := risk.ParseID(l.OriginRef)
+	return risk.Origin{Kind: risk.OriginLink, Ref: ref}.LinkSource(), err == nil
+}
+
+type exporter interface {
+	Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error
+}
+
+// ClearingWarnings returns a warning if closing an epoch would let cleared subjects be reported again.
+func ClearingWarnings(ctx context.Context, node exporter, epoch uint32, now time.Time) ([]i18n.Text, error) {
+	count := 0
+	err := node.Export(ctx, true, func(l *apiv1.Listing) error {
+		mayBeInEpoch := l.Epoch == epoch || l.Epoch == 0 // the epoch is erased with the token
+		if mayBeInEpoch && l.Origin != risk.OriginLink.String() && Of(l, now) == Cleared {
+			count++
+		}
+		return nil
+	})
+	if err != nil || count == 0 {
+		return nil, err
+	}
+	return []i18n.Text{i18n.Textf(
+		"closing epoch %d forgets the clearing of up to %s; the next import lists a cleared subject again, so ask the members to remove the records rejected as cleared from their files",
+		epoch, i18n.Count(count, "listing"))}, nil
+}
