@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -12,12 +13,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Protections returns all protections, including ended ones. See [Protect].
+// Protections returns all protections, including ended ones. See [Protect]. A protection is not active once its
+// token key is closed, because checks no longer find it.
 func (c *Client) Protections(ctx context.Context) ([]*apiv1.Protection, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ProtectionsResponse, error) {
 		return apiv1.NewRegistryClient(conn).Protections(ctx, &apiv1.ProtectionsRequest{})
 	})
-	return out.GetProtections(), err
+	if err != nil || len(out.Protections) == 0 {
+		return nil, err
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range out.Protections {
+		p.Active = p.Active && slices.Contains(network.Epochs, p.Epoch)
+	}
+	return out.Protections, nil
 }
 
 // ProtectionSubject describes a subject to protect, such as a hospital's salary account.

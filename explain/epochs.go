@@ -3,7 +3,6 @@ package explain
 import (
 	"bytes"
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -125,42 +123,30 @@ func (l *lostListings) text() Text {
 	return i18n.Textf("%s (%s)", i18n.Count(l.count, "listing"), examples)
 }
 
-// VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given
-// epoch.
+// VerifyNoListingInEpoch returns an error if a protection, or a listing that is in force or suspended,
+// still uses a token of the given epoch.
 //
 // A listing counts even if its identifier is also listed in the newer epoch. The two tokens differ,
 // and only the reporter can tell that they belong together. Importing a list again removes its
-// listings from the older epoch.
+// listings from the older epoch, unless that would override a decision.
 func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []client.NamedCommitmentOpening, epoch uint32) error {
-	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
-	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
-		switch {
-		case listing.Epoch != epoch || !client.InForce(listing, now):
-		case client.IsConformance(listing):
-			testListings.add(listing)
-		default:
-			if byReporter[listing.Reporter] == nil {
-				byReporter[listing.Reporter] = &lostListings{}
-			}
-			byReporter[listing.Reporter].add(listing)
-		}
-		return nil
-	})
-	if err != nil || testListings.count+len(byReporter) == 0 {
-		return err
-	}
-	institutions, err := node.Institutions(ctx)
+	protections, err := describeProtections(ctx, node, epoch)
 	if err != nil {
 		return err
 	}
-	var parts []Text
-	if testListings.count > 0 {
-		parts = append(parts, i18n.Textf("%s of the conformance test: run risknet institution conformance --publish again to move them to the newer epoch", testListings.text()))
+	remaining, err := findRemainingListings(ctx, node, epoch)
+	if err != nil {
+		return err
 	}
-	for _, reporter := range slices.Sorted(maps.Keys(byReporter)) {
-		parts = append(parts, byReporter[reporter].describe(reporter, institutions, institutionNames))
+	parts, err := remaining.describe(ctx, node, institutionNames)
+	if err != nil || len(parts)+len(protections) == 0 {
+		return err
 	}
-	harm := i18n.Textf("payment checks would no longer find the listings of epoch %d: %s", epoch, joinClauses(parts))
+	harms := protections
+	if len(parts) > 0 {
+		harms = append(harms, i18n.Textf("payment checks would no longer find the listings of epoch %d: %s", epoch, joinClauses(parts)))
+	}
+	harm := joinClauses(harms)
 	return &harmError{problem.Errorf("number: %s; or say --anyway", harm), harm}
 }
 

@@ -9,7 +9,9 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,6 +30,9 @@ func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params 
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		effect.addHarm(err)
 		effect.addHarm(VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // e.openings supplies the institutions' names
+		warnings, err := decided.ClearingWarnings(ctx, e.node, uint32(p.Epoch), wallclock.Now())
+		effect.Warnings = append(effect.Warnings, warnings...)
+		effect.addHarm(err)
 	case *risk.RaiseProtocol:
 		effect.addEffect("raises the network from protocol %d to %d: nodes that do not support the new protocol will stop, and the change cannot be undone", e.network.Protocol, p.Version)
 		effect.addHarm(VerifyNodesSupportProtocol(ctx, e.node, p.Version))

@@ -14,8 +14,10 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -173,12 +175,17 @@ To move its listings to the newer key, each institution imports them again. The 
 institution that has left the network cannot be moved, so the error message says when the last of
 them expires.
 
+The command also refuses while protections or links use the older key, or suspended, disputed or
+capped listings, which imports do not move. The error message names the fix for each. Closing the
+epoch forgets which subjects were cleared under its key; the command only warns about that.
+
 Closing the epoch also ends exceptions (see "risknet override") that were made with the older key. To
 keep its exceptions, each institution must first enter them again. The command asks every node, and
 refuses if a node still has old exceptions or does not answer. To go ahead without a node's answer,
 pass the node's name with --without.
 
-To close the epoch even though listings or exceptions will be lost, pass --anyway.`,
+To close the epoch even though listings, protections or exceptions will be lost, pass --anyway.
+The next import then reports suspended, disputed and capped subjects again, without restriction.`,
 		Example: "  risknet epoch close --number 1 --yes\n" +
 			"  risknet epoch close --number 1 --without n4 --yes",
 		Args: cobra.NoArgs,
@@ -198,6 +205,11 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 		if loss := lostExceptionsText(*anyway, *ignoredNodes); loss != "" {
 			question = cli.Tr("{sentences}%s %s", question, loss)
 		}
+		if *anyway {
+			cli.Note(cmd, "warning: with --anyway, the protections of epoch %d stop working, and the next import reports its suspended, disputed, capped and cleared subjects again", epoch)
+		} else {
+			question = cli.Tr("{sentences}%s %s", question, cli.Tr("Subjects that were cleared under this key can then be reported again."))
+		}
 		err = cli.Confirm(cmd, *yes, "%s", question)
 		if err != nil {
 			return err
@@ -208,6 +220,9 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 				err = explain.VerifyEpochCanClose(network, epoch)
 			}
 			if err != nil || *anyway {
+				return err
+			}
+			if err := warnOfClearings(cmd, c, uint32(epoch)); err != nil {
 				return err
 			}
 			if err := verifyNoExceptionIsLost(cmd, c, *ignoredNodes); err != nil {
@@ -320,7 +335,15 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	return ""
 }
 
-// verifyNoListingIsLost returns an error if listings in force are still hashed with the epoch's key.
+func warnOfClearings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
+	warnings, err := decided.ClearingWarnings(cmd.Context(), c, epoch, wallclock.Now())
+	for _, warning := range warnings {
+		cli.Note(cmd, "warning: %s", warning)
+	}
+	return err
+}
+
+// verifyNoListingIsLost returns an error if listings or protections are still hashed with the epoch's key.
 // Checks would no longer find them once the epoch is closed.
 func verifyNoListingIsLost(cmd *cobra.Command, c *client.Client, epoch uint32) error {
 	// LoadOpenings reads the hub's file of institution names.

@@ -120,6 +120,7 @@ type protectionJSON struct {
 	Kind      string `json:"kind"`
 	Scope     string `json:"scope,omitempty"`
 	Token     string `json:"token"`
+	Epoch     uint32 `json:"epoch"`
 	Active    bool   `json:"active"`
 	Covers    string `json:"covers"`
 	Comment   string `json:"comment"`
@@ -142,7 +143,7 @@ func newProtectListCommand() *cobra.Command {
 				}
 				out, lines := []protectionJSON{}, []table.Row{}
 				for _, p := range list {
-					row := protectionJSON{ID: p.Id, Kind: p.Kind, Token: fmt.Sprintf("%x", p.Token), Active: p.Active, Covers: p.Covers,
+					row := protectionJSON{ID: p.Id, Kind: p.Kind, Token: fmt.Sprintf("%x", p.Token), Epoch: p.Epoch, Active: p.Active, Covers: p.Covers,
 						Comment: p.Comment, Since: cli.TimeText(p.SinceMs), ExpiresAt: cli.TimeText(p.ExpiresAtMs), EndedAt: cli.TimeText(p.EndedAtMs)}
 					if s := p.GetScope(); s.GetFamily() != 0 {
 						row.Scope = risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String()
@@ -152,6 +153,7 @@ func newProtectListCommand() *cobra.Command {
 						row.ID,
 						cli.GlossedKind(row.Kind),
 						row.Token,
+						row.Epoch,
 						cli.ProtectionActiveNames.Translate(strconv.FormatBool(row.Active)),
 						row.Covers,
 						row.Comment,
@@ -159,7 +161,7 @@ func newProtectListCommand() *cobra.Command {
 					})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {
-					cli.PrintTable(w, cli.Columns("id", "kind", "token", "active", "covers", "comment", "expires"), lines)
+					cli.PrintTable(w, cli.Columns("id", "kind", "token", "epoch", "active", "covers", "comment", "expires"), lines)
 				})
 			})
 		},
