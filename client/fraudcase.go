@@ -6,6 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/payment/stored"
@@ -36,12 +37,14 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 	if err != nil {
 		return nil, err
 	}
+	ended, err := j.findEndedUnderClosedKeys(ctx, searched, s)
+	if err != nil {
+		return nil, err
+	}
 	c := &fraudCase{fraudSubject: s}
 	frauds := j.evidence.fraudsOf(searched)
 	c.addFrauds(frauds)
-	c.listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool {
-		return l.Reporter != j.Reporter.String() || l.List != j.template.Item.List.String()
-	})
+	c.listings = append(slices.DeleteFunc(listings, j.isUnrelated), ended...)
 	for _, l := range c.listings {
 		if j.isAutomatic() && j.wouldRevise(l) && (c.current == nil || l.Epoch > c.current.Epoch || l.Epoch == c.current.Epoch && l.Tier > c.current.Tier) {
 			c.current = l
@@ -58,6 +61,38 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 		c.payee = j.evidence.search.NewPayee(searched, frauds, max(c.current.GetSourceDateMs(), c.current.GetOccurredToMs()))
 	}
 	return c, nil
+}
+
+// isUnrelated reports whether a listing is another institution's, or on another list.
+func (j *fraudJudge) isUnrelated(l *apiv1.Listing) bool {
+	return l.Reporter != j.Reporter.String() || l.List != j.template.Item.List.String()
+}
+
+// findEndedUnderClosedKeys returns our lifted and expired listings under closed token keys, whose tokens our node
+// has added to searched. It omits current listings and their predecessors: checks no longer find them, so their
+// subject has to be reported again.
+func (j *fraudJudge) findEndedUnderClosedKeys(ctx context.Context, searched *apiv1.Subject, s *fraudSubject) ([]*apiv1.Listing, error) {
+	var closed []*apiv1.AskedToken
+	for _, t := range searched.Tokens {
+		scope := risk.Scope{Family: risk.Family(t.Scope.GetFamily()), Length: uint8(t.Scope.GetLength())}
+		if t.Kind == "" && scope == s.identifier.Scope && j.isClosed(t.Epoch) {
+			closed = append(closed, t)
+		}
+	}
+	listings, err := j.Client.ListingsOf(ctx, searched.Kind, closed)
+	if err != nil {
+		return nil, err
+	}
+	listings = slices.DeleteFunc(listings, j.isUnrelated)
+	return slices.DeleteFunc(slices.Clone(listings), func(l *apiv1.Listing) bool {
+		return slices.ContainsFunc(listings, func(other *apiv1.Listing) bool {
+			return !j.hasEnded(other) && other.Epoch >= l.Epoch && other.Code == l.Code
+		})
+	}), nil
+}
+
+func (j *fraudJudge) isClosed(epoch uint32) bool {
+	return !slices.Contains(j.keys.ring.Epochs(), risk.Epoch(epoch))
 }
 
 // addFrauds adds the frauds whose checks name the subject, and those whose rows do.
@@ -87,7 +122,11 @@ func (c *fraudCase) isStored(paidAtMs int64) bool {
 }
 
 func (j *fraudJudge) hasEnded(l *apiv1.Listing) bool {
-	return l.EndedAtMs != 0 || l.ExpiresAtMs <= j.now
+	return decided.HasEnded(l, time.UnixMilli(j.now))
+}
+
+func (j *fraudJudge) hasDecision(l *apiv1.Listing) bool {
+	return decided.Of(l, time.UnixMilli(j.now)) != decided.None
 }
 
 func (j *fraudJudge) isUnderNewestKey(l *apiv1.Listing) bool {
@@ -128,7 +167,8 @@ func (j *fraudJudge) findEndedReport(c *fraudCase) *apiv1.Listing {
 	for _, l := range c.listings {
 		wasMoved := slices.ContainsFunc(c.listings, func(other *apiv1.Listing) bool { return other.Epoch > l.Epoch && other.Code == l.Code })
 		canBeRaised := !j.isAutomatic() && (j.isAutomaticReport(l) || l.EndedAtMs == 0 && l.Tier < uint32(j.template.Body.Tier))
-		wasEnough := l.EndedAtMs != 0 || j.isAutomaticReport(l) || !j.isTooMild(l, c)
+		mayBeAutomatic := j.isAutomaticReport(l) || j.isClosed(l.Epoch) // a list's mark needs its key
+		wasEnough := l.EndedAtMs != 0 || mayBeAutomatic || !j.isTooMild(l, c)
 		if j.hasEnded(l) && j.covers(l, c) && wasEnough && !wasMoved && !canBeRaised {
 			return l
 		}
@@ -139,7 +179,7 @@ func (j *fraudJudge) findEndedReport(c *fraudCase) *apiv1.Listing {
 // findAnalystReport returns an analyst's listing that makes a report of this tier unnecessary.
 func (j *fraudJudge) findAnalystReport(c *fraudCase, tier risk.Tier) *apiv1.Listing {
 	for _, l := range c.listings {
-		isComparable := !j.isAutomaticReport(l) && !j.hasEnded(l) && j.isUnderNewestKey(l)
+		isComparable := !j.isAutomaticReport(l) && !j.hasEnded(l) && (j.isUnderNewestKey(l) || j.hasDecision(l))
 		if isComparable && l.Tier >= uint32(tier) && !j.isTooMild(l, c) && j.covers(l, c) {
 			return l
 		}

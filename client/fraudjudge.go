@@ -150,7 +150,7 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	// A complaint shortens a listing, which then only seems to come from a lower row.
 	hasNews := !j.covers(c.current, c) || v.hasAllPayers && c.current.Complaint == "" && v.asReported.Outranks(current)
 	switch {
-	case !j.isUnderNewestKey(c.current) && (c.current.Complaint != "" || c.current.State == risk.Suspended.String()):
+	case !j.isUnderNewestKey(c.current) && j.hasDecision(c.current):
 		c.leaveOut(i18n.Textf("listing %s stays under the old token key, because replacing it would override a complaint or a suspension", c.current.Id))
 	case isUnfounded && j.hasAllFrauds(c):
 		j.lower(c, v)
