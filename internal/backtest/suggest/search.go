@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// The search puts a price on each good payment that is stopped, and adds the rule with the largest gain
-// until none gains any more. Each of many prices gives some sets, and a budget takes the best that it allows.
+// The search puts a price on each good payment that is stopped. It adds the rule with the largest gain that
+// fits the remaining budget, until none gains any more. Each price gives one set, and the best set wins.
 
 const (
 	maxRules      = 5
@@ -21,7 +21,7 @@ const (
 	beamWidth = 12
 	// narrowing is about how many times fewer good payments a further condition may leave.
 	narrowing = 4
-	prices    = 12
+	maxPrices = 12
 	priceStep = 1.7
 )
 
@@ -61,105 +61,57 @@ func (r rule) matches(row int32) bool {
 	return !slices.ContainsFunc(r, func(c condition) bool { return !c.holds(row) })
 }
 
-// yield is what some rows add up to.
-type yield struct {
-	worth float64
-	good  int
-}
-
-func (y *yield) add(worth float64) {
-	y.worth += worth
-	if worth == 0 {
-		y.good++
-	}
-}
-
-func (y yield) gain(price float64) float64 { return y.worth - price*float64(y.good) }
-
 // candidate is a set of rules.
 type candidate struct {
-	rules     []rule
-	worth     float64 // less the cost of its conditions
-	goodShare float64
+	rules []rule
+	worth float64 // less the cost of its conditions
 }
 
-func bestWithin(candidates []candidate, budget float64) []rule {
-	var best candidate
-	for _, c := range candidates {
-		if c.goodShare <= budget && c.worth > best.worth {
-			best = c
-		}
-	}
-	return best.rules
-}
-
-// search returns sets for budgets up to maxBudget.
-func (t *table) search(ctx context.Context, maxBudget float64) ([]candidate, error) {
-	var all yield
-	for _, worth := range t.worth {
-		all.add(worth)
-	}
-	// At the first price, not even all frauds are worth the largest budget four times over.
-	price := 4 * all.worth / (maxBudget * float64(t.good))
-	byPrice := make([][]candidate, prices)
+// search returns the best rules that together match at most the budget's share of the good payments.
+func (t *table) search(ctx context.Context, budget float64) ([]rule, error) {
+	rows := t.allRows()
+	all := t.sum(rows)
+	allowance := yield{good: int(budget * float64(all.good)), lateGood: int(budget * float64(all.lateGood))}
+	prices := choosePrices(all, budget)
+	byPrice := make([]candidate, len(prices))
 	var group errgroup.Group
 	group.SetLimit(runtime.GOMAXPROCS(0))
-	for i := range byPrice {
-		thisPrice := price
+	for i, price := range prices {
 		group.Go(func() error {
-			byPrice[i] = t.cover(ctx, thisPrice, maxBudget)
+			byPrice[i] = t.cover(ctx, rows, price, allowance)
 			return ctx.Err()
 		})
-		price /= priceStep
 	}
-	err := group.Wait()
-	return slices.Concat(byPrice...), err
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	return slices.MaxFunc(byPrice, func(a, b candidate) int { return cmp.Compare(a.worth, b.worth) }).rules, nil
 }
 
-// cover returns the sets of the first rule, of the first two, and so on.
-func (t *table) cover(ctx context.Context, price, maxBudget float64) (sets []candidate) {
-	rows := make([]int32, len(t.worth))
-	for i := range rows {
-		rows[i] = int32(i)
+// choosePrices returns falling prices. At the first, all frauds together are worth only half the budget. None
+// is so low that a rule with less than minLift would gain, because such rules fill the budget with noise.
+func choosePrices(all yield, budget float64) (prices []float64) {
+	worthPerGood := all.worth / float64(all.good)
+	lowest := minLift * worthPerGood
+	for price := 2 * worthPerGood / budget; price > lowest && len(prices) < maxPrices-1; price /= priceStep {
+		prices = append(prices, price)
 	}
-	var found []rule
-	for len(found) < maxRules && ctx.Err() == nil {
-		next := t.bestRule(rows, price)
-		if next == nil {
-			break
-		}
-		found = append(slices.Clip(found), next)
-		set := t.measure(found)
-		if set.goodShare > maxBudget {
-			break
-		}
-		sets = append(sets, set)
-		rows = slices.DeleteFunc(rows, next.matches)
-	}
-	return sets
+	return append(prices, lowest)
 }
 
-// measure takes the share of good payments from the last third of the rows if it is larger there. The
-// counters begin empty, and a business grows.
-func (t *table) measure(rules []rule) candidate {
-	var matched, lately, matchedLately yield
-	for row, worth := range t.worth {
-		isMatched := slices.ContainsFunc(rules, func(r rule) bool { return r.matches(int32(row)) })
-		isLate := 3*row >= 2*len(t.worth)
-		if isMatched {
-			matched.add(worth)
+// cover adds one rule after another, each for the rows that the previous ones do not match.
+func (t *table) cover(ctx context.Context, rows rowSet, price float64, allowance yield) (set candidate) {
+	for len(set.rules) < maxRules && ctx.Err() == nil {
+		next := t.bestRule(rows, price, allowance)
+		if next.rule == nil {
+			break
 		}
-		if isLate {
-			lately.add(worth)
-		}
-		if isMatched && isLate {
-			matchedLately.add(worth)
-		}
+		set.rules = append(set.rules, next.rule)
+		set.worth += next.worth - conditionCost*float64(len(next.rule))
+		allowance = allowance.minus(next.yield)
+		rows = rows.where(func(row int32) bool { return !next.matches(row) })
 	}
-	return candidate{
-		rules: rules, worth: matched.worth - conditionCost*float64(len(slices.Concat(rules...))),
-		goodShare: max(float64(matched.good)/float64(t.good), float64(matchedLately.good)/float64(max(1, lately.good))),
-	}
+	return set
 }
 
 // draft is a rule with what it matches.
@@ -168,8 +120,8 @@ type draft struct {
 	yield
 }
 
-// bestRule returns the rule with the largest gain among the rows, or nil if none gains anything.
-func (t *table) bestRule(rows []int32, price float64) (best rule) {
+// bestRule returns the draft with the largest gain that fits the allowance. Its rule is nil if none gains anything.
+func (t *table) bestRule(rows rowSet, price float64, allowance yield) (best draft) {
 	bestGain := 0.0
 	beam := []draft{{}}
 	for length := 1; length <= maxConditions; length++ {
@@ -178,9 +130,12 @@ func (t *table) bestRule(rows []int32, price float64) (best rule) {
 			longer = t.appendLonger(longer, d.rule, rows)
 		}
 		for _, d := range longer {
-			if gain := d.gain(price) - conditionCost*float64(length); gain > bestGain {
-				best, bestGain = d.rule, gain
+			if gain := d.gain(price) - conditionCost*float64(length); gain > bestGain && d.fits(allowance) {
+				best, bestGain = d, gain
 			}
+		}
+		if length == maxConditions {
+			break
 		}
 		hopedPrice := price
 		for range maxConditions - length {
@@ -214,36 +169,29 @@ func (r rule) has(column *column, comparison comparison) bool {
 }
 
 // appendLonger appends r with each further condition that keeps a fraud.
-func (t *table) appendLonger(drafts []draft, r rule, rows []int32) []draft {
-	if len(r) > 0 {
-		rows = slices.DeleteFunc(slices.Clone(rows), func(row int32) bool { return !r.matches(row) })
+func (t *table) appendLonger(drafts []draft, r rule, rows rowSet) []draft {
+	for _, c := range r {
+		rows = rows.where(c.holds)
 	}
-	var all yield
-	for _, row := range rows {
-		all.add(t.worth[row])
-	}
-	rest := func(part yield) yield { return yield{all.worth - part.worth, all.good - part.good} }
+	all := t.sum(rows)
 	add := func(c condition, y yield) {
 		if y.worth >= conditionCost && y.good < all.good && !r.has(c.column, c.comparison) {
 			drafts = append(drafts, draft{append(slices.Clip(r), c), y})
 		}
 	}
 	for _, c := range t.columns {
-		var bins [maxBins]yield
-		for _, row := range rows {
-			bins[c.bins[row]].add(t.worth[row])
-		}
+		bins := t.sumByBin(c, rows)
 		var lower yield
 		for i := range c.thresholds {
-			lower = yield{lower.worth + bins[i].worth, lower.good + bins[i].good}
-			add(condition{c, atLeast, i}, rest(lower))
+			lower = lower.plus(bins[i])
+			add(condition{c, atLeast, i}, all.minus(lower))
 			add(condition{c, below, i}, lower)
 		}
 		for i := range c.words {
 			add(condition{c, equals, i}, bins[i])
 		}
 		if len(c.words) > 0 { // other than the usual one
-			add(condition{c, differs, 0}, rest(bins[0]))
+			add(condition{c, differs, 0}, all.minus(bins[0]))
 		}
 	}
 	return drafts

@@ -4,20 +4,11 @@ package suggest
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/problem"
-)
-
-const (
-	// searchedShare is the part of the payments that is searched.
-	searchedShare = 0.6
-	// With fewer defrauded payers, a rule describes some persons and no kind of fraud.
-	minSearchedPayers = 20
-	minLaterPayers    = 10
 )
 
 // Options configure a search.
@@ -30,9 +21,11 @@ type Options struct {
 
 // Result has the rules for three budgets, and what they do on the later payments.
 type Result struct {
-	LaterFrom int64 // the time of the first later payment, in Unix milliseconds
-	Searched  Counts
-	Later     Counts // all later payments
+	// LabelledFrom is the time of the first known fraud, in Unix milliseconds. Earlier payments only fill the counters.
+	LabelledFrom int64
+	LaterFrom    int64 // the time of the first later payment
+	Searched     Counts
+	Later        Counts // all later payments
 	// Trials are for half the budget, the budget, and twice that.
 	Trials [3]Trial
 	// UnusedFacts are the own facts whose values no rule can read.
@@ -44,10 +37,12 @@ func (r *Result) Chosen() *Trial { return &r.Trials[1] }
 
 // Run searches the rules. Use [Result.Verify] to learn whether they hold.
 func Run(ctx context.Context, h *history.History, o Options) (*Result, error) {
-	s := &session{history: h, options: o}
-	s.laterFrom = h.Payments[int(searchedShare*float64(len(h.Payments)))].At
-	s.usualWait = s.findUsualWait()
-	result := &Result{LaterFrom: s.laterFrom}
+	return runWithSplit(ctx, h, o, chooseSplit(h, o.Delay))
+}
+
+func runWithSplit(ctx context.Context, h *history.History, o Options, at split) (*Result, error) {
+	s := &session{history: h, options: o, split: at}
+	result := &Result{LabelledFrom: s.labelledFrom, LaterFrom: s.laterFrom}
 	for i := range h.Payments {
 		if p := &h.Payments[i]; p.At < s.laterFrom {
 			result.Searched.add(h, p, s.knownLabel(p))
@@ -63,15 +58,16 @@ func Run(ctx context.Context, h *history.History, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	candidates, err := table.search(ctx, 2*o.Budget)
-	if err != nil {
-		return nil, err
-	}
 	result.UnusedFacts = unusedFacts
 	for i, budget := range []float64{o.Budget / 2, o.Budget, 2 * o.Budget} {
-		if result.Trials[i], err = s.try(ctx, bestWithin(candidates, budget), budget); err != nil {
+		found, err := table.search(ctx, budget)
+		if err != nil {
 			return nil, err
 		}
+		if result.Trials[i], err = s.try(ctx, found, budget); err != nil {
+			return nil, err
+		}
+		result.Trials[i].assess(&result.Later)
 	}
 	return result, nil
 }
@@ -94,7 +90,7 @@ func (r *Result) requireFrauds() error {
 // gives that many defrauded payers less often than maxChance.
 const (
 	minLift    = 3
-	maxChance  = 0.001
+	maxChance  = 0.01
 	maxOverrun = 2 // times the budget
 )
 
@@ -104,36 +100,21 @@ func (r *Result) Verify() error {
 	if len(trial.Rules) == 0 {
 		return problem.Errorf("rules: no rule within the budget tells the earlier frauds from good payments; add more columns, or raise --may-stop")
 	}
-	goodShare := float64(trial.Together.Good.Payments) / float64(r.Later.Good.Payments)
-	fraudShare := float64(trial.Together.Frauds.Payments) / float64(r.Later.Frauds.Payments)
-	matchedShare := float64(trial.Together.Payments()) / float64(r.Later.Payments())
-	expected := matchedShare * float64(r.Later.Frauds.Payments)
 	switch {
-	case fraudShare < minLift*goodShare || chanceOfAtLeast(trial.Together.DefraudedPayers, expected) > maxChance:
+	case trial.fraudShare < minLift*trial.goodShare || trial.chance > maxChance:
 		return problem.Errorf("rules: they do not hold on the later payments, where they stop too few frauds to rule out chance; add more columns, or export a longer time")
-	case goodShare > maxOverrun*trial.Budget:
+	case trial.goodShare > maxOverrun*trial.Budget:
 		return problem.Errorf("rules: they do not hold on the later payments, where they stop more than twice the budget; export a time in which your business has not changed")
 	}
 	return nil
 }
 
-// chanceOfAtLeast bounds the chance of at least count events, if that many are expected (Chernoff's
-// bound for a Poisson distribution).
-func chanceOfAtLeast(count int, expected float64) float64 {
-	k := float64(count)
-	if k <= expected {
-		return 1
-	}
-	return math.Exp(k - expected + k*math.Log(expected/k))
-}
-
 // session is what the steps of one search share.
 type session struct {
-	history   *history.History
-	options   Options
-	laterFrom int64
-	usualWait int64 // in milliseconds
-	replays   int   // that are finished
+	split
+	history *history.History
+	options Options
+	replays int // that are finished
 }
 
 // allReplays counts one for the facts, and one for each budget.

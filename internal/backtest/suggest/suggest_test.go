@@ -3,6 +3,7 @@ package suggest
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -120,7 +122,11 @@ func TestOnlyLabelsThatWereKnownAreSearched(t *testing.T) {
 			rows[i].isFraud = rows[i].isNew == "yes"
 		}
 	}
-	after := mustRun(t, historyOf(t, rows))
+	h := historyOf(t, rows)
+	after, err := runWithSplit(t.Context(), h, options, splitAt(h, before.LaterFrom, options.Delay))
+	if err != nil {
+		t.Fatal(err)
+	}
 	if string(after.Chosen().Source) != string(before.Chosen().Source) {
 		t.Errorf("got\n%s\nwant\n%s", after.Chosen().Source, before.Chosen().Source)
 	}
@@ -129,12 +135,24 @@ func TestOnlyLabelsThatWereKnownAreSearched(t *testing.T) {
 	}
 }
 
+// shuffled returns the rows with their labels in a random order.
+func shuffled(rows []row, seed uint64) []row {
+	rows = slices.Clone(rows)
+	rand.New(rand.NewPCG(seed, 1)).Shuffle(len(rows), func(i, j int) { rows[i].isFraud, rows[j].isFraud = rows[j].isFraud, rows[i].isFraud })
+	return rows
+}
+
 func TestShuffledLabelsGiveNoRules(t *testing.T) {
 	t.Parallel()
-	rows := madeUpRows(3)
-	rand.New(rand.NewPCG(1, 1)).Shuffle(len(rows), func(i, j int) { rows[i].isFraud, rows[j].isFraud = rows[j].isFraud, rows[i].isFraud })
-	if result := mustRun(t, historyOf(t, rows)); result.Verify() == nil {
-		t.Errorf("got\n%s", result.Chosen().Source)
+	rows, seeds := madeUpRows(3), tier.Count(1, 100)
+	var accepted []int
+	for seed := 1; seed <= seeds; seed++ {
+		if mustRun(t, historyOf(t, shuffled(rows, uint64(seed)))).Verify() == nil {
+			accepted = append(accepted, seed)
+		}
+	}
+	if 100*len(accepted) > 3*seeds {
+		t.Errorf("of %d seeds, these gave rules: %v; want at most 3%%", seeds, accepted)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 )
@@ -24,7 +23,6 @@ type table struct {
 	// worth is what stopping each row is worth: 0 for a good payment, and 1 for a payer's only fraud. The
 	// frauds of one payer together are worth the root of their number, so that no single card decides.
 	worth []float64
-	good  int // rows
 }
 
 // column has the bin of each row. A number's bin counts the thresholds that it reaches. A word's bin is
@@ -37,37 +35,6 @@ type column struct {
 
 	numbers []int64  // by row, until there are bins
 	texts   []string // likewise
-}
-
-// knownLabel returns the label of an earlier payment, as it was known when the later payments began. Within
-// the usual wait for a report, a payment without one is not known to be good.
-func (s *session) knownLabel(p *history.Payment) scorecard.Label {
-	switch {
-	case s.isKnownFraud(p) || p.Label == scorecard.Neither:
-		return p.Label
-	case p.At > s.laterFrom-s.usualWait:
-		return scorecard.Neither
-	}
-	return scorecard.Good
-}
-
-func (s *session) isKnownFraud(p *history.Payment) bool {
-	return p.IsFraud() && p.At < s.laterFrom && p.KnownAt(s.options.Delay) <= s.laterFrom
-}
-
-// findUsualWait returns the median time that the known frauds took to be reported.
-func (s *session) findUsualWait() int64 {
-	waits := []int64{}
-	for i := range s.history.Payments {
-		if p := &s.history.Payments[i]; s.isKnownFraud(p) {
-			waits = append(waits, p.KnownAt(s.options.Delay)-p.At)
-		}
-	}
-	if len(waits) == 0 {
-		return 0
-	}
-	slices.Sort(waits)
-	return waits[len(waits)/2]
 }
 
 var errCollected = errors.New("the earlier payments are over")
@@ -98,7 +65,6 @@ func (s *session) collect(ctx context.Context, features []*feature, searched *Co
 			t.addRow(a, 1/math.Sqrt(float64(max(1, searched.fraudsByPayer[a.Payment.Payer]))))
 		default:
 			t.addRow(a, 0)
-			t.good++
 		}
 		return nil
 	})

@@ -35,12 +35,22 @@ func (c *Counts) add(h *history.History, p *history.Payment, label scorecard.Lab
 	}
 }
 
+func (c *Counts) fraudsWithoutPayer() int { return c.DefraudedPayers - len(c.fraudsByPayer) }
+
 // Trial is a set of rules, and what it matches among the later payments.
 type Trial struct {
 	Budget   float64     `json:"may_stop"`
 	Rules    []TriedRule `json:"rules"`
 	Together Counts      `json:"together"`
 	Source   []byte      `json:"-"` // an own set in shadow; nil without rules
+
+	// FraudShareInterval is the confidence interval for the share of the later frauds that the rules match.
+	FraudShareInterval Interval `json:"fraud_share_interval"`
+	// IsOverBudget is set if the rules match more of the later good payments than the budget allows.
+	IsOverBudget bool `json:"over_budget"`
+
+	fraudShare, goodShare float64
+	chance                float64 // the p-value of the number of matched defrauded payers
 }
 
 // TriedRule is one rule of a [Trial].
@@ -69,6 +79,19 @@ func (s *session) try(ctx context.Context, found []rule, budget float64) (trial 
 		return nil
 	})
 	return trial, err
+}
+
+// assess compares the matches with all later payments.
+func (t *Trial) assess(later *Counts) {
+	matchedGood, allGood := float64(t.Together.Good.Payments), float64(later.Good.Payments)
+	t.goodShare = matchedGood / allGood
+	t.fraudShare = float64(t.Together.Frauds.Payments) / float64(later.Frauds.Payments)
+	t.IsOverBudget = t.goodShare > t.Budget
+
+	payers := victims(later, &t.Together)
+	t.FraudShareInterval = fraudShareInterval(payers)
+	// One match is added, because a rate of zero would make a single matched fraud significant.
+	t.chance = chanceOfAtLeast(t.Together.DefraudedPayers, payers, (matchedGood+1)/(allGood+1))
 }
 
 func (t *Trial) add(h *history.History, a *simulation.Answer) {
