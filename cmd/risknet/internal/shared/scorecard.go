@@ -5,12 +5,14 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/risk"
 )
 
 // PrintScorecard prints what was stopped, the table by rule, and the comparison with an old system.
@@ -56,7 +58,7 @@ func stoppedLines(label string, stopped, all scorecard.Sum) (lines []table.Row) 
 		scorecard.Share(stopped.Payments, all.Payments)}
 	for _, currency := range slices.Sorted(maps.Keys(all.Amounts)) {
 		part, whole := stopped.Amounts[currency], all.Amounts[currency]
-		line = append(line, client.AmountText(part, currency), client.AmountText(whole, currency), scorecard.Share(part, whole))
+		line = append(line, AmountWithSeparators(part, currency), AmountWithSeparators(whole, currency), scorecard.Share(part, whole))
 		lines = append(lines, line)
 		line = table.Row{"", "", "", ""}
 	}
@@ -111,6 +113,15 @@ func printOldSystem(w io.Writer, card *scorecard.Card) {
 
 func countsWithShares(part, all *scorecard.Split) table.Row {
 	return table.Row{CountWithShare(part.Frauds.Payments, all.Frauds.Payments), CountWithShare(part.Good.Payments, all.Good.Payments)}
+}
+
+// AmountWithSeparators returns a cell such as "18,000.00 CNY". An amount in an unknown currency stays in
+// minor units.
+func AmountWithSeparators(minor int64, currency string) string {
+	if _, isKnown := risk.Decimals(currency); !isKnown {
+		return strings.TrimSpace(cli.FormatCount(minor) + " " + currency)
+	}
+	return figures.Money(minor, currency) + " " + currency
 }
 
 // CountWithShare returns a cell such as "6,715 (5.7%)".

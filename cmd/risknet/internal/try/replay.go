@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/internal/backtest/summary"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/replay"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -47,14 +47,14 @@ refunds before a payment, but the tables count only payments.
 
 A label acts only once it is known. Then the payer's institution reports the payee, as "risknet
 decision report" does. The replay assumes that a stopped fraud still gets its label. The first table
-compares these policies:
+compares these policies, whose JSON keys are in parentheses:
 
-  alone             stop a payment if the payer's own institution has reported the payee
-  shared_one        stop a payment if any institution has reported the payee
-  shared_two        stop a payment if at least two institutions have reported the payee
-  default           stop a payment if risknet's default policy and the rules give advice
-                    stricter than observe; the other tables are about this one
-  default_unshared  like default, but each institution sees only its own reports
+  risknet                  the default policy and the rules advise more than observe; the
+                           result and the other tables are about this one (default)
+    without sharing        each institution sees only its own reports (default_unshared)
+  plain blacklist, shared  any institution has reported the payee (shared_one)
+    two reporters          at least two institutions have reported it (shared_two)
+    without sharing        the payer's own institution has reported it (alone)
 
 "First stop after" is the median time from a payee's report to the first fraud that is stopped there.
 
@@ -65,9 +65,10 @@ Handbook, such as tx_amount and tx_datetime. The output names the unit and the z
 func NewReplayCommand() *cobra.Command {
 	o := replayOptions{}
 	cmd := &cobra.Command{
-		Use:   "replay FILE…",
-		Short: "Try rules and shared reports on your past payments",
-		Long:  replayHelp,
+		Use:     "replay FILE…",
+		Aliases: []string{"backtest"},
+		Short:   "Try rules and shared reports on your past payments",
+		Long:    replayHelp,
 		Example: "  risknet replay payments.csv --outcomes chargebacks.csv --currency CNY --own-rules own.yaml\n" +
 			"  risknet replay export.csv.gz --column at=time --column card_hash=payer --column shop=payee --column label=fraud -o json",
 		Args: cobra.MinimumNArgs(1),
@@ -83,7 +84,7 @@ func NewReplayCommand() *cobra.Command {
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
 	flags.StringVar(&o.since, "since", "", "count only the payments from this `time` on, such as 2026-07-01; earlier ones still fill the counters and the lists")
 	o.life = cli.PeriodFlag(cmd, "life", simulation.DefaultLife,
-		"how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
+		"how long a payee stays on a plain blacklist")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops amounts above 220, which runs only on simulated payments")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rules unusual-amount and unusual-amount-after-sign, which stop amounts far above a payer's habit")
@@ -211,8 +212,11 @@ func (o *replayOptions) writePlot(cmd *cobra.Command, result *simulation.Result)
 	if o.plot == "" {
 		return nil
 	}
-	chart := replay.Result{Payments: result.Card.All.Payments(), Frauds: result.Frauds, Policies: result.Policies}
-	if err := chart.Plot(o.plot); err != nil {
+	chart := summary.Chart{
+		Payments: result.Card.All.Payments(), Frauds: result.Card.All.Frauds.Payments,
+		Policies: summary.Policies(result.Institutions > 1), Tallies: result.Policies, IsChinese: cli.IsChineseLocale(),
+	}
+	if err := chart.Save(o.plot); err != nil {
 		return fmt.Errorf("plot: %w", err)
 	}
 	cli.Note(cmd, "wrote the chart to %s", o.plot)

@@ -37,7 +37,9 @@ type replayJSON struct {
 	HasLostCounts         bool                `json:"counts_too_low"`
 	Payees                reportedPayees      `json:"payees"`
 
-	first, last int64 // the times of From and To
+	first, last int64          // the times of From and To
+	zone        *time.Location // in which days are printed
+	options     *simulation.Options
 }
 
 type policyTally struct {
@@ -62,7 +64,7 @@ func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Op
 	counted := h.Since(o.Since)
 	out := &replayJSON{
 		Payments: len(counted), Frauds: r.Card.All.Frauds.Payments, Good: r.Card.All.Good.Payments, Neither: r.Card.All.Neither.Payments,
-		first: counted[0].At, last: counted[len(counted)-1].At,
+		first: counted[0].At, last: counted[len(counted)-1].At, zone: h.Zone, options: o,
 		Institutions: r.Institutions, AreInstitutionsMadeUp: o.Institutions > 1, DelayHours: o.Delay.Hours(),
 		IsSimulated: h.IsSimulated, Scenarios: countsByScenarioName(r.Frauds), ByPolicy: map[string]policyTally{},
 		FraudsCaught: r.Card.Stopped.Frauds.Payments, GenuineStopped: r.Card.Stopped.Good.Payments,

@@ -74,6 +74,6 @@ func (r *reportedPayees) print(w io.Writer) {
 		lines = append(lines, table.Row{name, cli.FormatCount(p.Good), cli.FormatCount(p.Frauds), p.Tier, p.Reporters})
 	}
 	if len(lines) > 0 {
-		cli.PrintColumns(w, 1, cli.Columns("costliest payees", "good payments stopped", "frauds caught", "highest tier", "reporters"), lines)
+		cli.PrintColumns(w, 1, cli.Columns("costliest payees", "false positives", "frauds stopped", "highest tier", "reporters"), lines)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,12 +13,15 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
-	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/internal/backtest/summary"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/rules"
 )
 
 func (out *replayJSON) print(w io.Writer) {
+	out.printConclusion(w)
+	fmt.Fprintln(w)
 	out.printAssumptions(w)
 	out.printRemarks(w)
 	fmt.Fprintln(w)
@@ -30,12 +34,30 @@ func (out *replayJSON) print(w io.Writer) {
 	out.printIdleRules(w)
 }
 
-func dayText(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.DateOnly) }
+func (out *replayJSON) dayText(millis int64) string {
+	return time.UnixMilli(millis).In(out.zone).Format(time.DateOnly)
+}
+
+// periodText formats a period in days, or in hours if it is shorter than a day.
+func periodText(hours float64) string {
+	number, unit := hours/24, "day"
+	if hours < 24 {
+		number, unit = hours, "hour"
+	}
+	number = math.Round(10*number) / 10
+	switch {
+	case number == math.Trunc(number):
+		return cli.Tr("%s", i18n.Count(int(number), unit))
+	case hours < 24:
+		return cli.Tr("%.1f hours", number)
+	}
+	return cli.Tr("%.1f days", number)
+}
 
 // printAssumptions says what the figures rest on.
 func (out *replayJSON) printAssumptions(w io.Writer) {
 	cli.Printf(w, "%s from %s to %s, %s of them fraud\n",
-		i18n.Count(out.Payments, "payment"), dayText(out.first), dayText(out.last), cli.FormatCount(out.Frauds))
+		i18n.Count(out.Payments, "payment"), out.dayText(out.first), out.dayText(out.last), cli.FormatCount(out.Frauds))
 	switch {
 	case out.AreInstitutionsMadeUp:
 		cli.Printf(w, "institutions: %d, made up by dividing the payers among them; each counts only its own payments\n", out.Institutions)
@@ -46,12 +68,12 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	}
 	switch out.FraudsWithReportTime {
 	case 0:
-		cli.Printf(w, "labels: a fraud is known after %v h\n", out.DelayHours)
+		cli.Printf(w, "labels: a fraud is known after %s\n", periodText(out.DelayHours))
 	case out.Frauds:
 		cli.Printf(w, "labels: a fraud is known when it was reported\n")
 	default:
-		cli.Printf(w, "labels: a fraud is known when it was reported, and %s without that time after %v h\n",
-			cli.FormatCount(out.Frauds-out.FraudsWithReportTime), out.DelayHours)
+		cli.Printf(w, "labels: a fraud is known when it was reported, and %s without that time after %s\n",
+			cli.FormatCount(out.Frauds-out.FraudsWithReportTime), periodText(out.DelayHours))
 	}
 	if out.Input.HasChargebacks {
 		cli.Printf(w, "labels: chargebacks are treated as confirmed fraud; risknet decision report acts only on confirmed_fraud\n")
@@ -67,11 +89,9 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 
 // printRemarks says what else may make the figures wrong.
 func (out *replayJSON) printRemarks(w io.Writer) {
-	if !out.Input.HasLabels {
-		cli.Printf(w, "warning: no payment has a label, so none counts as a fraud; add --column TITLE=fraud, or --outcomes with the same transaction ids\n")
-	} else if out.Young != nil {
+	if out.Input.HasLabels && out.Young != nil {
 		cli.Printf(w, "too young to have all their labels: %s from %s on; frauds among them may count as good\n",
-			i18n.Count(out.Young.Payments, "payment"), dayText(out.Young.first))
+			i18n.Count(out.Young.Payments, "payment"), out.dayText(out.Young.first))
 	}
 	for _, name := range slices.Sorted(maps.Keys(out.DefaultedFacts)) {
 		cli.Printf(w, "facts.%s: missing or not of the declared type, so its default applies unless it is required: %s\n", name, i18n.Count(out.DefaultedFacts[name], "row"))
@@ -82,62 +102,76 @@ func (out *replayJSON) printRemarks(w io.Writer) {
 }
 
 func (out *replayJSON) printPolicies(w io.Writer) {
-	policies := simulation.Policies()
-	if out.Institutions == 1 {
-		policies = []string{simulation.Alone, simulation.Default}
-	}
 	var scenarios []string
 	if out.IsSimulated {
 		scenarios = slices.Sorted(maps.Keys(out.Scenarios))
 	}
-	header := cli.Columns("policy", "frauds caught", "good payments stopped")
+	header := cli.Columns("policy", "frauds stopped", "false positives")
 	for _, s := range scenarios {
-		header = append(header, cli.Tr("scenario %s (%d)", s, out.Scenarios[s]))
+		header = append(header, cli.Tr("scenario %s (%s)", s, cli.FormatCount(out.Scenarios[s])))
 	}
 	header = append(header, cli.Columns("first stop after")...)
 	var lines []table.Row
-	for _, name := range policies {
-		t := out.ByPolicy[name]
-		line := table.Row{name, shared.CountWithShare(t.FraudsCaught, out.Frauds), shared.CountWithShare(t.GenuineStopped, out.Good)}
+	for _, policy := range summary.Policies(out.Institutions > 1) {
+		t := out.ByPolicy[policy.Key]
+		line := table.Row{cli.Tr("%s", policy.Name), shared.CountWithShare(t.FraudsCaught, out.Frauds), shared.CountWithShare(t.GenuineStopped, out.Good)}
 		for _, s := range scenarios {
 			line = append(line, cli.FormatCount(t.Scenarios[s]))
 		}
 		firstStop := ""
 		if t.ProtectedAfterHours > 0 {
-			firstStop = cli.Tr("%.0f h", t.ProtectedAfterHours)
+			firstStop = periodText(t.ProtectedAfterHours)
 		}
 		lines = append(lines, append(line, firstStop))
 	}
 	cli.PrintColumns(w, 1, header, lines)
+	cli.Printf(w, "plain blacklist: stops every payment to a payee for %s after a fraud is reported\n", periodText(out.options.Life.Hours()))
 }
 
 func isIdleRule(row *scorecard.Row) bool {
 	return row.Matched.Payments() == 0
 }
 
-// printIdleRules names the rules that the table leaves out, and the columns that they lack.
+// printIdleRules accounts for the rules that the table leaves out.
 func (out *replayJSON) printIdleRules(w io.Writer) {
 	hasMatched := map[string]bool{}
 	for _, row := range out.Card.Rows {
 		hasMatched[row.Rule] = hasMatched[row.Rule] || !isIdleRule(row)
 	}
-	var unmatched []string
-	var lines []table.Row
+	var unmatched, unusable []string
 	for _, rule := range slices.Sorted(maps.Keys(hasMatched)) {
-		switch fields := out.CannotMatch[rule]; {
+		switch {
 		case hasMatched[rule]:
-		case len(fields) > 0:
-			lines = append(lines, table.Row{rule, strings.Join(fields, ", ")})
+		case len(out.CannotMatch[rule]) > 0:
+			unusable = append(unusable, rule)
 		default:
 			unmatched = append(unmatched, rule)
 		}
 	}
-	if len(unmatched) > 0 {
+	if len(unmatched)+len(unusable) > 0 {
 		fmt.Fprintln(w)
+	}
+	if len(unmatched) > 0 {
 		cli.Printf(w, "matched no payment: %s\n", strings.Join(unmatched, ", "))
 	}
-	if len(lines) > 0 {
-		fmt.Fprintln(w)
-		cli.PrintTable(w, cli.Columns("could never match", "no column for"), lines)
+	if len(unusable) > 0 {
+		out.printUnusableRules(w, unusable)
 	}
+}
+
+// printUnusableRules prints one line about the rules that lack a column. It names only the user's own rules.
+func (out *replayJSON) printUnusableRules(w io.Writer, ids []string) {
+	var names i18n.List
+	var columns []string
+	for _, id := range ids {
+		columns = append(columns, out.CannotMatch[id]...)
+		if strings.HasPrefix(id, rules.OwnPrefix) {
+			names = append(names, id)
+		}
+	}
+	if others := len(ids) - len(names); others > 0 {
+		names = append(names, i18n.Count(others, "network rule"))
+	}
+	slices.Sort(columns)
+	cli.Printf(w, "cannot match: %s; missing columns: %s\n", names, strings.Join(slices.Compact(columns), ", "))
 }

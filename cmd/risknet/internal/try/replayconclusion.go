@@ -1,0 +1,56 @@
+package try
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/internal/backtest/suggest"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/scorecard"
+	"github.com/risknet/risknet/rules"
+)
+
+// printConclusion prints the result in one sentence, and the next steps.
+func (out *replayJSON) printConclusion(w io.Writer) {
+	if !out.Input.HasLabels {
+		stopped := out.Card.Stopped.Payments()
+		cli.Printf(w, "risknet would have stopped %s of %s (%s).\n",
+			cli.FormatCount(stopped), i18n.Count(out.Payments, "payment"), scorecard.Share(stopped, out.Payments))
+		cli.Printf(w, "warning: no payment has a label, so none counts as a fraud; add --column TITLE=fraud, or --outcomes with the same transaction ids\n")
+		return
+	}
+	cli.Printf(w, "risknet would have stopped %s of %s (%s), with %s (%s).\n",
+		cli.FormatCount(out.FraudsCaught), i18n.Count(out.Frauds, "fraud"), shareOrZero(out.FraudsCaught, out.Frauds),
+		i18n.Count(out.GenuineStopped, "false positive"), shareOrZero(out.GenuineStopped, out.Good))
+	if slices.ContainsFunc(out.Card.Rows, isMatchingOwnShadowRule) {
+		cli.Printf(w, "This excludes your rules in shadow mode; the table of rules shows what they would add.\n")
+	}
+	if out.options.Code == 0 && out.isBlacklistBetter() {
+		cli.Printf(w, "Next: a plain blacklist stops more here. If the payees are the fraudsters, add --code 12 to report each as a high-risk merchant.\n")
+	}
+	switch {
+	case out.options.OwnRules != nil:
+		cli.Printf(w, "Next: to try your rules on live payments, publish them in shadow mode with risknet rules publish --here.\n")
+	case out.Frauds < suggest.MinDefraudedPayers:
+		cli.Printf(w, "Next: export a longer period. With at least %d defrauded payers, risknet rules suggest can find rules for you.\n", suggest.MinDefraudedPayers)
+	default:
+		cli.Printf(w, "Next: to find rules that stop more, run risknet rules suggest on the same files.\n")
+	}
+}
+
+func shareOrZero(part, whole int) string { return scorecard.Share(part, max(1, whole)) }
+
+func isMatchingOwnShadowRule(row *scorecard.Row) bool {
+	return row.Mode == scorecard.Shadow && strings.HasPrefix(row.Rule, rules.OwnPrefix) && !isIdleRule(row)
+}
+
+// isBlacklistBetter reports whether a plain blacklist stops more frauds than risknet, and gains more frauds
+// than false positives. That suggests that the payees are the fraudsters, not honest merchants.
+func (out *replayJSON) isBlacklistBetter() bool {
+	blacklist := out.ByPolicy[simulation.SharedOne]
+	moreFrauds := blacklist.FraudsCaught - out.FraudsCaught
+	return moreFrauds > max(0, blacklist.GenuineStopped-out.GenuineStopped)
+}
