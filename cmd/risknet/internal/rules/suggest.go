@@ -13,12 +13,13 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/suggest"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 )
@@ -32,13 +33,14 @@ type suggestOptions struct {
 }
 
 type suggestionJSON struct {
-	LaterFrom   string           `json:"later_from"`
-	Searched    suggest.Counts   `json:"searched"`
-	Later       suggest.Counts   `json:"later"`
-	Trials      [3]suggest.Trial `json:"budgets"`
-	Hold        bool             `json:"hold"`
-	UnusedFacts []string         `json:"unused_facts,omitempty"`
-	Input       history.Remarks  `json:"input"`
+	LabelledFrom string           `json:"labelled_from"`
+	LaterFrom    string           `json:"later_from"`
+	Searched     suggest.Counts   `json:"searched"`
+	Later        suggest.Counts   `json:"later"`
+	Trials       [3]suggest.Trial `json:"budgets"`
+	Hold         bool             `json:"hold"`
+	UnusedFacts  []string         `json:"unused_facts,omitempty"`
+	Input        history.Remarks  `json:"input"`
 }
 
 func newRulesSuggestCommand() *cobra.Command {
@@ -46,10 +48,10 @@ func newRulesSuggestCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "suggest FILE…",
 		Short: "Find own rules in your past payments",
-		Long: `Searches the first 60% of your past payments for at most five rules of at most three conditions. It
-uses only the labels that were known by then. Then it shows what these rules would have done to the
-later 40%, which it has not searched. It reads the files of "risknet replay" as one institution's,
-and needs no node.
+		Long: `Searches your earlier payments for at most five rules of at most three conditions, using only the
+labels that were known by then. Then it shows what these rules would have done to the later
+payments. The split is at 60% of the payments, or later if most labels are recent. It reads the
+files of "risknet replay" as one institution's, and needs no node.
 
 It writes the rules as an own set in shadow. With too few frauds, or if the rules do not hold on the
 later payments, it writes nothing and fails.`,
@@ -83,7 +85,8 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 	}
 	failure := result.Verify()
 	out := suggestionJSON{
-		LaterFrom: time.UnixMilli(result.LaterFrom).UTC().Format(time.RFC3339Nano), Searched: result.Searched, Later: result.Later,
+		LabelledFrom: exactTime(result.LabelledFrom), LaterFrom: exactTime(result.LaterFrom),
+		Searched: result.Searched, Later: result.Later,
 		Trials: result.Trials, Hold: failure == nil, UnusedFacts: result.UnusedFacts, Input: remarks,
 	}
 	if err := errors.Join(cli.Emit(cmd, out, out.print), failure); err != nil || o.out == "" {
@@ -96,14 +99,26 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 	return nil
 }
 
+func exactTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339Nano) }
+
 func (out *suggestionJSON) print(w io.Writer) {
-	cli.Printf(w, "searched the %s payments before %s, with the %s frauds that were known by then\n",
-		cli.FormatCount(out.Searched.Payments()), out.LaterFrom, cli.FormatCount(out.Searched.Frauds.Payments))
+	chosen := &out.Trials[1]
+	if out.Hold {
+		out.printConclusion(w, chosen)
+	}
+	if chosen.IsOverBudget {
+		cli.Printf(w, "warning: the rules stop %s of the later good payments, which exceeds --may-stop %s\n",
+			scorecard.Share(chosen.Together.Good.Payments, out.Later.Good.Payments), budgetText(chosen))
+	}
+	if out.Hold || chosen.IsOverBudget {
+		fmt.Fprintln(w)
+	}
+	cli.Printf(w, "searched %s and %s, from the first fraud at %s until %s\n",
+		i18n.Count(out.Searched.Frauds.Payments, "fraud"), i18n.Count(out.Searched.Good.Payments, "good payment"), out.LabelledFrom, out.LaterFrom)
 	shared.PrintHistoryRemarks(w, &out.Input)
 	for _, name := range out.UnusedFacts {
 		cli.Printf(w, "facts.%s: not searched, because rules read only whole numbers and up to 256 words\n", name)
 	}
-	chosen := &out.Trials[1]
 	if len(chosen.Rules) > 0 {
 		fmt.Fprintln(w)
 	}
@@ -113,19 +128,32 @@ func (out *suggestionJSON) print(w io.Writer) {
 		lines = append(lines, out.line(r.ID, &r.Matched))
 	}
 	for _, trial := range []*suggest.Trial{chosen, &out.Trials[0], &out.Trials[2]} {
-		budget := explain.FormatMillionths(uint32(trial.Budget*million + 0.5))
-		lines = append(lines, out.line(cli.Tr("all rules for --may-stop %s", budget), &trial.Together))
+		lines = append(lines, out.line(cli.Tr("all rules for --may-stop %s", budgetText(trial)), &trial.Together))
 	}
 	lines = append(lines, out.line(cli.Tr("all later payments"), &out.Later))
 	fmt.Fprintln(w)
-	header := cli.Columns("on the later payments", "frauds", "defrauded payers", "money of the frauds", "good payments")
+	header := cli.Columns("on the later payments", "frauds", "defrauded payers", "fraud amount", "good payments")
 	cli.PrintColumns(w, 1, header, lines)
+}
+
+func (out *suggestionJSON) printConclusion(w io.Writer, trial *suggest.Trial) {
+	frauds, allFrauds := trial.Together.Frauds.Payments, out.Later.Frauds.Payments
+	good, allGood := trial.Together.Good.Payments, out.Later.Good.Payments
+	cli.Printf(w, "On the later payments, the suggested rules would have stopped %s of %s (%s), with %s (%s).\n",
+		cli.FormatCount(frauds), i18n.Count(allFrauds, "fraud"), scorecard.Share(frauds, allFrauds),
+		i18n.Count(good, "false positive"), scorecard.Share(good, allGood))
+	cli.Printf(w, "The share of frauds is uncertain: %.0f%% to %.0f%% (95%% confidence interval, from resampling the %s defrauded payers).\n",
+		100*trial.FraudShareInterval.Low, 100*trial.FraudShareInterval.High, cli.FormatCount(out.Later.DefraudedPayers))
+}
+
+func budgetText(trial *suggest.Trial) string {
+	return explain.FormatMillionths(uint32(trial.Budget*million + 0.5))
 }
 
 func (out *suggestionJSON) line(name string, c *suggest.Counts) table.Row {
 	var sums []string
 	for _, currency := range slices.Sorted(maps.Keys(c.Frauds.Amounts)) {
-		sums = append(sums, client.AmountText(c.Frauds.Amounts[currency], currency))
+		sums = append(sums, shared.AmountWithSeparators(c.Frauds.Amounts[currency], currency))
 	}
 	return table.Row{
 		name, shared.CountWithShare(c.Frauds.Payments, out.Later.Frauds.Payments),
