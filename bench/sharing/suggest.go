@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"slices"
@@ -18,7 +19,16 @@ type suggestion struct {
 	// Both are zero if the command could not search.
 	Later   labelled `json:"later"`
 	Stopped labelled `json:"stopped"`
+	// Interval is the 95% confidence interval for the share of the later frauds that are stopped.
+	Interval interval `json:"fraud_share_interval"`
 }
+
+type interval struct {
+	Low  float64 `json:"low"`
+	High float64 `json:"high"`
+}
+
+func (i interval) String() string { return fmt.Sprintf("%.0f%% to %.0f%%", 100*i.Low, 100*i.High) }
 
 type labelled struct {
 	Frauds struct {
@@ -53,6 +63,7 @@ func suggest(ctx context.Context, program string, set publicSet, folder string) 
 		Budgets []struct {
 			MayStop  float64  `json:"may_stop"`
 			Together labelled `json:"together"`
+			Interval interval `json:"fraud_share_interval"`
 		} `json:"budgets"`
 	}
 	if err := json.Unmarshal(text, &output); err != nil {
@@ -61,7 +72,7 @@ func suggest(ctx context.Context, program string, set publicSet, folder string) 
 	result.Hold, result.Later = output.Hold, output.Later
 	for _, budget := range output.Budgets {
 		if budget.MayStop == defaultBudget {
-			result.Stopped = budget.Together
+			result.Stopped, result.Interval = budget.Together, budget.Interval
 		}
 	}
 	return result, nil
