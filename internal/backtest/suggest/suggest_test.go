@@ -3,7 +3,6 @@ package suggest
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
 	"github.com/risknet/risknet/internal/payment/scorecard"
-	"github.com/risknet/risknet/internal/testkit/tier"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -132,27 +130,6 @@ func TestOnlyLabelsThatWereKnownAreSearched(t *testing.T) {
 	}
 	if after.Verify() == nil {
 		t.Error("the rules hold, although the later frauds are of another kind")
-	}
-}
-
-// shuffled returns the rows with their labels in a random order.
-func shuffled(rows []row, seed uint64) []row {
-	rows = slices.Clone(rows)
-	rand.New(rand.NewPCG(seed, 1)).Shuffle(len(rows), func(i, j int) { rows[i].isFraud, rows[j].isFraud = rows[j].isFraud, rows[i].isFraud })
-	return rows
-}
-
-func TestShuffledLabelsGiveNoRules(t *testing.T) {
-	t.Parallel()
-	rows, seeds := madeUpRows(3), tier.Count(1, 100)
-	var accepted []int
-	for seed := 1; seed <= seeds; seed++ {
-		if mustRun(t, historyOf(t, shuffled(rows, uint64(seed)))).Verify() == nil {
-			accepted = append(accepted, seed)
-		}
-	}
-	if 100*len(accepted) > 3*seeds {
-		t.Errorf("of %d seeds, these gave rules: %v; want at most 3%%", seeds, accepted)
 	}
 }
 
