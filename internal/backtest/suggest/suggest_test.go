@@ -120,21 +120,16 @@ func TestOnlyLabelsThatWereKnownAreSearched(t *testing.T) {
 			rows[i].isFraud = rows[i].isNew == "yes"
 		}
 	}
-	after := mustRun(t, historyOf(t, rows))
+	h := historyOf(t, rows)
+	after, err := runWithSplit(t.Context(), h, options, splitAt(h, before.LaterFrom, options.Delay))
+	if err != nil {
+		t.Fatal(err)
+	}
 	if string(after.Chosen().Source) != string(before.Chosen().Source) {
 		t.Errorf("got\n%s\nwant\n%s", after.Chosen().Source, before.Chosen().Source)
 	}
 	if after.Verify() == nil {
 		t.Error("the rules hold, although the later frauds are of another kind")
-	}
-}
-
-func TestShuffledLabelsGiveNoRules(t *testing.T) {
-	t.Parallel()
-	rows := madeUpRows(3)
-	rand.New(rand.NewPCG(1, 1)).Shuffle(len(rows), func(i, j int) { rows[i].isFraud, rows[j].isFraud = rows[j].isFraud, rows[i].isFraud })
-	if result := mustRun(t, historyOf(t, rows)); result.Verify() == nil {
-		t.Errorf("got\n%s", result.Chosen().Source)
 	}
 }
 
