@@ -97,11 +97,8 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 
 // parseRefundMark reads the cell that says whether a row is a refund.
 func parseRefundMark(text string) (bool, error) {
-	switch strings.ToLower(text) {
-	case "true", "1", "1.0", "yes", "y", "是":
-		return true, nil
-	case "false", "0", "0.0", "no", "n", "否":
-		return false, nil
+	if isRefund, ok := listfile.ParseYesNo(text); ok {
+		return isRefund, nil
 	}
 	return false, problem.Errorf("%.40q is not true or false; if the column does not mark the rows that are refunds, leave it out with --column TITLE=-", mask.Text(text))
 }

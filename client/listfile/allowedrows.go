@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
 )
 
 // A list of referrals has rows to block and rows to trust in one table. In an export of frauds, "allow"
@@ -37,7 +38,7 @@ func (r *RowReader) refuseAllowedRecord(rec *record) error {
 		return nil
 	}
 	for _, col := range r.unreviewedColumns {
-		if col < len(rec.fields) && r.allowsRow(col, rec.fields[col]) {
+		if col < len(rec.fields) && r.allowsRow(col, r.isLabelColumn[col], rec.fields[col]) {
 			return allowedRowError(rec.line, r.layout.titles[col], rec.fields[col])
 		}
 	}
@@ -58,7 +59,7 @@ func (r *RowReader) refuseAllowedObject(line int, text string) error {
 			col = noKeyColumn
 		}
 		isUnreviewed := slices.Contains(r.unreviewedColumns, col) || !hasColumn && !r.options.isLeftOut(key)
-		if cell, _ := scalarText(object[key]); isUnreviewed && r.allowsRow(col, cell) {
+		if cell, _ := scalarText(object[key]); isUnreviewed && r.allowsRow(col, isLabelTitle(key), cell) {
 			return allowedRowError(line, key, cell)
 		}
 	}
@@ -66,17 +67,19 @@ func (r *RowReader) refuseAllowedObject(line int, text string) error {
 }
 
 func mayHaveAllowingWord(text string) bool {
-	text = strings.ToLower(text)
-	for word := range allowingWords {
-		if strings.Contains(text, word) {
-			return true
+	text = risk.FoldWord(text)
+	for _, words := range []map[string]bool{allowingWords, goodWords, labelTitles} {
+		for word := range words {
+			if strings.Contains(text, word) {
+				return true
+			}
 		}
 	}
 	return strings.Contains(text, `\u`) || strings.Contains(text, "pass") || strings.Contains(text, "accept")
 }
 
 // allowsRow reports whether a cell says that its row is good, and no status column skips the row for it.
-func (r *RowReader) allowsRow(col int, cell string) bool {
+func (r *RowReader) allowsRow(col int, isLabelColumn bool, cell string) bool {
 	const longestWord = 20
 	if len(cell) > longestWord {
 		return false
@@ -85,7 +88,10 @@ func (r *RowReader) allowsRow(col int, cell string) bool {
 	if slices.ContainsFunc(r.helperColumns, func(h auxiliaryColumn) bool { return h.index == col }) {
 		return (allowingWords[word] || passingWords[word]) && !unlistedStatuses[word]
 	}
-	return allowingWords[word]
+	if isLabelColumn {
+		word = cellWord(cell)
+	}
+	return allowingWords[word] || goodWords[risk.FoldWord(word)] || deniesFraud(word, isLabelColumn)
 }
 
 func allowedRowError(line int, title, cell string) error {

@@ -67,6 +67,10 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
 	}
 	r.findIdentityColumns()
+	r.isLabelColumn = make([]bool, len(titles))
+	for col, title := range titles {
+		r.isLabelColumn[col] = isLabelTitle(title)
+	}
 	r.unreviewedColumns = r.findUnreviewedColumns(titles, o)
 	if r.isUnmappedJSON {
 		return nil

@@ -1,9 +1,6 @@
 package listfile
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // A report of disputes has a row for each step. A dispute that was won, or is still open, shows neither that the
 // payment was fraud nor that it was good.
@@ -19,17 +16,25 @@ const (
 	skipReasonOpenDispute = "disputes that are still open"
 )
 
+// IsUndecidedDispute reports whether a result is a dispute that was won or is still open.
+func IsUndecidedDispute(result string) bool {
+	word := squeezeWord(result)
+	return wonDisputeWords[word] || openDisputeWords[word]
+}
+
 // skipIfUndecidedDispute reports whether a row of outcomes is such a step, by its result or by a column that is
 // not used. If so, it counts the row as skipped.
 func (r *RowReader) skipIfUndecidedDispute(row *Row, cellAt func(col int) string) bool {
-	if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "result" }); i >= 0 && r.skipIfDisputeStep(row.Cells[i]) {
-		return true
+	for i, c := range r.Columns {
+		if (c.Field == "result" || c.Field == "fraud") && r.skipIfDisputeStep(row.Cells[i]) {
+			return true
+		}
 	}
 	return slices.ContainsFunc(r.unreviewedColumns, func(col int) bool { return r.skipIfDisputeStep(cellAt(col)) })
 }
 
 func (r *RowReader) skipIfDisputeStep(cell string) bool {
-	switch word := strings.ReplaceAll(foldWord(cell), "_", ""); {
+	switch word := squeezeWord(cell); {
 	case wonDisputeWords[word]:
 		r.countSkipped(skipReasonWonDispute)
 	case openDisputeWords[word]:

@@ -1,6 +1,7 @@
 package listfile
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -71,13 +72,17 @@ func (o *RowOptions) resultForYes(title string) string {
 		return ""
 	case slices.Contains(o.Fields, "next"): // a table of merchant inspections
 		result = ParseInspectionResult(topic)
-	case slices.Contains(o.Fields, "decision_id"): // a table of payment results
-		result = ParsePaymentResult(topic)
+	case o.isOutcomes():
+		result = paymentResults[foldWord(topic)]
 	}
 	if oppositeResults[result] == "" {
 		return ""
 	}
 	return result
+}
+
+func (o *RowOptions) isOutcomes() bool {
+	return o.AreOutcomes || slices.Contains(o.Fields, "decision_id")
 }
 
 // findYesNoColumns finds the result columns whose cells are yes or no.
@@ -96,11 +101,14 @@ func (r *RowReader) findYesNoColumns(o *RowOptions) {
 // yesNoToResult converts "yes" to yesResult and "no" to its opposite. Other cells are returned
 // unchanged.
 func yesNoToResult(yesResult, cell string) string {
-	switch word := NormaliseTitle(normaliseCell(cell)); {
-	case yesWords[word]:
+	isYes, isYesOrNo := ParseYesNo(cell)
+	switch {
+	case isYes:
 		return yesResult
-	case noWords[word]:
+	case isYesOrNo:
 		return oppositeResults[yesResult]
+	case yesResult == "confirmed_fraud":
+		return cmp.Or(ParseLabel(cell), cell)
 	}
 	return cell
 }

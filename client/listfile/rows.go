@@ -107,6 +107,7 @@ type RowReader struct {
 	identityColumns   []int               // indexes in Columns of those with Chinese identity numbers
 	helperColumns     []auxiliaryColumn   // read but not returned, e.g. bank code or row status
 	unreviewedColumns []int               // see findUnreviewedColumns
+	isLabelColumn     []bool              // by index in a record; see isLabelTitle
 	ownCode           string              // see RowOptions.InstitutionCode
 	keyIndexes        map[string]int      // NDJSON: index of each key among the titles
 	options           *RowOptions         // NDJSON only
@@ -190,6 +191,9 @@ type RowOptions struct {
 	OverridesAdvice bool
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
+	// AreOutcomes says that the rows are outcomes of payments, so open and won disputes are skipped. The
+	// field decision_id implies it.
+	AreOutcomes bool
 	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then
 	// only helps to find the header.
 	ChooseColumns func(titles []string) []Column
@@ -211,7 +215,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		kind:        o.Kind,
 		onlyKind:    o.Only,
 		isPayments:  isPayments,
-		isOutcomes:  slices.Contains(o.Fields, "decision_id"),
+		isOutcomes:  o.isOutcomes(),
 		ownCode:     o.InstitutionCode,
 		isBlacklist: slices.Contains(o.Fields, "delisted"),
 	}

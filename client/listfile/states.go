@@ -20,8 +20,6 @@ var (
 		"remove delete del drop not_fraud 不属实 查否 未查实 查无实据 排除 已排除 排除嫌疑 非欺诈 误判 " +
 		"否 假 未生效 失效 已失效 无效 解除 已解除 解除名单 撤销 已撤销 撤回 已撤回 撤出 已撤出 移除 已移除 移出 已移出 删除 已删除 作废 已作废 过期 已过期 到期 已到期 终止 已终止 已结束 不在列 未列入 " +
 		"白 白名单 误报 申诉成立 申诉成功 申诉通过")
-	yesWords = wordSet("1 y yes true t on 是 真")
-	noWords  = wordSet("0 n no false f off 否 假")
 )
 
 func wordSet(text string) map[string]bool {
@@ -43,8 +41,9 @@ func isStatusWord(text string) bool {
 // isListedStatus reports whether a row should be imported, given its cell in the status column. It
 // counts skipped rows and records unrecognised values.
 func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) bool {
-	word := NormaliseTitle(normaliseCell(cell))
-	isDelisted := unlistedStatuses[word] || allowingWords[word] || passingWords[word]
+	word := cellWord(cell)
+	isDelisted := unlistedStatuses[word] || allowingWords[word] || passingWords[word] ||
+		deniesFraud(word, r.isLabelColumn[statusColumn.index])
 	if statusColumn.Field == helperDelisted && (yesWords[word] || noWords[word]) {
 		isDelisted = yesWords[word]
 	} else if statusColumn.Field == helperDelisted && r.isPastDate(cell) {
@@ -54,7 +53,8 @@ func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) b
 	case isDelisted:
 		r.countSkipped(fmt.Sprintf("%s: %s", statusColumn.Name, word))
 		return false
-	case word != "" && !listedStatuses[word] && !blockingWords[word] && !noWords[word]:
+	case word != "" && !listedStatuses[word] && !blockingWords[word] && !yesWords[word] && !noWords[word] &&
+		!wrongdoingWords[word]:
 		r.recordUnknownStatus(statusColumn.Name, strings.ToLower(normaliseCell(cell)))
 	}
 	return true

@@ -58,9 +58,27 @@ var paymentResults = wordMap(map[string]string{
 	"refunded":        "refund 已退款 转入退款",
 })
 
+// gatewayResults are further results, written without underscores. Unlike paymentResults, they never
+// make a column's title a question: a column "error" or "captured" does not hold the result.
+var gatewayResults = wordMap(map[string]string{
+	"approved":       "authorised authorized accept accepted allow allowed pass captured sentforsettle settledexternally 放行",
+	"declined":       "deny denied reject block blocked error 拦截",
+	"confirmed_good": "legit nonfraud nofraud notfraud",
+	"unpaid":         "expired",
+	"refunded":       "refundedexternally",
+})
+
+// squeezeWord makes SentForSettle and sent_for_settle the same word.
+func squeezeWord(text string) string { return strings.ReplaceAll(foldWord(text), "_", "") }
+
 // ParsePaymentResult returns the canonical payment result: approved, declined, charged_back,
 // confirmed_fraud, confirmed_good, unpaid or refunded. It returns "" for unknown words.
-func ParsePaymentResult(text string) string { return paymentResults[foldWord(text)] }
+func ParsePaymentResult(text string) string {
+	if result := paymentResults[foldWord(text)]; result != "" {
+		return result
+	}
+	return gatewayResults[squeezeWord(text)]
+}
 
 var inspectionResults = wordMap(map[string]string{
 	"passed": "pass ok 合格 通过 已通过 正常 符合 无异常 未发现异常 巡检合格 巡检通过 巡检正常",
