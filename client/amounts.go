@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -51,7 +52,7 @@ func (a AmountUnit) parseMinor(text string) (int64, error) {
 	whole, decimals, ok := splitAmount(trimSurplusZeros(number))
 	switch {
 	case !ok:
-		return 0, problem.Errorf("%q %w", text, a.explainInvalid(number))
+		return 0, problem.Errorf("%q %w", mask.Text(text), a.explainInvalid(number))
 	case a == "" && decimals != "":
 		return 0, problem.Errorf("%q has decimals, %w", text, errNoUnit)
 	case a == "" && number != normalised:
@@ -63,7 +64,7 @@ func (a AmountUnit) parseMinor(text string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(whole, 10, 64)
 	if err != nil {
-		return 0, problem.Errorf("%q is too large for an amount", text)
+		return 0, problem.Errorf("%q is too large for an amount", mask.Text(text))
 	}
 	return n, nil
 }
@@ -234,7 +235,7 @@ func CurrencyCode(text string) (string, error) {
 	}
 	code, ok := risk.Currencies.Canonical(normalised)
 	if !ok {
-		return "", problem.Errorf("currency: %q is not a currency code; use a three-letter code such as CNY", text)
+		return "", problem.Errorf("currency: %q is not a currency code; use a three-letter code such as CNY", mask.Text(text))
 	}
 	return code, nil
 }

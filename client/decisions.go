@@ -340,7 +340,7 @@ var PaymentResults = paymentoutcome.Names()
 func parseResult(text string) (string, error) {
 	result := listfile.ParsePaymentResult(text)
 	if !slices.Contains(PaymentResults, result) {
-		return "", problem.Errorf("%q is not known; use one of %s", text, strings.Join(PaymentResults, ", "))
+		return "", problem.Errorf("%q is not known; use one of %s", mask.Text(text), strings.Join(PaymentResults, ", "))
 	}
 	return result, nil
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -278,27 +277,14 @@ func (c *Client) WithdrawConcededHolds(
 	return out, err
 }
 
-var scientificNotationPattern = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
-
 // parseOrderNumber normalises a transaction ID, so that it matches across files. It rejects a number
 // that a spreadsheet has rounded, because many payments would share it.
 func parseOrderNumber(text string) (string, error) {
 	number := listfile.NormaliseOrderNumber(text)
-	if isRounded(number) {
+	if listfile.IsRounded(number) {
 		return "", problem.Errorf("transaction_id: %q was rounded by a spreadsheet; save the column as text", text)
 	}
 	return number, nil
-}
-
-// Spreadsheets keep 15 digits and replace the rest with zeros. A number with such zeros counts as
-// rounded only if it has at least minRoundedLength digits.
-const minRoundedLength = 20
-
-// isRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or
-// 4200000000000000000000000000.
-func isRounded(number string) bool {
-	return scientificNotationPattern.MatchString(number) ||
-		len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
 }
 
 // RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number

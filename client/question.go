@@ -81,12 +81,12 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	},
 	"phase": func(p *apiv1.Payment, v string) error {
 		p.Phase = v
-		_, err := risk.ParsePhase(v)
+		_, err := risk.ParsePhase(mask.Text(v))
 		return err
 	},
 	"purpose": func(p *apiv1.Payment, v string) error {
 		p.Purpose = v
-		_, err := risk.ParsePurpose(v)
+		_, err := risk.ParsePurpose(mask.Text(v))
 		return err
 	},
 	"is_refund": func(p *apiv1.Payment, v string) (err error) {
@@ -124,7 +124,7 @@ func setISOCode(into *string, text string, isValid func(string) bool, errInvalid
 		code = "CNY"
 	}
 	if !isValid(code) {
-		return problem.Errorf("%q %w", text, errInvalid)
+		return problem.Errorf("%q %w", mask.Text(text), errInvalid)
 	}
 	*into = code
 	return nil

@@ -1,6 +1,7 @@
 package listfile
 
 import (
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -153,7 +154,7 @@ func (t cellType) normaliseOnce(cell string) string {
 	case t == factCell && commaGrouped.MatchString(cell) && cell[0] != '0':
 		return strings.ReplaceAll(cell, ",", "")
 	case t == factCell:
-		return removeZeroDecimals(cell)
+		return RemoveZeroDecimals(cell)
 	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
 		t == amountCell && token.IsMissing(cell), t != transactionIDCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
@@ -164,7 +165,7 @@ func (t cellType) normaliseOnce(cell string) string {
 	}
 	switch t {
 	case transactionIDCell:
-		return removeZeroDecimals(removeCommas(cell))
+		return RemoveZeroDecimals(removeCommas(cell))
 	case countryCell:
 		return normaliseCountry(cell)
 	case amountCell:
@@ -234,9 +235,9 @@ func removeCommas(number string) string {
 	return number
 }
 
-// removeZeroDecimals turns 4711.0 into 4711. The suffix appears when a program treats an identifier
+// RemoveZeroDecimals turns 4711.0 into 4711. The suffix appears when a program treats an identifier
 // as a float.
-func removeZeroDecimals(number string) string {
+func RemoveZeroDecimals(number string) string {
 	whole, zeros, hasPoint := strings.Cut(number, ".")
 	if hasPoint && whole != "" && strings.Trim(zeros, "0") == "" && strings.Trim(whole, "0123456789") == "" {
 		return whole
@@ -251,3 +252,17 @@ func NormaliseOrderNumber(text string) string { return transactionIDCell.normali
 // NormaliseNumberOrID strips quotation marks and invisible characters from a number or identifier, and
 // converts full-width characters to ASCII.
 func NormaliseNumberOrID(text string) string { return normaliseCell(text) }
+
+var scientificNotation = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
+
+// minRoundedLength is the least number of digits at which zeros after the 15th count as rounding.
+const minRoundedLength = 20
+
+// IsRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or
+// 4200000000000000000000000000.
+func IsRounded(number string) bool {
+	if strings.Contains(number, "+") {
+		return scientificNotation.MatchString(number)
+	}
+	return len(number) >= minRoundedLength && strings.Trim(number[sheetDigits:], "0") == "" && strings.Trim(number, "0123456789") == ""
+}

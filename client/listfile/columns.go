@@ -127,7 +127,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 		}
 	}
 	if len(r.Columns) == 0 {
-		return problem.Errorf("line %d: header: %q is not a field; %s", r.headerLine, titles[0], selectColumnsRemedy)
+		return r.noFieldError(titles, o)
 	}
 	r.addHelpers(helperColumns)
 	r.findRangeColumns(titles)
@@ -215,11 +215,6 @@ var payeeKinds = map[string]bool{"merchant": true, "terminal": true, "store": tr
 
 // InYuan reports whether the table declares its amounts to be in yuan.
 func (r *RowReader) InYuan() bool { return r.hasMajorUnits }
-
-func titleSaysYuan(title string) bool {
-	title = strings.ToLower(title)
-	return !strings.Contains(title, "分") && (strings.Contains(title, "元") || strings.Contains(title, "yuan"))
-}
 
 // isSubject reports whether a field is an identifier, with or without a role prefix. In a file of
 // payments, only these fields may appear in several columns.

@@ -114,7 +114,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		currency.codes = FindCurrencies(parts[2])
 		if len(currency.codes) > 0 {
 			currency.source = declarationSite{strings.Trim(text, " ,;|\t\""), true}
-			r.hasMajorUnits = r.hasMajorUnits || parts[1] != "" && !strings.Contains(r.Columns[firstAmount].Name, "分")
+			r.hasMajorUnits = r.hasMajorUnits || parts[1] != "" && !TitleSaysMinorUnits(r.Columns[firstAmount].Name)
 		}
 	}
 	currency.column = slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "currency" })

@@ -1,7 +1,6 @@
 package listfile
 
 import (
-	"fmt"
 	"math"
 	"regexp"
 	"slices"
@@ -13,9 +12,6 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// 01/02/2026 could be 1 February or 2 January. We assume that a file uses one format throughout,
-// and infer it from an unambiguous date such as 31/01/2026 in the first rows.
-
 // timeFields is the set of fields that hold dates or times.
 var timeFields = func() map[string]bool {
 	fields := map[string]bool{}
@@ -24,42 +20,6 @@ var timeFields = func() map[string]bool {
 	}
 	return fields
 }()
-
-// Values of RowReader.dateOrder.
-const (
-	dayFirst   = "day"
-	monthFirst = "month"
-)
-
-// dayAndMonth matches a date that begins with the day or the month.
-var dayAndMonth = regexp.MustCompile(`^(\d{1,2})([/.])(\d{1,2})[/.](\d{4})(.*)$`)
-
-// findDateOrder infers the date order from the unambiguous dates in rows. If they conflict, the
-// order stays unknown.
-func (r *RowReader) findDateOrder(rows []Row) {
-	seen := map[string]bool{}
-	for n := range rows {
-		row := &rows[n]
-		r.normaliseRow(row)
-		for i, cell := range row.Cells {
-			if !timeFields[r.Columns[i].Field] {
-				continue
-			}
-			if parts := dayAndMonth.FindStringSubmatch(cell); parts != nil {
-				firstExceeds12 := len(parts[1]) == 2 && parts[1] > "12"
-				secondExceeds12 := len(parts[3]) == 2 && parts[3] > "12"
-				seen[dayFirst] = seen[dayFirst] || firstExceeds12 && !secondExceeds12
-				seen[monthFirst] = seen[monthFirst] || secondExceeds12 && !firstExceeds12
-			}
-		}
-	}
-	if seen[dayFirst] != seen[monthFirst] {
-		r.dateOrder = monthFirst
-		if seen[dayFirst] {
-			r.dateOrder = dayFirst
-		}
-	}
-}
 
 // normaliseRowAndTimes normalises a row and makes its times unambiguous: dates become 2026-01-31, and
 // times of day get a zone.
@@ -70,41 +30,9 @@ func (r *RowReader) normaliseRowAndTimes(row *Row) {
 		return
 	}
 	r.countAmount(row)
-	if r.dateOrder != "" {
-		r.rewriteDates(row)
-	}
+	r.rewriteDates(row)
 	r.fillMissingDate(row)
 	r.addZones(row)
-}
-
-// rewriteDates rewrites the dates of a row as 2026-01-31, using r.dateOrder.
-func (r *RowReader) rewriteDates(row *Row) {
-	for i, cell := range row.Cells {
-		if !timeFields[r.Columns[i].Field] {
-			continue
-		}
-		parts := dayAndMonth.FindStringSubmatch(cell)
-		if parts == nil {
-			continue
-		}
-		day, month := parts[1], parts[3]
-		if r.dateOrder == monthFirst {
-			day, month = month, day
-		}
-		if n, _ := strconv.Atoi(month); n > 12 {
-			row.setError(r.invalidMonthError(FieldName(r.Columns[i].Field), cell))
-			row.Cells = nil
-			return
-		}
-		row.Cells[i] = fmt.Sprintf("%s-%02s-%02s%s", parts[4], month, day, parts[5])
-	}
-}
-
-func (r *RowReader) invalidMonthError(field FieldName, date string) error {
-	if r.dateOrder == monthFirst {
-		return problem.Errorf("%s: %q has an invalid month if read like the earlier dates, which have the month first; write the date like 2026-01-31", field, date)
-	}
-	return problem.Errorf("%s: %q has an invalid month if read like the earlier dates, which have the day first; write the date like 2026-01-31", field, date)
 }
 
 // Many tables split a timestamp across two columns, such as Date and Time. The reader joins them.
@@ -145,6 +73,10 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 	for i, c := range r.Columns {
 		if !timeFields[c.Field] || r.columnIndexes[i] == noColumn {
 			continue
+		}
+		if first := slices.IndexFunc(r.Columns, func(other Column) bool { return other.Field == c.Field }); first < i {
+			helper := auxiliaryColumn{Column: Column{Name: c.Name, Field: helperHalves}, index: r.columnIndexes[i], targets: []int{first, i}}
+			r.helperColumns = append(r.helperColumns, helper)
 		}
 		prefix, isDate, hasSuffix := splitTimeTitle(titles[r.columnIndexes[i]])
 		for col, title := range titles {
@@ -189,6 +121,26 @@ func (r *RowReader) mergeTimeColumn(row *Row, helper *auxiliaryColumn, cell stri
 	}
 	row.Cells[i] = joined
 	return true
+}
+
+// joinHalves joins two cells that the user has mapped to one field, if one is a date and the other a time of
+// day. The first cell receives the result.
+func (r *RowReader) joinHalves(row *Row, first, second int) bool {
+	day, clock := normaliseCell(row.Cells[first]), normaliseCell(row.Cells[second])
+	if isTimeOfDay(day) && !isTimeOfDay(clock) {
+		day, clock = clock, day
+	}
+	if day == "" || !isTimeOfDay(clock) {
+		return true
+	}
+	row.Cells[first], row.Cells[second] = day, ""
+	return r.mergeTimeColumn(row, &auxiliaryColumn{Column: Column{Field: helperClock}, targets: []int{first}}, clock)
+}
+
+// isTimeOfDay reports whether a cell is a time without a date, even an ambiguous one.
+func isTimeOfDay(cell string) bool {
+	_, isClock, err := parseClock(cell)
+	return cell != "" && (isClock || err != nil)
 }
 
 // joinTimestamp joins a date (day) and a time of day (clock). If either is missing, it returns

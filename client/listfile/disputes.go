@@ -33,6 +33,25 @@ func (r *RowReader) skipIfUndecidedDispute(row *Row, cellAt func(col int) string
 	return slices.ContainsFunc(r.unreviewedColumns, func(col int) bool { return r.skipIfDisputeStep(cellAt(col)) })
 }
 
+// skipIfOtherKeyIsDispute does the same for the keys of a JSON object that have no column. If the row is
+// kept, it watches them for labels.
+func (r *RowReader) skipIfOtherKeyIsDispute(object map[string]any, keys []string) bool {
+	cells := map[string]string{}
+	for _, key := range keys {
+		if r.options.isLeftOut(key) {
+			continue
+		}
+		cells[key], _ = scalarText(object[key])
+		if r.skipIfDisputeStep(cells[key]) {
+			return true
+		}
+	}
+	for key, cell := range cells {
+		r.watchUnusedCell(key, cell)
+	}
+	return false
+}
+
 func (r *RowReader) skipIfDisputeStep(cell string) bool {
 	switch word := squeezeWord(cell); {
 	case wonDisputeWords[word]:

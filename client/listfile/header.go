@@ -106,7 +106,7 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	rec, err := nextRecord(r.lines)
 	switch {
 	case isEOF(err):
-		return problem.Errorf("file: the file is empty; a CSV file must begin with a header")
+		return ErrEmpty
 	case err != nil:
 		return err
 	case rec.err != nil:
@@ -120,6 +120,9 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 		titles = titles[:len(titles)-1]
 	}
 	r.width, r.headerLine, r.lines.width = len(titles), rec.line, len(titles)
+	if err := r.refuseOtherSeparator(titles); err != nil {
+		return err
+	}
 	if err := o.chooseColumns(titles); err != nil {
 		return err
 	}

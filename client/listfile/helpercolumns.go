@@ -35,6 +35,7 @@ const (
 	helperName       = "names"     // marks the cells of a column as names
 	helperDay        = "day"       // the date for a column that has only the time of day
 	helperClock      = "clock"     // the time of day for a column that has only the date
+	helperHalves     = "halves"    // a second column for one time; see joinHalves
 	helperRangeEnd   = "range end" // the last address of a range
 	helperMask       = "mask"      // the mask or the prefix length of a range
 )
@@ -228,6 +229,10 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 			if !r.mergeTimeColumn(row, helper, cellAt(helper.index)) {
 				return true
 			}
+		case helper.Field == helperHalves:
+			if !r.joinHalves(row, helper.targets[0], helper.targets[1]) {
+				return true
+			}
 		case helper.Field == helperRangeEnd || helper.Field == helperMask:
 			prefix, err := joinRange(helper, row.Cells[helper.targets[0]], cellAt(helper.index))
 			if err != nil {
@@ -243,7 +248,16 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		}
 	}
 	r.setRowCurrency(row)
-	return !r.isOutcomes || !r.skipIfUndecidedDispute(row, cellAt)
+	if !r.isOutcomes {
+		return true
+	}
+	if r.skipIfUndecidedDispute(row, cellAt) {
+		return false
+	}
+	for _, col := range r.unreviewedColumns {
+		r.watchUnusedCell(r.layout.titles[col], cellAt(col))
+	}
+	return true
 }
 
 // hasEndDate reports whether a row has a delisting date.

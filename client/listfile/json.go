@@ -136,6 +136,9 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			otherKeys = append(otherKeys, key)
 		}
 	}
+	if r.isOutcomes && r.skipIfOtherKeyIsDispute(object, otherKeys) {
+		return false
+	}
 	unknownKey := ""
 	otherKeys = slices.DeleteFunc(otherKeys, func(key string) bool { return r.mayIgnoreKey(key, fields) })
 	if len(otherKeys) > 0 {

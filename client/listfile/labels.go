@@ -25,7 +25,7 @@ var (
 func cellWord(cell string) string {
 	cell = normaliseCell(cell)
 	if unsigned := strings.TrimLeft(cell, "-−"); unsigned != "" && isDigit(unsigned[0]) {
-		return removeZeroDecimals(cell)
+		return RemoveZeroDecimals(cell)
 	}
 	return NormaliseTitle(cell)
 }

@@ -3,8 +3,6 @@ package listfile
 import (
 	"slices"
 	"strings"
-
-	"github.com/risknet/risknet/internal/problem"
 )
 
 // noField is the field in a mapping that leaves a column out: --column NAME=-.
@@ -52,8 +50,4 @@ func (o *RowOptions) requireLeftOutColumns(titles []string) error {
 		}
 	}
 	return nil
-}
-
-func noSuchColumnError(name string, titles []string) error {
-	return problem.Errorf("column: %q is not in the header; the columns are %s", name, strings.Join(titles, ", "))
 }

@@ -93,6 +93,7 @@ func (r *lineReader) next() (line, error) {
 	}
 	r.number++
 	raw = bytes.TrimSuffix(bytes.TrimSuffix(raw, []byte("\n")), []byte("\r"))
+	raw = bytes.TrimPrefix(raw, utf8BOM) // files that were joined have one before each header
 	l := line{number: r.number}
 	if len(raw) > maxLineBytes {
 		l.err = errLineTooLong

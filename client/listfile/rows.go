@@ -117,7 +117,10 @@ type RowReader struct {
 	headerLine        int                 // CSV: line of the header
 	isFormatDetected  bool                // the format was detected, not specified
 	peekedRows        []rowOrError        // rows that Peek has read
-	dateOrder         string              // dayFirst or monthFirst; empty if not known
+	dateOrder         DateOrder
+	findDateOrder     func() DateOrder          // see RowOptions.FindDateOrder
+	fields            []string                  // see RowOptions.Fields
+	unusedLabels      map[string]*labelEvidence // by title; outcomes only
 	cells             cellReader
 	unit              amountUnit // see units.go
 	hasMajorUnits     bool       // amounts are in yuan, dollars etc., not in cents
@@ -191,6 +194,9 @@ type RowOptions struct {
 	OverridesAdvice bool
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
+	// FindDateOrder, if set, is called at most once, for a date such as 01/02/2026 whose order the first
+	// rows do not show. A caller that can open the file again uses [RowReader.ScanDateOrder] in it.
+	FindDateOrder func() DateOrder
 	// AreOutcomes says that the rows are outcomes of payments, so open and won disputes are skipped. The
 	// field decision_id implies it.
 	AreOutcomes bool
@@ -220,6 +226,8 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		isBlacklist: slices.Contains(o.Fields, "delisted"),
 	}
 	r.cells.zone = o.Zone
+	r.fields, r.findDateOrder = o.Fields, o.FindDateOrder
+	r.unusedLabels = map[string]*labelEvidence{}
 	r.unknownStatuses = &tally.Values{}
 	if kind, err := risk.ParseKind(identifierField); err == nil {
 		r.kind = kind
@@ -356,7 +364,9 @@ func (r *RowReader) Peek() (rows []Row) {
 		rows = append(rows, row)
 		size += len(row.Text)
 	}
-	r.findDateOrder(rows)
+	for i := range rows {
+		r.dateOrder |= r.dateOrderOf(&rows[i])
+	}
 	for i := range rows {
 		r.normaliseRowAndTimes(&rows[i])
 		r.peekedRows[i].row = rows[i]

@@ -3,10 +3,12 @@ package listfile
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -19,15 +21,15 @@ type Span struct {
 	HasNoZone   bool // the default zone was applied
 }
 
-// dayLayouts are for dates, zonedLayouts for times with a zone, and zonelessLayouts for times
-// without a zone.
+// dayLayouts are for dates, and zonelessLayouts for times. See cutZoneSuffix for their zones.
 var (
-	dayLayouts   = []string{time.DateOnly, "2006-1-2", "2006/1/2", "2006.1.2", "2006年1月2日", "2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006"}
-	zonedLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05Z0700", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05Z0700", "2006-01-02 15:04:05 Z0700",
-		"2006-01-02 15:04:05 Z07:00"}
+	dayLayouts      = []string{time.DateOnly, "2006-1-2", "2006/1/2", "2006.1.2", "2006年1月2日", "2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006"}
 	zonelessLayouts = []string{time.DateTime, "2006-1-2 15:04:05", "2006-1-2 15:04", "2006/1/2 15:04:05", "2006/1/2 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04",
 		"2006年1月2日 15:04:05", "2006年1月2日 15:04", "2006年1月2日15:04:05", "2006年1月2日15:04", "2006年1月2日15时4分5秒", "2006年1月2日 15时4分5秒"}
 )
+
+// secondsWithFraction matches a Unix time such as 1527017753.25.
+var secondsWithFraction = regexp.MustCompile(`^[0-9]{10}\.[0-9]+$`)
 
 // ParseSpan parses a date or time in any of the common formats. zone is the default time zone. An
 // empty string yields the zero Span.
@@ -37,6 +39,18 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 	}
 	if s, ok := parseCommonTime(text, zone); ok {
 		return s, nil
+	}
+	if rest, ownZone := cutZoneSuffix(text); ownZone != nil {
+		s, err := ParseSpan(rest, ownZone)
+		if err != nil || !s.HasNoZone {
+			return Span{}, cmp.Or(err, invalidTimeError(text))
+		}
+		s.HasNoZone = false
+		return s, nil
+	}
+	if secondsWithFraction.MatchString(text) {
+		seconds, err := strconv.ParseFloat(text, 64)
+		return instantSpan(time.UnixMilli(int64(math.Round(1000 * seconds)))), err
 	}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 {
 		return parseIntegerTime(text, n, zone)
@@ -51,11 +65,6 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 	for _, layout := range dayLayouts {
 		if day, err := time.Parse(layout, text); err == nil && day.UnixMilli() >= 0 {
 			return daySpan(day, zone), nil
-		}
-	}
-	for _, layout := range zonedLayouts {
-		if t, err := time.Parse(layout, text); err == nil && t.UnixMilli() >= 0 {
-			return instantSpan(t), nil
 		}
 	}
 	for _, layout := range zonelessLayouts {
@@ -85,7 +94,7 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 }
 
 func invalidTimeError(text string) error {
-	return problem.Errorf("%q is not a time; write 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00+08:00", text)
+	return problem.Errorf("%q is not a time; write 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00+08:00", mask.Text(text))
 }
 
 // parseCommonTime is the fast path of ParseSpan. It handles the formats that nearly all payment
@@ -150,7 +159,7 @@ func parseIntegerTime(text string, n int64, zone *time.Location) (Span, error) {
 	if day, err := time.Parse("20060102", text); err == nil && day.UnixMilli() >= 0 && day.Year() < 2200 {
 		return daySpan(day, zone), nil
 	}
-	return Span{}, problem.Errorf("%q is an ambiguous or invalid time; write a date such as 2026-01-31, or a time such as 2026-01-31 12:00", text)
+	return Span{}, problem.Errorf("%q is an ambiguous or invalid time; write a date such as 2026-01-31, or a time such as 2026-01-31 12:00", mask.Text(text))
 }
 
 // parseSheetTime converts a fractional spreadsheet day number, rounding to the second.
@@ -163,7 +172,7 @@ func parseSheetTime(days float64, zone *time.Location) Span {
 // parseDayAndMonth parses dates such as 31/01/2026 and 01/31/2026. It returns an error if the order
 // is ambiguous, and the zero time if text has another format.
 func parseDayAndMonth(text string) (time.Time, error) {
-	for _, separator := range []string{"/", "."} {
+	for _, separator := range []string{"/", ".", "-"} {
 		asDayMonth, dayMonthErr := time.Parse("2"+separator+"1"+separator+"2006", text)
 		asMonthDay, monthDayErr := time.Parse("1"+separator+"2"+separator+"2006", text)
 		switch {

@@ -41,10 +41,15 @@ var (
 	errPicture    = problem.Errorf("file: the file is a picture, not a list; obtain the list as a workbook or text file")
 	errPDF        = problem.Errorf("file: the file is a PDF document, not a list; obtain the list as a workbook or text file")
 	errCompressed = problem.Errorf("file: the file is compressed; unpack it first")
+	errParquet    = problem.Errorf("file: the file is in Parquet format; convert it to CSV, for example with DuckDB; for exported decisions, use the query under “Backtest on exported decisions” in docs/integrate/warehouse.md")
+	errDatabase   = problem.Errorf("file: the file is in a database's binary format (Avro, Arrow or SQLite); export the table as CSV")
 	// errorsByMagicBytes maps the magic bytes of common unsupported file types to their errors.
 	errorsByMagicBytes = map[string]error{
 		"%PDF-": errPDF, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture,
-		"\x1f\x8b\x08":       errCompressed, // gzip
+		"\x1f\x8b\x08": errCompressed, // gzip
+		"PAR1\x15":     errParquet,
+		"Obj\x01":      errDatabase, "ARROW1\x00": errDatabase, "SQLite format 3\x00": errDatabase,
+		"BZh91AY&SY":         errCompressed, // bzip2
 		"Rar!\x1a\x07":       errCompressed,
 		"7z\xbc\xaf\x27\x1c": errCompressed,
 		"\xfd7zXZ\x00":       errCompressed,

@@ -14,3 +14,14 @@ func TestYuanOrFenAfterSlashInColumnHeadingIsRecognised(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichTitlesSayMinorUnits(t *testing.T) {
+	for title, want := range map[string]bool{
+		"金额(分)": true, "金额（单位：分）": true, "金额/分": true, "交易金额分": true, "金额(美分)": true, "amount_cents": true, "AmountFen": true,
+		"分期金额(元)": false, "分账金额": false, "金额(含积分)": false, "recent_amount": false,
+	} {
+		if TitleSaysMinorUnits(title) != want {
+			t.Errorf("%s: want %v", title, want)
+		}
+	}
+}

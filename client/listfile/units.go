@@ -127,14 +127,26 @@ func parseUnit(text string) (unit string) {
 	return unit
 }
 
+// minorUnitInTitle matches fen or cents as a unit. The character 分 is also part of words such as 分期
+// (instalment) and 积分 (points).
+var minorUnitInTitle = regexp.MustCompile(`(?:^|[^\p{Han}]|[额价费]|单位[为是]?|人民币|[美欧港以按])分(?:$|[^\p{Han}]|为单位|计)` +
+	`|(?:^|[^a-z]|amount|amt|in)(?:fen|cents?|minor(?:units?)?)(?:$|[^a-z])`)
+
+// TitleSaysMinorUnits reports whether an amount column's title names a minor unit, as 金额(分) and
+// amount_cents do.
+func TitleSaysMinorUnits(title string) bool {
+	return minorUnitInTitle.MatchString(strings.ToLower(norm.NFKC.String(title)))
+}
+
+func titleSaysYuan(title string) bool {
+	return !TitleSaysMinorUnits(title) && (strings.Contains(title, "元") || strings.Contains(strings.ToLower(title), "yuan"))
+}
+
 // titleHasUnit reports whether an amount column's title includes a unit.
 func titleHasUnit(title string) bool {
-	title = strings.ToLower(norm.NFKC.String(title))
-	return titleSaysYuan(title) ||
-		slices.ContainsFunc(
-			[]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"},
-			func(word string) bool { return strings.Contains(title, word) },
-		)
+	isInTitle := func(word string) bool { return strings.Contains(title, word) }
+	return titleSaysYuan(norm.NFKC.String(title)) || TitleSaysMinorUnits(title) ||
+		slices.ContainsFunc([]string{"角", "圆", "美金", "港币", "英镑"}, isInTitle)
 }
 
 // findUnit looks for the amount unit in a unit column and in the lines around the header, unless

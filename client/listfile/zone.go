@@ -172,7 +172,7 @@ func parseZone(text string) (*time.Location, error) {
 		return hoursZone(hours * map[string]int{"东": 1, "西": -1}[parts[1]]), nil
 	}
 	if name := ianaZoneName.FindString(text); name != "" {
-		if zone, err := time.LoadLocation(name); err == nil {
+		if zone := loadZone(name); zone != nil {
 			return zone, nil
 		}
 	}
@@ -194,9 +194,11 @@ func parseZone(text string) (*time.Location, error) {
 
 func hoursZone(hours int) *time.Location { return offsetZone(fmt.Sprintf("%+d", hours)) }
 
+var offsetPunctuation = strings.NewReplacer("+", "", "-", "", ":", "", " ", "")
+
 // offsetZone reads an offset such as +8, 8, +0800 or +08:00.
 func offsetZone(text string) *time.Location {
-	digits := strings.NewReplacer("+", "", "-", "", ":", "", " ", "").Replace(text)
+	digits := offsetPunctuation.Replace(text)
 	n, _ := strconv.Atoi(digits)
 	minutes := 60 * n
 	if len(digits) > 2 {

@@ -36,9 +36,7 @@ func Open(in io.Reader, options client.RowOptions, columns []listfile.Field, cur
 	}
 	rows.SetDefaultUnit(string(client.AmountsYuan))
 	for _, c := range rows.Columns {
-		title := strings.ToLower(c.Name)
-		isInTitle := func(unit string) bool { return strings.Contains(title, unit) }
-		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, isInTitle) {
+		if c.Field == "amount" && listfile.TitleSaysMinorUnits(c.Name) {
 			return nil, problem.Usage.Errorf("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
 		}
 	}

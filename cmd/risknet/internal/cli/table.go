@@ -198,7 +198,7 @@ func unusedColumnsText(rows *client.RowReader) string {
 	for _, c := range rows.ReplaceableColumns() {
 		flags = append(flags, fmt.Sprintf("--column '%s=%s'", c.Name, c.Field))
 	}
-	unused := strings.Join(rows.Unused, ", ")
+	unused := listfile.JoinTitles(rows.Unused)
 	if len(flags) == 0 {
 		return Tr("columns that are not used: %s; to use one, add --column NAME=FIELD", unused)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
+	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
@@ -315,13 +316,21 @@ func (o *OutcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex
 		return nil, err
 	}
 	rows.Peek() // look ahead to detect the order of day and month
+	hasResults := false
+	resultColumn := slices.IndexFunc(rows.Columns, func(c client.Column) bool { return c.Field == "result" })
 	for {
 		row, err := rows.Next()
 		if err != nil {
 			break // the second pass reports the error
 		}
+		hasResults = hasResults || resultColumn >= 0 && row.Cells != nil && row.Cells[resultColumn] != ""
 		if outcome, err := o.readRow(rows.Columns, &row); err == nil {
 			outcomes.add(outcome, row.Line)
+		}
+	}
+	if !hasResults && paymentoutcome.Parse(o.outcome.Result).IsFraud() {
+		if err := rows.RefuseUnusedLabels(false); err != nil {
+			return nil, problem.Usage.Wrap(err)
 		}
 	}
 	_, err = file.Seek(0, io.SeekStart)

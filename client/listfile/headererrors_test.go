@@ -1,0 +1,22 @@
+package listfile
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestErrorNamesTheCauseAndNoIdentifier(t *testing.T) {
+	const card = "4111111111111111"
+	o := RowOptions{Format: FormatCSV, Fields: []string{"transaction_id", "time", "amount", "card"}}
+	for _, c := range []struct{ file, mapping, want string }{
+		{card + ",T-1,12.50\n", "", "add a header row"},
+		{card + ",T-1,12.50\n", "卡号=card", "is not in the header"},
+		{"time，card，amount\n2026-03-01，" + card + "，1\n", "", `separated by "，"`},
+		{"PAR1\x15\x04\x15\x8a", "", "Parquet"},
+	} {
+		got := strings.Join(describeRows(c.file, o, strings.Fields(c.mapping)...), "|")
+		if !strings.Contains(got, c.want) || strings.Contains(got, card) {
+			t.Errorf("%q: got %s, want %s", c.file, got, c.want)
+		}
+	}
+}
