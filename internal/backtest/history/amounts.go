@@ -31,14 +31,7 @@ type amount struct {
 	isMissing bool
 }
 
-var (
-	minorUnitInTitle = regexp.MustCompile(`分|(?:^|[^a-z])(?:fen|cents?|minor)(?:$|[^a-z])`)
-	minusSigns       = strings.NewReplacer("-", "", "−", "", "(", "", ")", "")
-)
-
-func titleSaysMinorUnits(title string) bool {
-	return minorUnitInTitle.MatchString(strings.ToLower(title))
-}
+var minusSigns = strings.NewReplacer("-", "", "−", "", "(", "", ")", "")
 
 // parseAmount reads an amount in the given unit. decimals is the number that its currency has.
 func parseAmount(text, unit, currency string, decimals int) (amount, error) {

@@ -25,7 +25,7 @@ type Builder struct {
 // NewBuilder returns a builder without payments.
 func NewBuilder() *Builder {
 	return &Builder{
-		history:       History{fields: map[string]bool{}, payeeNames: map[ID]string{}},
+		history:       History{fields: map[string]bool{}, payeeNames: map[ID]string{}, refundDetails: map[uint32]uint32{}},
 		idsByToken:    map[risk.Token]ID{},
 		detailIndexes: map[risk.Payment]uint32{},
 		factIndexes:   map[risk.Fact]uint32{},
@@ -150,6 +150,7 @@ func (h *History) compare(a, b Payment) int {
 		bytes.Compare(h.tokenOf(a.Payee), h.tokenOf(b.Payee)),
 		cmp.Compare(a.Amount, b.Amount),
 		cmp.Compare(a.Label, b.Label),
+		cmp.Compare(a.steps, b.steps),
 	)
 }
 

@@ -20,6 +20,12 @@ type details struct {
 	decimals        int      // of the currency
 	assumesCurrency bool     // neither the row nor the user names one
 	unreadable      []string // the fields that stay empty
+	customWords     []customWord
+}
+
+// customWord is a channel or scene that is not among the standard words.
+type customWord struct {
+	field, word string
 }
 
 // detailsOf reads the cells, or remembers them. currency is for a row that has none.
@@ -67,8 +73,10 @@ func (d *details) set(field, text string) (isReadable bool, err error) {
 		d.Purpose, err = risk.ParsePurpose(text)
 	case "channel":
 		d.Channel = text
+		d.noteCustomWord(risk.Channels, field, text)
 	case "scene":
 		d.Scene = text
+		d.noteCustomWord(risk.Scenes, field, text)
 	case "mcc":
 		d.MCC = parseCategory(text)
 		return d.MCC != "", nil
@@ -80,6 +88,12 @@ func (d *details) set(field, text string) (isReadable bool, err error) {
 		return d.PayerCountry != "", nil
 	}
 	return true, err
+}
+
+func (d *details) noteCustomWord(standard *risk.Vocabulary, field, word string) {
+	if _, isStandard := standard.Canonical(word); !isStandard {
+		d.customWords = append(d.customWords, customWord{field, word})
+	}
 }
 
 // parseCategory restores the zeros that a program has dropped: 742 is 0742. It returns "" for other text.

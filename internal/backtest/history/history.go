@@ -45,6 +45,7 @@ type Payment struct {
 	Scenario  uint8 // how a simulated fraud was done
 	IsAtPlace bool  // the payee is a terminal or a shop, and no online merchant
 
+	steps      steps  // of the rows that were merged into this one
 	details    uint32 // index in History.details
 	idLength   uint16
 	extraCount uint16
@@ -97,10 +98,14 @@ type History struct {
 	// Zone is that of the times that name none. UTCOffset is its offset at the last payment.
 	Zone      *time.Location
 	UTCOffset time.Duration
+	// LacksZone is set if times were read as UTC only for want of a zone. LacksTimesOfDay is set if most
+	// payments have only a date. In both cases, the hour of a payment is not known.
+	LacksZone, LacksTimesOfDay bool
 
-	fields         map[string]bool // see HasField
-	payeeNames     map[ID]string   // see PayeeName
-	details        []risk.Payment  // without id, time and amount
+	fields         map[string]bool   // see HasField
+	payeeNames     map[ID]string     // see PayeeName
+	details        []risk.Payment    // without id, time and amount
+	refundDetails  map[uint32]uint32 // from a payment's index in details to its refund's
 	facts          []risk.Fact
 	extras         []extra
 	transactionIDs string

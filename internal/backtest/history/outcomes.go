@@ -3,32 +3,38 @@ package history
 import (
 	"cmp"
 	"io"
+	"maps"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// outcomeRow is what a table of outcomes says about one transaction id.
+// outcomeRow is what the tables of outcomes say about one transaction id, whatever the order of their rows.
 type outcomeRow struct {
-	label     scorecard.Label
-	isFinding bool
-	at        listfile.Span
-	payments  int
+	// These are the times of the latest row of each kind, or 0 for rows without a time.
+	fraudAt, goodAt, authorizationAt int64
+	reportedAt                       int64 // of the first fraud; 0 if no row says
+	payments                         int32
+	hasFraud, hasGood                bool
+	authorization                    outcome.Result
 }
 
-// OpenOutcomes reads the header of a table of outcomes.
+// OpenOutcomes reads the header of a table of outcomes. It knows the titles that "decision outcome" does.
 func (r *Reader) OpenOutcomes(in io.Reader, o listfile.RowOptions) (*listfile.RowReader, error) {
 	flags := mappings(o.Columns)
-	o.Fields, o.Sheet = outcomeFields, ""
-	o.ChooseColumns = func(titles []string) (columns []listfile.Column) {
-		columns, r.usedByOutcomes = flags.forOutcomes(titles)
+	o.Fields, o.Sheet, o.AreOutcomes = outcomeFields, "", true
+	o.Titles = client.OutcomeRows(o).Titles
+	maps.Copy(o.Titles, fieldsByTitle)
+	rows, err := openTable(in, o, func(titles []string) []listfile.Column {
+		columns, used := flags.forOutcomes(titles)
+		r.usedByOutcomes = append(r.usedByOutcomes, used...)
 		return columns
-	}
-	rows, err := openTable(in, o)
+	})
 	if err == nil && !hasColumn(rows.Columns, fieldID) {
 		err = errNoIDColumn
 	}
@@ -37,71 +43,121 @@ func (r *Reader) OpenOutcomes(in io.Reader, o listfile.RowOptions) (*listfile.Ro
 
 var errNoIDColumn = problem.Errorf("column: outcomes are found by the transaction id, but no column has it; name it with --column TITLE=transaction_id")
 
-// ReadOutcomes reads labels that replace those in the tables of payments.
+// outcomeTable reads the rows of one table of outcomes.
+type outcomeTable struct {
+	*Reader
+	rows      *listfile.RowReader
+	indexes   cellsByField
+	labels    *labelReader
+	hasLabels bool
+	// unlabelled holds the rows without a label. They are frauds only if no row has one.
+	unlabelled []unlabelledOutcome
+}
+
+type unlabelledOutcome struct {
+	id string
+	at int64
+}
+
+// ReadOutcomes reads labels that replace those in the tables of payments. It may be called for several tables.
 func (r *Reader) ReadOutcomes(rows *listfile.RowReader) error {
 	if len(r.builder.history.Payments) > 0 && r.builder.transactionIDs.Len() == 0 {
 		return problem.Errorf("column: no payment has a transaction id, so no outcome can be found; name its column with --column TITLE=transaction_id")
 	}
 	rows.SetDefaultZone(r.zone)
-	columns := indexColumns(rows.Columns)
-	labelColumns := slices.Concat(columns[fieldFraud], columns[fieldResult])
-	outcomes := map[string]*outcomeRow{}
-	err := forEachRow(rows, func(row *listfile.Row) error {
-		id := firstFilled(row.Cells, columns[fieldID])
-		if id == "" {
-			r.remarks.UnmatchedOutcomes++
-			return nil
-		}
-		next, err := readOutcome(row.Cells, columns, rows.Zone())
-		if next.label == scorecard.Fraud && !r.remarks.HasChargebacks {
-			r.remarks.HasChargebacks = isChargeback(firstFilled(row.Cells, labelColumns), rows.Columns)
-		}
-		if earlier := outcomes[id]; earlier == nil || next.replaces(earlier) {
-			outcomes[strings.Clone(id)] = next
-		}
-		return err
-	})
-	if err != nil {
+	t := &outcomeTable{Reader: r, rows: rows, indexes: indexColumns(rows.Columns), labels: newLabelReader(rows.Columns)}
+	if err := r.forEachRow(rows, t.readRow); err != nil {
 		return err
 	}
 	r.noteZone(rows)
-	r.outcomes = outcomes
+	if t.hasLabels || rows.Format() == listfile.FormatCSV && len(t.indexes[fieldFraud]) > 0 {
+		r.odd.unlabelledOutcomes += len(t.unlabelled)
+		return nil
+	}
+	if err := rows.RefuseUnusedLabels(true); err != nil {
+		return problem.Usage.Wrap(err)
+	}
+	for _, row := range t.unlabelled {
+		r.remarks.HasChargebacks = true
+		if err := r.outcomeOf(row.id).add(outcome.ChargedBack, row.at, 0); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
-// readOutcome takes a row without a result for a fraud.
-func readOutcome(cells []string, columns cellsByField, zone *time.Location) (*outcomeRow, error) {
-	o := &outcomeRow{label: scorecard.Fraud, isFinding: true}
-	var labelErr, timeErr error
-	if text := firstFilled(cells, slices.Concat(columns[fieldFraud], columns[fieldResult])); text != "" {
-		o.label, o.isFinding, labelErr = parseLabel(text)
+func (t *outcomeTable) readRow(row *listfile.Row) error {
+	id := t.readTransactionID(row.Cells, t.indexes[fieldID])
+	if id == "" {
+		t.remarks.UnmatchedOutcomes++
+		return nil
 	}
-	o.at, timeErr = parseTime(fieldReported, firstFilled(cells, columns[fieldReported]), zone)
-	return o, cmp.Or(labelErr, timeErr)
-}
-
-// replaces decides between two rows about one payment, whatever their order. A finding beats the result
-// of the authorization. A fraud is known from its first report, and holds unless a later row clears it.
-func (o *outcomeRow) replaces(other *outcomeRow) bool {
+	l, err := t.labels.read(row.Cells)
+	if err != nil {
+		return err
+	}
+	reportedAt, err := parseReportTime(firstFilled(row.Cells, t.indexes[fieldReported]), t.rows.Zone())
+	if err != nil {
+		return err
+	}
+	// The column time only orders the rows, and may be unreadable. It may well be the time of the
+	// payment, so taking it for that of the report would flatter the figures.
+	span, _ := listfile.ParseSpan(firstFilled(row.Cells, t.indexes[fieldTime]), t.rows.Zone())
+	at := cmp.Or(reportedAt, span.First)
+	t.outcomeRows++
 	switch {
-	case o.isFinding != other.isFinding:
-		return o.isFinding
-	case o.label == other.label && o.label == scorecard.Fraud:
-		return o.at.First != 0 && (other.at.First == 0 || o.at.First < other.at.First)
-	case o.at.First != other.at.First:
-		return o.at.First > other.at.First
+	case l.result != outcome.None:
+		t.hasLabels = true
+	case reportedAt != 0: // only a fraud is reported
+		l = label{result: outcome.ChargedBack, isChargeback: true}
+	default:
+		t.unlabelled = append(t.unlabelled, unlabelledOutcome{strings.Clone(id), at})
+		return nil
 	}
-	return o.label > other.label
+	t.remarks.HasChargebacks = t.remarks.HasChargebacks || l.isChargeback
+	return t.outcomeOf(id).add(l.result, at, reportedAt)
 }
 
+func (r *Reader) outcomeOf(id string) *outcomeRow {
+	o := r.outcomes[id]
+	if o == nil {
+		o = &outcomeRow{}
+		r.outcomes[strings.Clone(id)] = o
+	}
+	return o
+}
+
+var errConflictingOutcomes = problem.Errorf("result: one row marks a payment as fraud and another as good, and no time says which is later; add a column time, or remove one of the rows")
+
+func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
+	switch {
+	case result.IsFraud():
+		o.hasFraud, o.fraudAt = true, max(o.fraudAt, at)
+		if reportedAt != 0 && (o.reportedAt == 0 || reportedAt < o.reportedAt) {
+			o.reportedAt = reportedAt
+		}
+	case result.IsFinding():
+		o.hasGood, o.goodAt = true, max(o.goodAt, at)
+	case o.authorization == outcome.None || at > o.authorizationAt || at == o.authorizationAt && result == outcome.Approved:
+		o.authorization, o.authorizationAt = result, at
+	}
+	if o.hasFraud && o.hasGood && o.fraudAt == o.goodAt && result.IsFinding() && at == o.fraudAt {
+		return errConflictingOutcomes
+	}
+	return nil
+}
+
+// applyTo labels a payment. A finding beats the result of the authorization. A fraud is known from its first
+// report, and holds unless a later row clears it.
 func (o *outcomeRow) applyTo(p *Payment) {
 	o.payments++
-	if p.IsFraud() && !o.isFinding {
-		return
-	}
-	p.Label = o.label
-	if o.at.First != 0 {
-		p.ReportedAt = reportedAt(o.at)
+	switch {
+	case o.hasFraud && (!o.hasGood || o.fraudAt > o.goodAt):
+		p.Label, p.ReportedAt = scorecard.Fraud, cmp.Or(o.reportedAt, p.ReportedAt)
+	case o.hasGood:
+		p.Label = scorecard.Good
+	case !p.IsFraud():
+		p.Label = scorecard.LabelOf(o.authorization)
 	}
 }
 

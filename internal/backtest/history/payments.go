@@ -2,14 +2,16 @@ package history
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // DefaultCurrency is the currency of the simulation, and of a table that names none.
@@ -22,20 +24,21 @@ const maxInstitutions = 500
 type paymentTable struct {
 	*Reader
 	file     uint16
-	columns  []listfile.Column
 	zone     *time.Location
 	currency string // for rows without one
 
 	unit          string // of the column "amount"
-	isUnitInDoubt bool   // check --file would read it as minor units, and no row has had decimals yet
+	isUnitInDoubt bool   // check --file would read it as minor units
+	hasDecimals   bool   // or a currency sign, in the column "amount"
 	hasAmounts    bool   // in the column "amount"
 	points        decimalPoints
 
+	labels        *labelReader
 	subjects      []subjectColumn
 	facts         []factColumn
 	detailColumns [len(DetailFields)][]int
 	// These have the indexes of a field's columns.
-	id, time, amount, amountDecimal, label, reported, institution, oldDecision, scenario, refund []int
+	id, time, amount, amountDecimal, reported, institution, oldDecision, scenario, refund []int
 }
 
 type factColumn struct {
@@ -46,9 +49,10 @@ type factColumn struct {
 // ReadPayments reads the table that OpenPayments has opened last. It calls progress with the number of rows.
 func (r *Reader) ReadPayments(name string, rows *listfile.RowReader, progress func(int)) error {
 	t := r.newPaymentTable(rows)
+	r.zone = rows.Zone()
 	r.builder.history.Files = append(r.builder.history.Files, name)
 	count := 0
-	err := forEachRow(rows, func(row *listfile.Row) error {
+	err := r.forEachRow(rows, func(row *listfile.Row) error {
 		if count++; count%4096 == 0 {
 			progress(count)
 		}
@@ -58,23 +62,24 @@ func (r *Reader) ReadPayments(name string, rows *listfile.RowReader, progress fu
 		return err
 	}
 	if t.isUnitInDoubt && t.hasAmounts {
-		return problem.Usage.Wrap(problem.Errorf("amounts: all amounts are whole numbers, so their unit is not clear; " +
-			"add --amounts fen for minor units such as cents, or --amounts yuan for major units"))
+		title := rows.Columns[t.amount[0]].Name
+		r.hasDecimals[title] = r.hasDecimals[title] || t.hasDecimals
 	}
 	if t.hasAmounts {
 		r.remarks.Units = appendOnce(r.remarks.Units, t.unit)
 	}
 	r.noteZone(rows)
+	r.builder.history.LacksZone = r.builder.history.LacksZone || r.isZoneGuessed(rows)
 	return nil
 }
 
 func (r *Reader) newPaymentTable(rows *listfile.RowReader) *paymentTable {
 	columns := indexColumns(rows.Columns)
 	t := &paymentTable{
-		Reader: r, file: uint16(len(r.builder.history.Files)), columns: rows.Columns, zone: rows.Zone(),
+		Reader: r, file: uint16(len(r.builder.history.Files)), zone: rows.Zone(),
 		currency: cmp.Or(r.options.Currency, DefaultCurrency), subjects: findSubjectColumns(rows.Columns),
 		id: columns[fieldID], time: columns[fieldTime], amount: columns[fieldAmount], amountDecimal: columns[fieldAmountDecimal],
-		label: slices.Concat(columns[fieldFraud], columns[fieldResult]), reported: columns[fieldReported],
+		labels: newLabelReader(rows.Columns), reported: columns[fieldReported],
 		institution: columns[fieldInstitution], oldDecision: columns[fieldOldDecision], scenario: columns[fieldScenario],
 		refund: columns[fieldRefund],
 	}
@@ -97,12 +102,12 @@ func (t *paymentTable) chooseUnit(rows *listfile.RowReader, title string) {
 	t.unit = MajorUnits
 	switch {
 	case t.options.Amounts == client.AmountsYuan:
-	case t.options.Amounts == client.AmountsFen, titleSaysMinorUnits(title):
+	case t.options.Amounts == client.AmountsFen, listfile.TitleSaysMinorUnits(title):
 		t.unit = MinorUnits
 	default:
 		t.isUnitInDoubt = !rows.InYuan() && !hasColumn(t.mapped, fieldAmount)
 	}
-	if t.options.Currency == "" && strings.ContainsAny(title, "元分") {
+	if t.options.Currency == "" && (strings.Contains(title, "元") || strings.Contains(title, "分") && listfile.TitleSaysMinorUnits(title)) {
 		t.currency = "CNY"
 	}
 	rows.SetDefaultUnit(string(client.AmountsYuan))
@@ -128,14 +133,18 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 	if err != nil {
 		return err
 	}
-	if isMarked || amount.isRefund {
-		return t.readRefund(row, amount, details)
+	l, labelErr := t.labels.read(row.Cells)
+	if isMarked || amount.isRefund || l.step == stepRefunded && amount.minor == 0 && !amount.isMissing {
+		return t.readReversal(row, amount, details, l)
 	}
 	p := Payment{Amount: amount.minor, Line: uint32(row.Line), File: t.file}
 	if err := t.readTimes(&p, row.Cells); err != nil {
 		return err
 	}
-	if err := cmp.Or(t.readLabels(&p, row.Cells), t.readInstitution(&p, row.Cells), t.points.add(row, t.amount, t.amountDecimal)); err != nil {
+	if labelErr != nil {
+		return labelErr
+	}
+	if err := cmp.Or(t.readLabels(&p, l, row.Cells), t.readInstitution(&p, row.Cells), t.points.add(row, t.amount, t.amountDecimal)); err != nil {
 		return err
 	}
 	t.readSubjects(&p, row.Cells, details.Channel)
@@ -146,7 +155,7 @@ func (t *paymentTable) readRow(row *listfile.Row) error {
 	}
 	t.addRemarks(amount, details)
 	payment := details.Payment
-	payment.TransactionID = firstFilled(row.Cells, t.id)
+	payment.TransactionID = t.readTransactionID(row.Cells, t.id)
 	t.builder.Add(p, payment)
 	return nil
 }
@@ -161,6 +170,9 @@ func (t *paymentTable) addRemarks(amount amount, details *details) {
 	if details.assumesCurrency {
 		t.remarks.AssumedCurrency = t.currency
 	}
+	for _, c := range details.customWords {
+		t.odd.customWords.Add(c.field, c.word, 1, "", 0)
+	}
 	for _, field := range details.unreadable {
 		t.remarks.Unreadable[field]++
 	}
@@ -169,10 +181,10 @@ func (t *paymentTable) addRemarks(amount amount, details *details) {
 func (t *paymentTable) readAmount(cells []string, d *details) (amount, error) {
 	text, unit := firstFilled(cells, t.amount), t.unit
 	switch {
-	case text != "":
+	case !isMissing(text):
 		t.hasAmounts = true
-		t.isUnitInDoubt = t.isUnitInDoubt && strings.Trim(text, "-0123456789") == ""
-	case firstFilled(cells, t.amountDecimal) != "":
+		t.hasDecimals = t.hasDecimals || strings.Trim(text, "-0123456789") != ""
+	case !isMissing(firstFilled(cells, t.amountDecimal)):
 		text, unit = firstFilled(cells, t.amountDecimal), MajorUnits
 		t.remarks.Units = appendOnce(t.remarks.Units, unit)
 	default:
@@ -182,33 +194,31 @@ func (t *paymentTable) readAmount(cells []string, d *details) (amount, error) {
 	return parseAmount(text, unit, d.Currency, d.decimals)
 }
 
+func isMissing(cell string) bool { return cell == "" || token.IsMissing(cell) }
+
 func (t *paymentTable) readTimes(p *Payment, cells []string) error {
-	paid, err := parseTime(fieldTime, firstFilled(cells, t.time), t.zone)
+	at, isMidnight, err := parsePaymentTime(firstFilled(cells, t.time), t.zone)
 	if err != nil {
 		return err
 	}
-	if paid.First == 0 {
-		return problem.Errorf("time: is missing; fill in when the payment was made, or remove the row")
+	t.paymentRows++
+	if isMidnight {
+		t.odd.atMidnight++
 	}
-	reported, err := parseTime(fieldReported, firstFilled(cells, t.reported), t.zone)
-	p.At, p.ReportedAt = paid.First, reportedAt(reported)
+	p.At = at
+	p.ReportedAt, err = parseReportTime(firstFilled(cells, t.reported), t.zone)
 	return err
 }
 
-func (t *paymentTable) readLabels(p *Payment, cells []string) (err error) {
-	label := firstFilled(cells, t.label)
-	if label == "" && p.ReportedAt != 0 {
-		label = fieldFraud // only a fraud is reported
+func (t *paymentTable) readLabels(p *Payment, l label, cells []string) (err error) {
+	if l.result == outcome.None && p.ReportedAt != 0 { // only a fraud is reported
+		l = label{result: outcome.ConfirmedFraud, step: stepFraud, isChargeback: true}
 	}
-	p.Label = unlabelled
-	if label != "" {
+	p.Label, p.steps = unlabelled, l.step
+	if l.result != outcome.None {
+		p.Label = scorecard.LabelOf(l.result)
 		t.remarks.HasLabels = true
-		if p.Label, _, err = parseLabel(label); err != nil {
-			return err
-		}
-	}
-	if p.IsFraud() && !t.remarks.HasChargebacks {
-		t.remarks.HasChargebacks = isChargeback(firstFilled(cells, t.label), t.columns)
+		t.remarks.HasChargebacks = t.remarks.HasChargebacks || l.isChargeback
 	}
 	if scenario := firstFilled(cells, t.scenario); scenario != "" {
 		t.builder.history.IsSimulated = true
@@ -222,7 +232,7 @@ func (t *paymentTable) readLabels(p *Payment, cells []string) (err error) {
 
 // readInstitution numbers the institutions. Rows that name none are one more institution.
 func (t *paymentTable) readInstitution(p *Payment, cells []string) error {
-	name := firstFilled(cells, t.institution)
+	name := listfile.RemoveZeroDecimals(firstFilled(cells, t.institution))
 	number, isKnown := t.institutions[name]
 	if !isKnown && len(t.institutions) == maxInstitutions {
 		return problem.Errorf("institution: the column has more than %d values; leave it out with --column TITLE=-", maxInstitutions)

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"errors"
 	"io"
+	"maps"
 	"slices"
 	"time"
 
@@ -41,19 +42,25 @@ type Remarks struct {
 	SharedOutcomes    int `json:"shared_outcomes"`    // transaction ids that several payments have
 }
 
-// Reader builds a history from tables. Open the outcomes first, if there are any. Then open and read
+// Reader builds a history from tables. Open the tables of outcomes first, if there are any. Then open and read
 // each table of payments, read the outcomes, and call Finish.
 type Reader struct {
 	options Options
 	builder *Builder
 	remarks Remarks
+	odd     oddRows
+
+	paymentRows, outcomeRows int
 
 	usedByOutcomes mappings
 	mapped         []listfile.Column // of the table of payments that was opened last
-	zone           *time.Location    // its default zone
-	details        map[detailsKey]*details
-	institutions   map[string]uint16
-	outcomes       map[string]*outcomeRow // by transaction id
+	zone           *time.Location    // the default zone of the table that was read last
+	hasUserZone    bool
+	// hasDecimals says for each title of amounts without a unit whether any table has decimals under it.
+	hasDecimals  map[string]bool
+	details      map[detailsKey]*details
+	institutions map[string]uint16
+	outcomes     map[string]*outcomeRow // by transaction id
 }
 
 // NewReader returns a reader without payments.
@@ -62,6 +69,7 @@ func NewReader(o Options) *Reader {
 		options: o, builder: NewBuilder(),
 		remarks: Remarks{Units: []string{}, Zones: []string{}, NotOfKind: map[string]int{}, Unreadable: map[string]int{}},
 		details: map[detailsKey]*details{}, institutions: map[string]uint16{},
+		hasDecimals: map[string]bool{}, outcomes: map[string]*outcomeRow{},
 	}
 }
 
@@ -69,12 +77,12 @@ func NewReader(o Options) *Reader {
 func (r *Reader) OpenPayments(in io.Reader, o listfile.RowOptions) (*listfile.RowReader, error) {
 	flags := mappings(o.Columns)
 	o = client.PaymentRowOptions(o)
-	o.Fields = paymentFields
-	o.ChooseColumns = func(titles []string) []listfile.Column {
+	o.Fields, o.Titles = paymentFields, maps.Clone(fieldsByTitle)
+	r.hasUserZone = o.Zone != nil
+	rows, err := openTable(in, o, func(titles []string) []listfile.Column {
 		r.mapped = flags.forPayments(titles, r.usedByOutcomes)
 		return r.mapped
-	}
-	rows, err := openTable(in, o)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -84,13 +92,18 @@ func (r *Reader) OpenPayments(in io.Reader, o listfile.RowOptions) (*listfile.Ro
 	if hasColumn(r.mapped, fieldTime) {
 		rows.SetDefaultZone(time.UTC)
 	}
-	r.zone = rows.Zone()
 	return rows, nil
 }
 
-// openTable also reads a file that is packed with gzip.
-func openTable(in io.Reader, o listfile.RowOptions) (*listfile.RowReader, error) {
-	o.Columns, o.Titles = mappings(o.Columns).possibleTitles(), fieldsByTitle
+// openTable also reads a file that is packed with gzip. mapColumns returns the mappings for the table's titles.
+func openTable(in io.Reader, o listfile.RowOptions, mapColumns func(titles []string) []listfile.Column) (*listfile.RowReader, error) {
+	o.Columns = mappings(o.Columns).possibleTitles()
+	narrowTitles := addFallbackTitles(&o)
+	o.ChooseColumns = func(titles []string) []listfile.Column {
+		columns := mapColumns(titles)
+		narrowTitles(titles, columns)
+		return columns
+	}
 	buffered := bufio.NewReader(in)
 	in = buffered
 	if magic, _ := buffered.Peek(2); string(magic) == "\x1f\x8b" {
@@ -119,34 +132,33 @@ func hasColumn(columns []listfile.Column, field string) bool {
 	return slices.ContainsFunc(columns, func(c listfile.Column) bool { return c.Field == field })
 }
 
-// forEachRow calls read for each row that is not blank, and stops at the first error.
-func forEachRow(rows *listfile.RowReader, read func(*listfile.Row) error) error {
+// maxBadRows is how many bad rows of a table are reported at once.
+const maxBadRows = 5
+
+// forEachRow calls read for each row that is not blank. It returns the errors of the first bad rows.
+func (r *Reader) forEachRow(rows *listfile.RowReader, read func(*listfile.Row) error) error {
 	rows.Peek() // finds out whether dates begin with the day
-	for {
+	var failures []error
+	for len(failures) < maxBadRows {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
-			return nil
+			break
 		}
 		if err != nil {
-			return problem.Errorf("read line %d: %w", rows.LineOf(row), err)
+			failures = append(failures, problem.Errorf("read line %d: %w", rows.LineOf(row), err))
+			break
 		}
 		if err = row.Err(); err == nil && slices.ContainsFunc(row.Cells, isFilled) {
 			err = read(&row)
 		}
 		if err != nil {
-			return problem.Errorf("line %d: %w", row.Line, err)
+			failures = append(failures, problem.Errorf("line %d: %w", row.Line, err))
 		}
 	}
+	return errors.Join(failures...)
 }
 
 func isFilled(cell string) bool { return cell != "" }
-
-// noteZone records the zone that was assumed for a table that has been read.
-func (r *Reader) noteZone(rows *listfile.RowReader) {
-	if zone := rows.AssumedZone(); zone != nil {
-		r.remarks.Zones = appendOnce(r.remarks.Zones, client.ZoneName(zone))
-	}
-}
 
 func appendOnce(list []string, word string) []string {
 	if slices.Contains(list, word) {
@@ -158,9 +170,11 @@ func appendOnce(list []string, word string) []string {
 // Finish returns the history. A payment without a label is good, unless the old system has declined it.
 func (r *Reader) Finish() (*History, Remarks, error) {
 	h := &r.builder.history
-	if len(h.Payments) == 0 {
-		return nil, r.remarks, problem.Errorf("file: the file contains no payments")
+	if slices.Contains(slices.Collect(maps.Values(r.hasDecimals)), false) {
+		return nil, r.remarks, problem.Usage.Wrap(problem.Errorf("amounts: all amounts are whole numbers, so their unit is not clear; " +
+			"add --amounts fen for minor units such as cents, or --amounts yuan for major units"))
 	}
+	h.LacksTimesOfDay = r.lacksTimesOfDay()
 	if h.fields[fieldInstitution] {
 		h.Institutions = len(r.institutions)
 	}
@@ -170,7 +184,10 @@ func (r *Reader) Finish() (*History, Remarks, error) {
 	h.fields[fieldCurrency] = h.fields[fieldCurrency] || r.options.Currency != ""
 	h.AssumedCurrency = r.remarks.AssumedCurrency
 	h = r.builder.Build()
-	r.remarks.Repetitions = h.mergeRepetitions()
+	h.mergeRepetitions(&r.remarks)
+	if len(h.Payments) == 0 {
+		return nil, r.remarks, problem.Errorf("file: the file contains no payments")
+	}
 	r.applyOutcomes(h)
 	r.finishLabels(h)
 	_, offset := time.UnixMilli(h.Payments[len(h.Payments)-1].At).In(r.zone).Zone()

@@ -163,7 +163,7 @@ func TestOutcomesLabelPaymentsInAnyOrder(t *testing.T) {
 	rows := []string{
 		"T0,,2026-03-05T00:00:00Z", "T0,Chargeback,2026-03-03T00:00:00Z", "T0,Settled,2026-03-09T00:00:00Z",
 		"T1,confirmed_fraud,2026-03-03T00:00:00Z", "T1,confirmed_good,2026-03-04T00:00:00Z",
-		"T2,Refused,", "T3,1,", "T6,0,", "T9,1,",
+		"T2,Refused,", "T3,fraud,", "T6,legit,", "T9,fraud,",
 	}
 	for range 2 {
 		slices.Reverse(rows)

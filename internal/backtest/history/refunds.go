@@ -3,6 +3,8 @@ package history
 import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,25 +19,47 @@ func (t *paymentTable) readRefundMark(cells []string) (bool, error) {
 	return q.Payment.GetRefund(), err
 }
 
-// readRefund adds a row to the refunds. It reads no label and no own fact, because nobody scores the answer
-// to a refund. A refund that cannot be counted is left out, so that it does not keep the payments from a replay.
-func (t *paymentTable) readRefund(row *listfile.Row, amount amount, details *details) error {
-	refund := Payment{Amount: max(amount.minor, -amount.minor), Line: uint32(row.Line), File: t.file}
-	paid, err := parseTime(fieldTime, firstFilled(row.Cells, t.time), t.zone)
-	hasTime := err == nil && paid.First != 0
-	if !hasTime || refund.Amount == 0 {
+// readReversal reads a row in which money flows back: a refund, or a fraud that is booked with a minus. A refund
+// that cannot be counted is left out, so that it does not keep the payments from a replay.
+func (t *paymentTable) readReversal(row *listfile.Row, amount amount, details *details, l label) error {
+	at, _, timeErr := parsePaymentTime(firstFilled(row.Cells, t.time), t.zone)
+	p := Payment{At: at, Amount: max(amount.minor, -amount.minor), Line: uint32(row.Line), File: t.file}
+	if l.result.IsFraud() {
+		if timeErr != nil {
+			return timeErr
+		}
+		if err := t.addBooking(p, row.Cells, details, l); err != nil || l.result == outcome.ChargedBack {
+			return err
+		}
+	}
+	if timeErr != nil || p.Amount == 0 {
 		t.remarks.RefundsLeftOut++
 		return nil
 	}
-	refund.At = paid.First
-	if err := t.readInstitution(&refund, row.Cells); err != nil {
+	fields := details.Payment
+	fields.Phase, fields.IsRefund = risk.PhasePost, true
+	t.remarks.Refunds++
+	return t.addReversal(p, fields, row.Cells)
+}
+
+// addBooking adds a row that marks an earlier payment as fraud. See [History.attachLaterEvents].
+func (t *paymentTable) addBooking(p Payment, cells []string, details *details, l label) (err error) {
+	if p.ReportedAt, err = parseReportTime(firstFilled(cells, t.reported), t.zone); err != nil {
 		return err
 	}
-	t.readSubjects(&refund, row.Cells, details.Channel)
-	fields := details.Payment
-	fields.TransactionID = firstFilled(row.Cells, t.id)
-	fields.Phase, fields.IsRefund = risk.PhasePost, true
-	t.builder.Add(refund, fields)
-	t.remarks.Refunds++
+	p.Label, p.steps = scorecard.Fraud, stepBooking
+	t.remarks.HasLabels = true
+	t.remarks.HasChargebacks = t.remarks.HasChargebacks || l.isChargeback
+	return t.addReversal(p, details.Payment, cells)
+}
+
+// addReversal reads no own facts, because nobody scores the decision on such a row.
+func (t *paymentTable) addReversal(p Payment, fields risk.Payment, cells []string) error {
+	if err := t.readInstitution(&p, cells); err != nil {
+		return err
+	}
+	t.readSubjects(&p, cells, fields.Channel)
+	fields.TransactionID = t.readTransactionID(cells, t.id)
+	t.builder.Add(p, fields)
 	return nil
 }

@@ -24,13 +24,21 @@ type (
 // removed is the time of a row that was merged into another.
 const removed = -1
 
-// mergeRepetitions merges the rows of each payment and refund, and returns how many rows it has removed.
-func (h *History) mergeRepetitions() int {
-	before := len(h.Payments) + len(h.Refunds)
+// mergeRepetitions merges the rows of each payment and refund, and adds what it did to the remarks.
+func (h *History) mergeRepetitions(remarks *Remarks) {
+	before, refunds := len(h.Payments)+len(h.Refunds), len(h.Refunds)
 	h.Payments = h.withoutRepetitions(h.Payments, h.mergePayments)
+	if len(h.Refunds) > refunds {
+		remarks.Refunds += len(h.Refunds) - refunds
+		slices.SortFunc(h.Refunds, h.compare)
+	}
 	h.Refunds = h.withoutRepetitions(h.Refunds, mergeRefunds)
 	slices.SortStableFunc(h.Declines, h.compare)
-	return before - len(h.Payments) - len(h.Refunds)
+	remarks.Repetitions = before - len(h.Payments) - len(h.Refunds)
+
+	withBookings := len(h.Payments)
+	h.Payments = slices.DeleteFunc(h.Payments, func(p Payment) bool { return p.steps == stepBooking })
+	remarks.UnmatchedOutcomes += withBookings - len(h.Payments)
 }
 
 // withoutRepetitions calls merge for each transaction id that an institution uses in several rows.
@@ -89,7 +97,7 @@ func mergeRefunds(checks []*rowCheck) {
 	}
 }
 
-// charge holds the fields that a chargeback row repeats from its payment.
+// charge holds the fields that a later step repeats from its payment.
 type charge struct {
 	payer    payment.Identifier
 	payee    ID
@@ -97,22 +105,23 @@ type charge struct {
 	amount   int64
 }
 
-// mergePayments merges rows with one transaction id. A fraud row that repeats a payment after more than
-// a day is the report of that fraud, not a new payment.
+// mergePayments merges rows with one transaction id. A row that repeats a payment after more than a day is
+// a new payment, unless it is a further step, such as the settlement or a report of fraud.
 func (h *History) mergePayments(checks []*rowCheck) {
 	slices.SortStableFunc(checks, func(a, b *rowCheck) int {
 		return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.Phase, b.Phase))
 	})
+	checks = h.attachLaterEvents(checks)
 	groups := payment.GroupAll(checks)
 	if addApprovals(groups) {
 		groups = payment.GroupAll(checks)
 	}
 	newest := map[charge]*Payment{}
 	for _, group := range groups {
-		startsAsFraud := group.First().Source.IsFraud()
+		firstStep := group.First().Source.steps
 		p := h.mergeGroup(group)
 		key := charge{group.Payer(), p.Payee, h.Currency(p), p.Amount}
-		if earlier := newest[key]; startsAsFraud && earlier != nil && earlier.isReportedBy(p) {
+		if earlier := newest[key]; earlier != nil && firstStep.canFollow(earlier.steps) && p.At-earlier.At > payment.RepeatWindowMillis {
 			earlier.absorb(p)
 			continue
 		}
@@ -139,10 +148,6 @@ func addApprovals(groups []*rowGroup) (found bool) {
 // isNewAttempt reports whether a row is neither a copy of the previous one nor its next phase.
 func isNewAttempt(c, previous *rowCheck) bool {
 	return c.AtMs > previous.AtMs && c.Phase <= previous.Phase
-}
-
-func (p *Payment) isReportedBy(fraud *Payment) bool {
-	return !p.IsFraud() && fraud.At-p.At > payment.RepeatWindowMillis
 }
 
 // mergeGroup merges the rows of a payment into its last attempt, and returns that row. It moves earlier
@@ -205,5 +210,6 @@ func (p *Payment) absorb(later *Payment) {
 		p.Label = max(p.Label, later.Label)
 	}
 	p.Old = cmp.Or(later.Old, p.Old)
+	p.steps |= later.steps
 	later.At = removed
 }

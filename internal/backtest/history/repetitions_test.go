@@ -52,6 +52,6 @@ func BenchmarkMergeUniqueIDs(b *testing.B) {
 	}
 	h := builder.Build()
 	for b.Loop() {
-		h.mergeRepetitions()
+		h.mergeRepetitions(&Remarks{})
 	}
 }

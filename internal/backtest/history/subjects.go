@@ -25,6 +25,7 @@ type subjectColumn struct {
 type subject struct {
 	id          ID // None for a placeholder
 	isNotOfKind bool
+	damage      damage
 }
 
 // findSubjectColumns returns the columns of identifiers. The first one of the payer, and of the payee,
@@ -78,10 +79,10 @@ func (c *subjectColumn) identify(b *Builder, text string) subject {
 	if s, isKnown := c.known[text]; isKnown {
 		return s
 	}
-	s := subject{id: None}
+	s := subject{id: None, damage: damageOf(text)}
 	value, isOfKind := c.normalise(text)
-	if value != "" {
-		s = subject{b.Identify(c.kind, value), !isOfKind}
+	if value != "" && s.damage == 0 {
+		s = subject{id: b.Identify(c.kind, value), isNotOfKind: !isOfKind}
 		if names := b.history.payeeNames; blame.HasPayers(c.kind) && (names[s.id] == "" || text < names[s.id]) {
 			names[s.id] = strings.Clone(text) // the same spelling for any order of the rows
 		}
@@ -98,6 +99,7 @@ const maxKnownSubjects = 1 << 20
 // normalise returns "" for a placeholder, which a node would not count either. Payers, payees and
 // terminals may be numbered from 0.
 func (c *subjectColumn) normalise(text string) (value string, isOfKind bool) {
+	text = listfile.RemoveZeroDecimals(text)
 	if !c.isTyped {
 		return text, true
 	}
@@ -123,6 +125,9 @@ func (t *paymentTable) readSubjects(p *Payment, cells []string, channel string) 
 			continue
 		}
 		s := c.identify(t.builder, cells[c.index])
+		if s.damage != 0 {
+			t.odd.addDamaged(s.damage, c.field)
+		}
 		if s.isNotOfKind {
 			t.remarks.NotOfKind[c.field]++
 		}
@@ -137,6 +142,16 @@ func (t *paymentTable) readSubjects(p *Payment, cells []string, channel string) 
 			t.builder.addSubject(c.role, s.id)
 		}
 	}
+}
+
+// readTransactionID returns "" for an id that many payments would share.
+func (r *Reader) readTransactionID(cells []string, indexes []int) string {
+	id := firstFilled(cells, indexes)
+	if d := damageOf(id); d != 0 {
+		r.odd.addDamaged(d, fieldID)
+		return ""
+	}
+	return id
 }
 
 func isAtCounter(channel string) bool {

@@ -129,7 +129,7 @@ func (n *network) batchOf(changes store.TransactionChanges) check.Batch {
 func (n *network) startCheckers(joining map[uint32]*member) error {
 	for i, m := range joining {
 		checker, err := check.New(check.Config{Self: m.reporter, Alarm: func(err error) { n.alarm = err }, MaxAge: 100 * 366 * 24 * time.Hour,
-			Dynamics: n.newCounters(i), Now: func() time.Time { return time.UnixMilli(n.now) }})
+			Known: isDeclaredWord, Dynamics: n.newCounters(i), Now: func() time.Time { return time.UnixMilli(n.now) }})
 		if err != nil {
 			return err
 		}
@@ -146,6 +146,10 @@ func (n *network) startCheckers(joining map[uint32]*member) error {
 	}
 	return nil
 }
+
+// isDeclaredWord simulates an institution that has declared all its custom channels and scenes. Otherwise a node
+// would take each for a misspelling, and stop the payment.
+func isDeclaredWord(_, _ string) bool { return true }
 
 func (n *network) close() error {
 	var err error

@@ -1,14 +1,19 @@
 package shared
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/problem"
@@ -18,17 +23,35 @@ import (
 type HistoryFlags struct {
 	table             *cli.TableFlags
 	delay             *cli.DurationValue
-	Outcomes          string
+	Outcomes          PathsValue
 	currency, amounts string
+	dateOrders        map[string]listfile.DateOrder // by the path of each scanned file
 }
+
+// PathsValue is a flag that may be repeated. Unlike pflag's arrays, it has the type string, with which
+// --outcomes was released.
+type PathsValue []string
+
+func (v *PathsValue) String() string { return strings.Join(*v, ", ") }
+
+// Set implements [pflag.Value]. An empty path means no file.
+func (v *PathsValue) Set(path string) error {
+	if path != "" && !slices.Contains(*v, path) {
+		*v = append(*v, path)
+	}
+	return nil
+}
+
+// Type implements [pflag.Value].
+func (*PathsValue) Type() string { return "string" }
 
 // AddHistoryFlags adds them to a command.
 func AddHistoryFlags(cmd *cobra.Command) *HistoryFlags {
-	f := &HistoryFlags{table: cli.AddTableFlags(cmd, cli.TableFormatsHelp)}
+	f := &HistoryFlags{table: cli.AddTableFlags(cmd, cli.TableFormatsHelp), dateOrders: map[string]listfile.DateOrder{}}
 	f.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
 	flags := cmd.Flags()
 	flags.Lookup("zone").Usage = "time `zone` to assume if a time in the file has no zone, such as Asia/Shanghai or +08:00 (default: UTC for a column that you map, otherwise this machine's zone)"
-	flags.StringVar(&f.Outcomes, "outcomes", "", "take the labels from this `file`, by transaction_id; a row without a result is a fraud")
+	flags.Var(&f.Outcomes, "outcomes", "take the labels from this `file`, by transaction_id; if it has no results, each row is a fraud; may be repeated")
 	flags.StringVar(&f.currency, "currency", "", "currency of the payments that have none, as a `code` such as CNY")
 	flags.StringVar(&f.amounts, "amounts", "", "`unit` of the amounts: yuan for major units or fen for minor units, in any currency")
 	return f
@@ -45,7 +68,7 @@ func (f *HistoryFlags) options() (o history.Options, err error) {
 	return o, err
 }
 
-// Read reads the tables of payments, and that of their outcomes.
+// Read reads the tables of payments, and those of their outcomes.
 func (f *HistoryFlags) Read(cmd *cobra.Command, paths []string) (*history.History, history.Remarks, error) {
 	options, err := f.options()
 	if err != nil {
@@ -55,44 +78,41 @@ func (f *HistoryFlags) Read(cmd *cobra.Command, paths []string) (*history.Histor
 	if err := f.readTables(cmd, reader, paths); err != nil {
 		return nil, history.Remarks{}, err
 	}
+	cli.NoteTableWarnings(cmd, reader.Warnings())
 	return reader.Finish()
 }
 
 func (f *HistoryFlags) readTables(cmd *cobra.Command, reader *history.Reader, paths []string) error {
-	readPayments := func() error {
-		for _, path := range paths {
-			read := func(rows *client.RowReader, progress func(int)) error {
-				return inFile(path, reader.ReadPayments(path, rows, progress))
-			}
-			if err := f.withTable(cmd, path, reader.OpenPayments, read); err != nil {
-				return err
-			}
+	outcomes := make([]*client.RowReader, len(f.Outcomes))
+	for i, path := range f.Outcomes {
+		file, _, _, err := cli.OpenInput(cmd, path)
+		if err != nil {
+			return err
 		}
-		return nil
+		defer file.Close()
+		if outcomes[i], err = f.openPart(cmd, file, path, f.Outcomes, reader.OpenOutcomes); err != nil {
+			return err
+		}
 	}
-	if f.Outcomes == "" {
-		return readPayments()
+	for _, path := range paths {
+		if err := f.readPayments(cmd, reader, path, paths); err != nil {
+			return err
+		}
 	}
-	file, _, _, err := cli.OpenInput(cmd, f.Outcomes)
-	if err != nil {
-		return err
+	for i, rows := range outcomes {
+		if rows == nil {
+			continue
+		}
+		if err := reader.ReadOutcomes(rows); err != nil {
+			return inFile(f.Outcomes[i], err)
+		}
+		cli.NoteSkippedRows(cmd, rows)
 	}
-	defer file.Close()
-	outcomes, err := f.table.Open(cmd, file, reader.OpenOutcomes)
-	if err != nil {
-		return inFile(f.Outcomes, err)
-	}
-	if err := readPayments(); err != nil {
-		return err
-	}
-	defer cli.NoteSkippedRows(cmd, outcomes)
-	return inFile(f.Outcomes, reader.ReadOutcomes(outcomes))
+	return nil
 }
 
-// withTable opens a table, and shows the progress of read.
-func (f *HistoryFlags) withTable(
-	cmd *cobra.Command, path string, open cli.TableOpener, read func(rows *client.RowReader, progress func(int)) error,
-) error {
+// readPayments reads one part of an export, and shows the progress.
+func (f *HistoryFlags) readPayments(cmd *cobra.Command, reader *history.Reader, path string, parts []string) error {
 	file, size, _, err := cli.OpenInput(cmd, path)
 	if err != nil {
 		return err
@@ -101,12 +121,57 @@ func (f *HistoryFlags) withTable(
 	keepAllInMemory()
 	meter := cli.NewMeter(cmd, "records read", size)
 	defer meter.Finish()
-	rows, err := f.table.Open(cmd, meter.CountBytes(file), open)
-	if err != nil {
-		return inFile(path, err)
+	rows, err := f.openPart(cmd, meter.CountBytes(file), path, parts, reader.OpenPayments)
+	if rows == nil {
+		return err
 	}
 	defer cli.NoteSkippedRows(cmd, rows)
-	return read(rows, meter.Update)
+	return inFile(path, reader.ReadPayments(path, rows, meter.Update))
+}
+
+// openPart opens one part of an export. It returns no reader for an empty part among several.
+func (f *HistoryFlags) openPart(cmd *cobra.Command, in io.Reader, path string, parts []string, open cli.TableOpener) (*client.RowReader, error) {
+	rows, err := f.table.Open(cmd, in, func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
+		o.FindDateOrder = func() listfile.DateOrder { return f.findDateOrder(slices.Concat([]string{path}, parts), open) }
+		return open(in, o)
+	})
+	if errors.Is(err, listfile.ErrEmpty) && len(parts) > 1 {
+		cli.Note(cmd, "%s is empty", path)
+		return nil, nil
+	}
+	return rows, inFile(path, err)
+}
+
+// findDateOrder reads files until a date shows the order of day and month. In a sorted export, that may take
+// twelve days of rows. It skips pipes, which cannot be read twice, and leaves errors to the main pass.
+func (f *HistoryFlags) findDateOrder(paths []string, open cli.TableOpener) listfile.DateOrder {
+	for _, path := range paths {
+		order, isScanned := f.dateOrders[path]
+		if !isScanned {
+			order = f.scanDateOrder(path, open)
+			f.dateOrders[path] = order
+		}
+		if order != 0 {
+			return order
+		}
+	}
+	return 0
+}
+
+func (f *HistoryFlags) scanDateOrder(path string, open cli.TableOpener) listfile.DateOrder {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || path == "-" {
+		return 0
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return 0
+	}
+	defer file.Close()
+	rows, err := f.table.OpenQuietly(file, open)
+	if err != nil {
+		return 0
+	}
+	return rows.ScanDateOrder()
 }
 
 // keepAllInMemory replaces the limit of commands that stream their input. A small history collects its
