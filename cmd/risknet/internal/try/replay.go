@@ -101,7 +101,7 @@ func (o *replayOptions) run(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
-	answers, err := createAnswerFile(o.answers, slices.Concat([]string{o.input.Outcomes, o.rules, o.ownRules}, lists.paths(), paths))
+	answers, err := createAnswerFile(o.answers, slices.Concat([]string{o.rules, o.ownRules}, o.input.Outcomes, lists.paths(), paths))
 	if err != nil {
 		return err
 	}
