@@ -42,13 +42,15 @@ func findFeatures(h *history.History) (features []*feature, unusedFacts []string
 	return append(features, own...), unusedFacts
 }
 
-func paymentFeatures(h *history.History) []*feature {
-	features := []*feature{{
-		fact: "payment.hour", meaning: i18n.Textf("{suggested}the hour"),
-		number: func(a *simulation.Answer) int64 {
-			return int64(time.UnixMilli(a.Payment.At).UTC().Add(h.UTCOffset).Hour())
-		},
-	}}
+func paymentFeatures(h *history.History) (features []*feature) {
+	if !h.LacksZone && !h.LacksTimesOfDay {
+		features = append(features, &feature{
+			fact: "payment.hour", meaning: i18n.Textf("{suggested}the hour"),
+			number: func(a *simulation.Answer) int64 {
+				return int64(time.UnixMilli(a.Payment.At).UTC().Add(h.UTCOffset).Hour())
+			},
+		})
+	}
 	if h.HasField("amount") {
 		features = append(features, &feature{
 			fact: "payment.amount", meaning: i18n.Textf("{suggested}the amount"), isMoney: true,

@@ -74,6 +74,9 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 	if err != nil {
 		return err
 	}
+	if h.LacksZone {
+		cli.Note(cmd, "rules on the hour are left out, because the time zone is not known; add --zone, such as --zone Asia/Shanghai")
+	}
 	meter := cli.NewMeter(cmd, "check", int64(len(h.Payments)))
 	options := suggest.Options{Budget: float64(o.mayStop) / million, Delay: o.input.Delay(), Progress: meter.Update}
 	result, err := suggest.Run(cmd.Context(), h, options)
