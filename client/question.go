@@ -81,12 +81,12 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	},
 	"phase": func(p *apiv1.Payment, v string) error {
 		p.Phase = v
-		_, err := risk.ParsePhase(v)
+		_, err := risk.ParsePhase(mask.Text(v))
 		return err
 	},
 	"purpose": func(p *apiv1.Payment, v string) error {
 		p.Purpose = v
-		_, err := risk.ParsePurpose(v)
+		_, err := risk.ParsePurpose(mask.Text(v))
 		return err
 	},
 	"is_refund": func(p *apiv1.Payment, v string) (err error) {
@@ -97,11 +97,8 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 
 // parseRefundMark reads the cell that says whether a row is a refund.
 func parseRefundMark(text string) (bool, error) {
-	switch strings.ToLower(text) {
-	case "true", "1", "1.0", "yes", "y", "是":
-		return true, nil
-	case "false", "0", "0.0", "no", "n", "否":
-		return false, nil
+	if isRefund, ok := listfile.ParseYesNo(text); ok {
+		return isRefund, nil
 	}
 	return false, problem.Errorf("%.40q is not true or false; if the column does not mark the rows that are refunds, leave it out with --column TITLE=-", mask.Text(text))
 }
@@ -127,7 +124,7 @@ func setISOCode(into *string, text string, isValid func(string) bool, errInvalid
 		code = "CNY"
 	}
 	if !isValid(code) {
-		return problem.Errorf("%q %w", text, errInvalid)
+		return problem.Errorf("%q %w", mask.Text(text), errInvalid)
 	}
 	*into = code
 	return nil

@@ -107,6 +107,7 @@ type RowReader struct {
 	identityColumns   []int               // indexes in Columns of those with Chinese identity numbers
 	helperColumns     []auxiliaryColumn   // read but not returned, e.g. bank code or row status
 	unreviewedColumns []int               // see findUnreviewedColumns
+	isLabelColumn     []bool              // by index in a record; see isLabelTitle
 	ownCode           string              // see RowOptions.InstitutionCode
 	keyIndexes        map[string]int      // NDJSON: index of each key among the titles
 	options           *RowOptions         // NDJSON only
@@ -116,7 +117,10 @@ type RowReader struct {
 	headerLine        int                 // CSV: line of the header
 	isFormatDetected  bool                // the format was detected, not specified
 	peekedRows        []rowOrError        // rows that Peek has read
-	dateOrder         string              // dayFirst or monthFirst; empty if not known
+	dateOrder         DateOrder
+	findDateOrder     func() DateOrder          // see RowOptions.FindDateOrder
+	fields            []string                  // see RowOptions.Fields
+	unusedLabels      map[string]*labelEvidence // by title; outcomes only
 	cells             cellReader
 	unit              amountUnit // see units.go
 	hasMajorUnits     bool       // amounts are in yuan, dollars etc., not in cents
@@ -190,6 +194,12 @@ type RowOptions struct {
 	OverridesAdvice bool
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
+	// FindDateOrder, if set, is called at most once, for a date such as 01/02/2026 whose order the first
+	// rows do not show. A caller that can open the file again uses [RowReader.ScanDateOrder] in it.
+	FindDateOrder func() DateOrder
+	// AreOutcomes says that the rows are outcomes of payments, so open and won disputes are skipped. The
+	// field decision_id implies it.
+	AreOutcomes bool
 	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then
 	// only helps to find the header.
 	ChooseColumns func(titles []string) []Column
@@ -211,11 +221,13 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		kind:        o.Kind,
 		onlyKind:    o.Only,
 		isPayments:  isPayments,
-		isOutcomes:  slices.Contains(o.Fields, "decision_id"),
+		isOutcomes:  o.isOutcomes(),
 		ownCode:     o.InstitutionCode,
 		isBlacklist: slices.Contains(o.Fields, "delisted"),
 	}
 	r.cells.zone = o.Zone
+	r.fields, r.findDateOrder = o.Fields, o.FindDateOrder
+	r.unusedLabels = map[string]*labelEvidence{}
 	r.unknownStatuses = &tally.Values{}
 	if kind, err := risk.ParseKind(identifierField); err == nil {
 		r.kind = kind
@@ -352,7 +364,9 @@ func (r *RowReader) Peek() (rows []Row) {
 		rows = append(rows, row)
 		size += len(row.Text)
 	}
-	r.findDateOrder(rows)
+	for i := range rows {
+		r.dateOrder |= r.dateOrderOf(&rows[i])
+	}
 	for i := range rows {
 		r.normaliseRowAndTimes(&rows[i])
 		r.peekedRows[i].row = rows[i]
