@@ -61,6 +61,13 @@ func PlanOf(r UndoRange, parts ...*apiv1.ListChangesResponse) (*UndoPlan, error)
 	return found.makePlan(), nil
 }
 
+// LimitHeldCommands sets how many commands a sync keeps in memory before it uses a temporary file.
+func LimitHeldCommands(t *testing.T, commands int) {
+	before := maxHeldCommands
+	maxHeldCommands = commands
+	t.Cleanup(func() { maxHeldCommands = before })
+}
+
 // LimitWaitingItems sets how many identifiers an import buffers before it sends them.
 func LimitWaitingItems(t *testing.T, items int) {
 	before := maxBufferedItems

@@ -390,6 +390,9 @@ type comparisons struct {
 	// any comparison since the last flush. comparedLedgerSize is zero before the first comparison.
 	comparedLedgerSize uint64
 	comparedTime       int64
+
+	held               heldRecords
+	hasPassedSizeGuard bool
 }
 
 // importBuffer holds the buffered records and the listings to extend.
@@ -421,6 +424,9 @@ const noExtension = -1
 // submit sends a command, comparing it first if possible. isLast marks the end of the file. A file
 // that fits into one command is not compared.
 func (run *importRun) submit(command *pendingCommand, isLast bool) error {
+	if run.mustHoldRecords() {
+		return run.hold(command, isLast)
+	}
 	if run.Comparer == nil && len(run.comparing) == 0 && run.recordBuffer == nil || isLast && run.submitted == 0 {
 		run.send(command)
 		return nil
@@ -497,19 +503,27 @@ func (run *importRun) usableMatches(result *risk.ComparisonResult) map[int]risk.
 // startBuffering starts buffering in a temporary file. If that fails, the rest of the file is sent as
 // reports.
 func (run *importRun) startBuffering() {
-	records, err := newWaitingRecords()
+	buffer, err := newImportBuffer()
 	if err != nil {
 		run.Comparer = nil
 		return
 	}
 	run.misses = 0
 	run.waitForCommands() // extensions must not overtake earlier commands
-	run.recordBuffer = &importBuffer{
+	run.recordBuffer = buffer
+}
+
+func newImportBuffer() (*importBuffer, error) {
+	records, err := newWaitingRecords()
+	if err != nil {
+		return nil, err
+	}
+	return &importBuffer{
 		records:     records,
 		indexOf:     map[[2]int64]int16{},
 		extensionOf: map[uint64]int16{},
 		seed:        maphash.MakeSeed(),
-	}
+	}, nil
 }
 
 // stopComparing waits for outstanding comparisons and discards the buffer.
@@ -521,6 +535,9 @@ func (run *importRun) stopComparing() {
 		run.recordBuffer.records.close()
 	}
 	run.comparing, run.recordBuffer = nil, nil
+	if !run.hasPassedSizeGuard { // otherwise submitHeld may still be reading them
+		run.held.discard()
+	}
 }
 
 // addCommand buffers the records of a command.
@@ -542,13 +559,18 @@ func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.
 				record: uint32(len(w.needsReport)),
 			})
 		}
-		w.needsReport = append(w.needsReport, index == noExtension)
-		w.items += end - start
-		if err := w.records.add(command.sourceRows[start], command.items[start:end], command.bodies[start:end]); err != nil {
+		if err := w.addRecord(command, start, end, index == noExtension); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// addRecord buffers the record that consists of the command's items from start to end.
+func (w *importBuffer) addRecord(command *pendingCommand, start, end int, needsReport bool) error {
+	w.needsReport = append(w.needsReport, needsReport)
+	w.items += end - start
+	return w.records.add(command.sourceRows[start], command.items[start:end], command.bodies[start:end])
 }
 
 // findExtension returns the index of the extension for these dates, creating it if needed. It

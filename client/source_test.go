@@ -66,7 +66,7 @@ func TestSyncOfUnrelatedListWithSameNameLiftsNothing(t *testing.T) {
 	source.importer.Source = "list"
 	source.syncList(numberedLines(4))
 	got := source.syncList("p\nq\nr\ns\nt\nu\nv\n")
-	if _, ok := errors.AsType[*client.ShrunkError](got.err); !ok || got.Lifted != 0 || got.Accepted != 7 {
+	if shrunk, ok := errors.AsType[*client.ShrunkError](got.err); !ok || got.Lifted != 0 || shrunk.Waiting != 7 {
 		t.Errorf("%s lifted %d (%v)", got.counts(), got.Lifted, got.err)
 	}
 }

@@ -30,13 +30,14 @@ func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, 
 	return from.Export(ctx, ended, filterByReporter(run.Reporter.String(), each))
 }
 
-// ShrunkError means that the import did not lift the listings that are missing from the file.
+// ShrunkError means that a sync was held back, and has changed nothing.
 // Either fewer than half of the listings would remain, so the file may be truncated, or the file
 // appears to be a different list.
 type ShrunkError struct {
 	Held    int // number of entries that the file holds
 	Stood   int // number of listings that were in force before the import
 	Dropped int // number of missing listings, which would have been ended
+	Waiting int // number of the file's records that are not listed yet
 	// Other is set if the file is probably a different list with the same name, because all its
 	// listings are newer than the missing listings. In that case nothing missing is lifted, even if
 	// [Importer.Anyway] is set.
@@ -55,6 +56,10 @@ func (e *ShrunkError) ProblemField() string { return problem.FieldOf(e.message()
 func (e *ShrunkError) Chinese() string { return problem.Chinese(e.message()) }
 
 func (e *ShrunkError) message() error {
+	return problem.Errorf("%w; nothing was changed (new records waiting: %d)", e.cause(), e.Waiting)
+}
+
+func (e *ShrunkError) cause() error {
 	if e.Unnamed && !e.HasName {
 		return problem.Errorf("sync: the input lacks %d of your listings, which may belong to another list, because lists from a pipe have no name; they were not lifted; give each list its own name with --source NAME",
 			e.Dropped)
@@ -78,6 +83,7 @@ const minDroppedForOtherList = 5
 // comparison is the result of comparing the current listings with the file.
 type comparison struct {
 	current         int              // current listings within the file's scope; those from one record count once
+	inFile          int              // those of them that the file still lists
 	ended           []risk.ListingID // marked as ended in the file
 	dropped         []risk.ListingID // missing from the file
 	droppedFromCase []risk.ListingID // missing from the file, but others from the same record remain
@@ -85,8 +91,6 @@ type comparison struct {
 
 	hasUnnamed                bool  // a missing listing belongs to no named list
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
-
-	added int // current listings that this run has added, without those that it has moved to a newer key
 }
 
 // isDifferentList reports whether every listing in the file was reported later than every missing
@@ -100,15 +104,9 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	if run.Standing == nil || !run.Sync && run.result.Ended == 0 {
 		return nil
 	}
-	found, err := run.compare(ctx)
+	found, err := run.compareWithHistory(ctx)
 	if err != nil {
 		return problem.InField("sync", err)
-	}
-	if err := run.compareMoved(ctx, &found); err != nil {
-		return problem.InField("sync", err)
-	}
-	if run.To != nil { // not a dry run; Moved does not count replacedByCopy yet
-		found.added = max(0, run.result.Accepted-run.result.Moved)
 	}
 	if err := run.liftReplaced(ctx, found.replacedByCopy); err != nil {
 		return err
@@ -143,10 +141,22 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	return notLiftedErr
 }
 
+// compareWithHistory is like compare, but also considers older token keys if the size guard needs them.
+func (run *importRun) compareWithHistory(ctx context.Context) (comparison, error) {
+	found, err := run.compare(ctx)
+	if err == nil && !run.hasPassedSizeGuard {
+		err = run.compareMoved(ctx, &found)
+	}
+	return found, err
+}
+
 // findShrinkage returns a [ShrunkError] if it is unsafe to lift the listings that are missing from
-// the file. Otherwise it returns nil.
+// the file. Otherwise it returns nil. Only a comparison from before the first report can show this.
 func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
-	earlier := found.current - found.added
+	if run.hasPassedSizeGuard {
+		return nil
+	}
+	earlier := found.current
 	dropped := len(found.dropped)
 	// A public list may replace all its entries overnight, so its new entries count as remaining.
 	// For the reporter's own list, only the surviving entries count.
@@ -162,6 +172,7 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
 		protocol := run.codeTableChoice.protocol // zero without PrepareImport
 		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList,
+			Waiting: max(0, run.subjects.count-run.result.Ended-found.inFile),
 			Unnamed: found.hasUnnamed && protocol >= SourcesProtocol, HasName: run.Template.Item.Origin != unnamedOrigin}
 	}
 	return nil
@@ -230,6 +241,9 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return err
 		}
 		found.current++
+		if listed {
+			found.inFile++
+		}
 		if listed && (found.oldestKept == 0 || l.ReportedAtMs < found.oldestKept) {
 			found.oldestKept = l.ReportedAtMs
 		}
@@ -257,6 +271,11 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		return err
 	})
 	cases.addEnded(run, &found)
+	for _, c := range cases {
+		if len(c.keysInFile) > 0 {
+			found.inFile++
+		}
+	}
 	return found, err
 }
 

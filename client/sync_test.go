@@ -150,6 +150,28 @@ func TestAFileThatShrankByMoreThanHalfLiftsNothing(t *testing.T) {
 	}
 }
 
+func TestHeldBackSyncChangesNothingHoweverOftenItRuns(t *testing.T) {
+	client.LimitHeldCommands(t, 1)
+	for _, added := range []int{30, 3*risk.MaxItems + 1} { // the longer file waits in a temporary file
+		n := newNetwork(t)
+		s := newSource(t, n, risk.KindDevice)
+		s.importList(numberedLines(100))
+		sent := len(n.sent)
+		file := strings.ReplaceAll(numberedLines(added), "device", "new") + numberedLines(40)
+		for run := 1; run <= 2; run++ {
+			got := s.syncList(file)
+			shrunk, ok := errors.AsType[*client.ShrunkError](got.err)
+			if !ok || shrunk.Waiting != added || shrunk.Dropped != 60 || len(n.sent) != sent {
+				t.Fatalf("run %d with %d new records: sent %d commands (%v)", run, added, len(n.sent)-sent, got.err)
+			}
+		}
+		s.importer.Anyway = true
+		if got := s.syncList(file); got.err != nil || got.Accepted != added || got.Unchanged != 40 || got.Lifted != 60 {
+			t.Errorf("confirmed, with %d new records: %s lifted %d (%v)", added, got.counts(), got.Lifted, got.err)
+		}
+	}
+}
+
 // The check for a shrunken file compares with the listings from before the import, without the new ones.
 func TestSyncMayReplaceAllEntriesOfCopiedList(t *testing.T) {
 	n := newNetwork(t)
@@ -169,10 +191,10 @@ func TestSyncOfAnotherTeamsListLiftsNothing(t *testing.T) {
 	second.importer.Anyway = true
 	got := second.syncList("p\nq\nr\ns\nt\n")
 	shrunk, ok := errors.AsType[*client.ShrunkError](got.err)
-	if !ok || !shrunk.Other || shrunk.Stood != 10 || got.Accepted != 5 || got.Lifted != 0 || len(n.currentListings(t)) != 15 {
+	if !ok || !shrunk.Other || shrunk.Stood != 10 || shrunk.Waiting != 5 || got.Lifted != 0 || len(n.currentListings(t)) != 10 {
 		t.Fatalf("%s lifted %d, %d are current (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
 	}
-	if got := second.syncList(""); got.err != nil || got.Lifted != 15 {
+	if got := second.syncList(""); got.err != nil || got.Lifted != 10 {
 		t.Errorf("an empty file, with Anyway set: lifted %d (%v)", got.Lifted, got.err)
 	}
 	for _, team := range []string{"own:a", "own:b"} {

@@ -231,7 +231,7 @@ var (
 		"{progress}suspend", "{progress}resume", "{progress}leaves", "{progress}publish",
 		"{progress}import", "{progress}check", "{progress}payments", "{progress}result",
 		"{progress}action", "{progress}holds", "{progress}entries", "{progress}extend",
-		"{progress}compare",
+		"{progress}compare", "{progress}send",
 	}
 )
 
