@@ -1,6 +1,7 @@
 package usecase_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -68,7 +69,9 @@ func TestOwnListHasTheGuardsOfASharedOne(t *testing.T) {
 		{name: "codes in rows", files: []string{"ip,code\n" + importLines("203.0.123.%d,12", 1, 8), "ip,code\n" + importLines("203.0.123.%d,46", 2, 8)},
 			denied: []string{"ip=203.0.123.2"}, allowed: []string{"ip=203.0.123.1"}},
 		{name: "another list twice", kind: risk.KindIP, files: []string{importLines("203.0.124.%d", 1, 8), importLines("203.0.125.%d", 1, 8), importLines("203.0.125.%d", 1, 8)},
-			heldBack: "another list", denied: []string{"ip=203.0.124.1", "ip=203.0.125.1"}},
+			heldBack: "another list", denied: []string{"ip=203.0.124.1"}, allowed: []string{"ip=203.0.125.1"}},
+		{name: "cut off twice, with new entries", kind: risk.KindIP, files: []string{importLines("203.0.127.%d", 1, 10), importLines("203.0.127.%d", 7, 13), importLines("203.0.127.%d", 7, 13)},
+			heldBack: "waiting: 3", denied: []string{"ip=203.0.127.1"}, allowed: []string{"ip=203.0.127.13"}},
 		{name: "cut off", kind: risk.KindIP, files: []string{importLines("203.0.126.%d", 1, 8), importLines("203.0.126.%d", 1, 2)},
 			heldBack: "cut off", denied: []string{"ip=203.0.126.8"}},
 		{name: "delisted", files: []string{"phone,delisted\n13906080001,\n13906080002,\n", "phone,delisted\n13906080001,\n13906080002,2026-12-01\n"},
@@ -91,7 +94,7 @@ func TestOwnListHasTheGuardsOfASharedOne(t *testing.T) {
 		if (result.HeldBack == nil) != (test.heldBack == "") || !strings.Contains(fmt.Sprint(result.HeldBack), test.heldBack) {
 			t.Errorf("%s: held back by %v, want %q", test.name, result.HeldBack, test.heldBack)
 		}
-		if result.Read != result.Accepted+result.Unchanged+result.Rejected+result.Ended {
+		if _, isShrunk := errors.AsType[*client.ShrunkError](result.HeldBack); !isShrunk && result.Read != result.Accepted+result.Unchanged+result.Rejected+result.Ended {
 			t.Errorf("%s: the counts do not add up: %+v", test.name, result.ImportResult)
 		}
 		for _, subject := range slices.Concat(test.denied, test.allowed) {

@@ -6,11 +6,15 @@ import (
 	"errors"
 	"slices"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listname"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
 // OwnListResult is the import that the institution's nodes have taken.
@@ -23,7 +27,8 @@ type OwnListResult struct {
 const WarnVictims WarningKind = "victims"
 
 // applyOnlyHere runs the importer against a stand-in for the network. So an own list is read, validated and
-// guarded as a shared one is. If a guard holds a sync back, the file's entries are added, and none ends.
+// guarded as a shared one is. If the size guard holds a sync back, nothing changes. With the other guards, the
+// file's entries are added, and none ends.
 func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importer) (ImportResult, error) {
 	node := p.node.(*client.Client)
 	list, err := p.newOwnList(ctx, node)
@@ -43,14 +48,23 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	if read.Rejected > 0 && read.Rejected == read.Read {
 		return result, nil
 	}
+	if result.HeldBack = p.guardOwnListSize(list, &read); result.HeldBack != nil {
+		result.Accepted, result.Unchanged, result.Own = 0, 0, 0
+		return result, nil
+	}
 	result.HeldBack = p.holdBackOwnList(list, &read)
+	isOlderFile := read.Kept > 0
 	head := &apiv1.OwnList{
 		Source: list.source.String(), Advice: p.request.ownAdvice(), Epoch: list.epoch,
-		Entries: uint32(read.Own), Sync: p.request.Sync && result.HeldBack == nil,
+		Entries: uint32(read.Own), Sync: p.request.Sync && result.HeldBack == nil && !isOlderFile,
 	}
 	if head.Sync {
 		head.Entries += list.carryOver()
 		result.Lifted = read.Lifted
+	}
+	list.addDateGroups()
+	if head.Sync && p.request.Anyway && read.Read == 0 {
+		list.parts = append(list.parts, &apiv1.OwnListPart{}) // an empty file ends the list
 	}
 	if p.request.DryRun {
 		return result, nil
@@ -77,14 +91,18 @@ func (p *ImportPlan) newOwnList(ctx context.Context, node *client.Client) (*ownL
 	for _, kind := range p.Rows.Kinds(p.Template.Kind) {
 		source.Kinds = append(source.Kinds, kind.String())
 	}
-	return newOwnList(node, source, before, p.Template.Item), nil
+	network, err := node.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return newOwnList(node, source, before, p.Template.Item, network.Epochs), nil
 }
 
 // resultOf leaves out what the importer has counted about the ledger.
 func (l *ownList) resultOf(read *ImportResult) ImportResult {
 	result := ImportResult{Warnings: read.Warnings}
 	result.Read, result.Rejected, result.Ended, result.Own = read.Read, read.Rejected, read.Ended, read.Own
-	result.Accepted, result.Unchanged = l.records, read.Unchanged-l.records
+	result.Accepted, result.Unchanged = len(l.recordTokens), read.Unchanged-len(l.recordTokens)
 	result.AmbiguousCodes = read.AmbiguousCodes
 	if l.victims > 0 {
 		result.Warnings.add(WarnVictims, i18n.Textf("left out (%s): %s", i18n.Number(l.victims),
@@ -93,24 +111,28 @@ func (l *ownList) resultOf(read *ImportResult) ImportResult {
 	return result
 }
 
-// holdBackOwnList returns the reason why the earlier imports must stay, if the file wants some of their entries to end.
-func (p *ImportPlan) holdBackOwnList(list *ownList, read *ImportResult) error {
-	r := &p.request
-	if shrunk, ok := errors.AsType[*client.ShrunkError](read.HeldBack); ok && shrunk.Other {
-		return problem.Errorf("sync: the file lacks %d of your entries and has only newer ones, so it seems to be another list with the same name; the old entries stay; use --source to give each list its own name, or take the old import back with risknet list undo",
-			shrunk.Dropped)
+// guardOwnListSize returns an error if the file looks truncated, or like another list.
+func (p *ImportPlan) guardOwnListSize(list *ownList, read *ImportResult) error {
+	if shrunk, ok := errors.AsType[*client.ShrunkError](read.HeldBack); ok {
+		if !list.hasOlderKey() { // the importer takes each identifier of a record for a record
+			shrunk.Waiting = list.countNewRecords()
+		}
+		return shrunk
 	}
 	uncompared := list.uncomparedEntries()
 	mayBeDamaged := read.Own*2 < uncompared || read.Own < uncompared && read.Rejected > 0
-	switch {
-	case read.HeldBack != nil:
-		return read.HeldBack
-	case !r.Sync && read.Ended > 0 && read.Lifted+uncompared > 0:
-		return problem.Errorf("delisted: the entries that the file marks as delisted stay in force, because an own list ends them only when it is replaced; import the whole list with --sync")
-	case r.Sync && !r.Anyway && mayBeDamaged:
-		return problem.Errorf("sync: the file has %d entries and would replace %d, so the old entries stay; check the file, or add --yes", read.Own, uncompared)
+	if p.request.Sync && !p.request.Anyway && mayBeDamaged {
+		return problem.Errorf("sync: the file has %d entries and would replace %d, so nothing was changed; check the file, or add --yes", read.Own, uncompared)
 	}
 	return nil
+}
+
+// holdBackOwnList returns the reason why the earlier imports must stay, if the file wants some of their entries to end.
+func (p *ImportPlan) holdBackOwnList(list *ownList, read *ImportResult) error {
+	if read.HeldBack == nil && !p.request.Sync && read.Ended > 0 && read.Lifted+list.uncomparedEntries() > 0 {
+		return problem.Errorf("delisted: the entries that the file marks as delisted stay in force, because an own list ends them only when it is replaced; import the whole list with --sync")
+	}
+	return read.HeldBack
 }
 
 // requireReplaced notices a node of v0.4.0, which replaces only imports with exactly the same kinds.
@@ -118,6 +140,23 @@ func (l *ownList) requireReplaced(inForce []*apiv1.OwnList) error {
 	for _, old := range l.earlierImports() {
 		if slices.ContainsFunc(inForce, func(other *apiv1.OwnList) bool { return other.Id == old.Id }) {
 			return problem.Errorf("sync: the import %s stays in force, because your node runs an earlier version; upgrade it and import the file again, or run risknet list undo %s", old.Id, old.Id)
+		}
+	}
+	return nil
+}
+
+// RequireRestorable returns an error if an undo could not bring back what an import has replaced. The node
+// refuses such an undo too, but not in a dry run, and not up to v0.5.0.
+func RequireRestorable(ctx context.Context, node *client.Client, undone *apiv1.OwnList) error {
+	isInForce := func(g *apiv1.OwnListGroup) bool { return g.ExpiresAtMs > wallclock.Now().UnixMilli() }
+	for _, id := range undone.Replaces {
+		groups, err := readGroups(ctx, node, id)
+		hasExpired := len(groups) > 0 && !slices.ContainsFunc(groups, isInForce)
+		switch {
+		case status.Code(err) == codes.NotFound || err == nil && hasExpired:
+			return listname.UnrestorableError(undone.Id, id)
+		case err != nil && status.Code(err) != codes.Unimplemented:
+			return err
 		}
 	}
 	return nil

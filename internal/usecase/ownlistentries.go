@@ -24,19 +24,25 @@ type ownList struct {
 	source   listname.Source // gains the kinds that the rows have
 	before   []*apiv1.OwnList
 	template risk.Item
+	epochs   []uint32 // of the open token keys
 
 	// The importer compares a listing only with records of the same kind, list, code and origin: its claim.
-	claims           []risk.Item
-	claimOf          map[risk.Token]int32 // of each token of the file; plainSpelling for a subject's second token
-	records, victims int
-	epoch            uint32
+	claims         []risk.Item
+	claimOf        map[risk.Token]int32 // of each token of the file; plainSpelling for a subject's second token
+	recordTokens   []risk.Token         // the first token of each record
+	victims        int
+	hasPlainTokens bool
+	epoch          uint32
+
+	fileDate, earlierDate int64 // of this file, and the newest of the earlier imports; zero if unknown
 
 	parts  []*apiv1.OwnListPart
 	groups map[ownGroup]*apiv1.OwnListGroup // of the last part
 	tokens int
 
 	compared map[string]bool // the earlier imports whose entries were read, by id
-	missing  []missingEntry  // the id of such a listing has its index
+	exported map[risk.Token]bool
+	missing  []missingEntry // the id of such a listing has its index
 }
 
 const (
@@ -55,16 +61,21 @@ type missingEntry struct {
 	token    risk.Token
 	group    *apiv1.OwnListGroup
 	isLifted bool
+	// hasOlderKey is set if the token cannot be carried over. The file may have its subject under the newest key.
+	hasOlderKey bool
 }
 
-func newOwnList(node *client.Client, source listname.Source, before []*apiv1.OwnList, template risk.Item) *ownList {
+func newOwnList(node *client.Client, source listname.Source, before []*apiv1.OwnList, template risk.Item, epochs []uint32) *ownList {
 	return &ownList{
-		node: node, source: source, before: before, template: template,
-		claimOf: map[risk.Token]int32{}, compared: map[string]bool{},
+		node: node, source: source, before: before, template: template, epochs: epochs, epoch: slices.Max(epochs),
+		claimOf: map[risk.Token]int32{}, compared: map[string]bool{}, exported: map[risk.Token]bool{},
 	}
 }
 
-// Do calls each report unchanged, because the importer expects new ones among the listings of Export.
+// StagesReports tells the importer to run the size guard after the reports, which Export depends on.
+func (l *ownList) StagesReports() {}
+
+// Do calls each report unchanged, because Export does not show new ones.
 func (l *ownList) Do(_ context.Context, _ risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
 	for i, item := range items {
 		if item.Op == risk.ItemLift {
@@ -82,7 +93,7 @@ func (l *ownList) addReport(item *risk.Item, body risk.Body) error {
 		return err
 	}
 	if item.Op == risk.ItemPublish {
-		l.records++
+		l.recordTokens = append(l.recordTokens, content.Token)
 		if content.Part == risk.CaseRoleVictim {
 			l.victims++
 		}
@@ -96,7 +107,9 @@ func (l *ownList) addReport(item *risk.Item, body risk.Body) error {
 	}
 	l.claimOf[content.PlainToken] = plainSpelling
 	l.claimOf[content.Token] = int32(index)
+	l.hasPlainTokens = l.hasPlainTokens || content.PlainToken != risk.Token{}
 	l.epoch = uint32(content.Epoch)
+	l.fileDate = max(l.fileDate, item.SourceDate)
 	return nil
 }
 
@@ -125,7 +138,7 @@ func (l *ownList) addToken(token []byte, kind string, scope *apiv1.Scope, expire
 // carryOver keeps the entries that the importer has not lifted, such as one whose row has a wrong date.
 func (l *ownList) carryOver() (count uint32) {
 	for _, e := range l.missing {
-		if !e.isLifted {
+		if !e.isLifted && !e.hasOlderKey {
 			l.addToken(e.token[:], e.group.Kind, e.group.Scope, e.group.ExpiresAtMs)
 			count++
 		}
@@ -140,7 +153,35 @@ func (l *ownList) earlierImports() []*apiv1.OwnList {
 	})
 }
 
-// uncomparedEntries counts those under another token key, or at a node that does not show them.
+func (l *ownList) hasOlderKey() bool {
+	return slices.ContainsFunc(l.earlierImports(), func(old *apiv1.OwnList) bool { return old.Epoch != l.epoch })
+}
+
+// countNewRecords counts the distinct records that no earlier import under the same token key has.
+func (l *ownList) countNewRecords() int {
+	isNew := map[risk.Token]bool{}
+	for _, token := range l.recordTokens {
+		if !l.exported[token] {
+			isNew[token] = true
+		}
+	}
+	return len(isNew)
+}
+
+// canCompare reports whether the importer can find the entries of an import in the file. Under an older key
+// it knows a subject's token, but we cannot tell its claim among several, or recognise a plain spelling.
+func (l *ownList) canCompare(old *apiv1.OwnList) bool {
+	if old.Epoch == l.epoch {
+		return true
+	}
+	kinds := map[risk.Kind]bool{}
+	for _, claim := range l.claims {
+		kinds[claim.Kind] = true
+	}
+	return slices.Contains(l.epochs, old.Epoch) && len(kinds) == len(l.claims) && !l.hasPlainTokens
+}
+
+// uncomparedEntries counts those that cannot be compared, or are at a node that does not show them.
 func (l *ownList) uncomparedEntries() (count int) {
 	for _, old := range l.earlierImports() {
 		if !l.compared[old.Id] {
@@ -151,23 +192,22 @@ func (l *ownList) uncomparedEntries() (count int) {
 }
 
 // Export shows each earlier entry once, as reported by the oldest import that has it.
-func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing) error) error {
-	seen := map[risk.Token]bool{}
-	for _, old := range l.earlierImports() {
-		if old.Epoch != l.epoch {
-			continue
-		}
-		groups, err := l.groupsOf(ctx, old)
-		if err != nil {
+func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing) error) (err error) {
+	imports := slices.DeleteFunc(l.earlierImports(), func(old *apiv1.OwnList) bool { return !l.canCompare(old) })
+	groups := make([][]*apiv1.OwnListGroup, len(imports))
+	for i, old := range imports { // first all, because each may raise earlierDate
+		if groups[i], err = l.groupsOf(ctx, old); err != nil {
 			return err
 		}
-		for _, group := range groups {
+	}
+	for i, old := range imports {
+		for _, group := range groups[i] {
 			for chunk := range slices.Chunk(group.Tokens, len(risk.Token{})) {
 				token := risk.Token(chunk)
-				if seen[token] || l.claimOf[token] == plainSpelling {
+				if l.exported[token] || l.claimOf[token] == plainSpelling {
 					continue
 				}
-				seen[token] = true
+				l.exported[token] = true
 				if err := visit(l.listingOf(token, group, old)); err != nil {
 					return err
 				}
@@ -178,10 +218,22 @@ func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing)
 }
 
 // groupsOf returns the groups of an import that are in force, and whose kind the file has.
-func (l *ownList) groupsOf(ctx context.Context, old *apiv1.OwnList) (groups []*apiv1.OwnListGroup, err error) {
-	err = l.node.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+func (l *ownList) groupsOf(ctx context.Context, old *apiv1.OwnList) ([]*apiv1.OwnListGroup, error) {
+	groups, err := readGroups(ctx, l.node, old.Id)
+	if status.Code(err) == codes.Unimplemented {
+		return nil, nil
+	}
+	l.compared[old.Id] = true
+	l.readDateGroups(groups)
+	now := wallclock.Now().UnixMilli()
+	return slices.DeleteFunc(groups, func(g *apiv1.OwnListGroup) bool { return g.ExpiresAtMs <= now || !l.source.Has(g.Kind) }), err
+}
+
+// readGroups returns the groups of a stored import, even if it was replaced.
+func readGroups(ctx context.Context, node *client.Client, id string) (groups []*apiv1.OwnListGroup, err error) {
+	err = node.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		groups = nil
-		stream, err := apiv1.NewOwnListsClient(conn).ListOwnListEntries(ctx, &apiv1.ListOwnListEntriesRequest{Id: old.Id})
+		stream, err := apiv1.NewOwnListsClient(conn).ListOwnListEntries(ctx, &apiv1.ListOwnListEntriesRequest{Id: id})
 		for err == nil {
 			var part *apiv1.OwnListPart
 			part, err = stream.Recv()
@@ -192,12 +244,7 @@ func (l *ownList) groupsOf(ctx context.Context, old *apiv1.OwnList) (groups []*a
 		}
 		return err
 	})
-	if status.Code(err) == codes.Unimplemented {
-		return nil, nil
-	}
-	l.compared[old.Id] = true
-	now := wallclock.Now().UnixMilli()
-	return slices.DeleteFunc(groups, func(g *apiv1.OwnListGroup) bool { return g.ExpiresAtMs <= now || !l.source.Has(g.Kind) }), err
+	return groups, err
 }
 
 func (l *ownList) listingOf(token risk.Token, group *apiv1.OwnListGroup, old *apiv1.OwnList) *apiv1.Listing {
@@ -210,12 +257,13 @@ func (l *ownList) listingOf(token risk.Token, group *apiv1.OwnListGroup, old *ap
 		claim = l.claims[index]
 	}
 	listing := &apiv1.Listing{
-		Kind: group.Kind, Token: token[:], Epoch: old.Epoch, ReportedAtMs: old.AtMs, Reporter: risk.ID{}.String(),
-		List: claim.List.String(), Code: uint32(claim.Code), Origin: claim.Origin.Kind.String(), OriginRef: claim.Origin.Ref.String(),
+		Kind: group.Kind, Token: token[:], Epoch: old.Epoch, ReportedAtMs: old.AtMs, SourceDateMs: l.earlierDate,
+		Reporter: risk.ID{}.String(), List: claim.List.String(), Code: uint32(claim.Code),
+		Origin: claim.Origin.Kind.String(), OriginRef: claim.Origin.Ref.String(),
 	}
 	if !isInFile {
 		listing.Id = risk.ListingID{Leaf: uint64(len(l.missing))}.String()
-		l.missing = append(l.missing, missingEntry{token: token, group: group})
+		l.missing = append(l.missing, missingEntry{token: token, group: group, hasOlderKey: old.Epoch != l.epoch})
 	}
 	return listing
 }

@@ -13,14 +13,33 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
+// replacedBy returns the imports whose entries a new import replaces.
+func (s stored) replacedBy(list *apiv1.OwnList) []*apiv1.OwnList {
+	source := listname.Parse(list.Source)
+	return slices.DeleteFunc(s.unreplaced(), func(old *apiv1.OwnList) bool {
+		return !list.Sync || nameOf(old) != nameOf(list) || !source.Overlaps(listname.Parse(old.Source))
+	})
+}
+
+// findUnrestorable returns the id of an import that list has replaced, and that was deleted or has expired
+// since. It returns "" if an undo of list restores them all.
+func (s stored) findUnrestorable(list *apiv1.OwnList, now int64) string {
+	for _, id := range list.Replaces {
+		if !slices.ContainsFunc(s.lists, func(l *apiv1.OwnList) bool { return l.Id == id && l.ExpiresAtMs > now }) {
+			return id
+		}
+	}
+	return ""
+}
+
 // recordsFor keeps the imports that a sync replaces, for an undo. It removes those that these had replaced.
-func (s stored) recordsFor(u *upload) (records []shared.Record, err error) {
+func (s stored) recordsFor(u *upload, deletionTime int64) (records []shared.Record, err error) {
 	list := u.list
 	source := listname.Parse(list.Source)
 	endsAt := list.ExpiresAtMs + endings.Linger.Milliseconds()
-	for _, old := range s.unreplaced() {
-		if !list.Sync || nameOf(old) != nameOf(list) || !source.Overlaps(listname.Parse(old.Source)) {
-			continue
+	for _, old := range s.replacedBy(list) {
+		if !s.isNeeded(old, deletionTime) {
+			continue // removalsOfEnded deletes it, and an undo has nothing to restore
 		}
 		for _, older := range s.lists {
 			if slices.Contains(old.Replaces, older.Id) {
@@ -63,7 +82,8 @@ func (s stored) splitOff(old *apiv1.OwnList, source listname.Source) (id string,
 // halfOf returns the entries of some kinds as an import. Two nodes that split at once choose the same id.
 func (s stored) halfOf(old *apiv1.OwnList, half listname.Source) (list *apiv1.OwnList, parts []string, err error) {
 	list = proto.CloneOf(old)
-	list.Source, list.Replaces, list.Entries, list.ExpiresAtMs = half.String(), nil, 0, 0
+	// Replaces stays, although those imports are deleted, so that an undo of the half is refused.
+	list.Source, list.Entries, list.ExpiresAtMs = half.String(), 0, 0
 	list.Id = idOf(crc32.ChecksumIEEE([]byte(old.Id + list.Source)))
 	for _, value := range s.parts[old.Id] {
 		part := &apiv1.OwnListPart{}

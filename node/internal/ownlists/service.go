@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listname"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -72,7 +73,9 @@ func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
 	for _, group := range part.Groups {
 		u.list.ExpiresAtMs = max(u.list.ExpiresAtMs, group.ExpiresAtMs)
 	}
-	u.parts, u.bytes = append(u.parts, string(value)), u.bytes+len(value)+tokenBytes
+	if len(part.Groups) > 0 {
+		u.parts, u.bytes = append(u.parts, string(value)), u.bytes+len(value)+tokenBytes
+	}
 	switch {
 	case u.list.Advice == risk.Allow.String() || len(u.list.Source) > risk.MaxNameBytes:
 		return rpcerror.Errorf(problem.Invalid, "only-here: needs an advice stricter than allow, and a source of at most %d bytes", risk.MaxNameBytes)
@@ -89,13 +92,18 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 	if err := loop.Receive(stream, func(part *apiv1.OwnListPart) error { return u.add(part, now) }); err != nil {
 		return err
 	}
+	k.records.Refresh(ctx)
+	if u.list.GetSync() && len(u.parts) == 0 { // an empty list stays visible while it can be undone
+		for _, old := range k.read().replacedBy(u.list) {
+			u.list.ExpiresAtMs = max(u.list.ExpiresAtMs, old.ExpiresAtMs)
+		}
+	}
 	if u.list.GetExpiresAtMs() <= now {
 		return rpcerror.Errorf(problem.Invalid, "only-here: the list has no entry that would be in force; check the file and its dates")
 	}
 	list := u.list
 	list.Id, list.AtMs = idOf(rand.Uint32()), now
 	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
-	k.records.Refresh(ctx)
 	if isNamed(list) {
 		if err := k.admitNamed(ctx, list); err != nil {
 			return err
@@ -103,8 +111,9 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 	}
 	err := k.records.Change(func() ([]shared.Record, error) {
 		s := k.read()
-		records, err := s.recordsFor(u)
-		return append(records, s.removalsOfEnded(k.DeletionTime())...), err
+		deletionTime := k.DeletionTime()
+		records, err := s.recordsFor(u, deletionTime)
+		return append(records, s.removalsOfEnded(deletionTime)...), err
 	})
 	if status.Code(err) == codes.ResourceExhausted && k.read().bytes()+u.bytes > maxBytes {
 		return errFull
@@ -129,14 +138,17 @@ func (s stored) bytes() (total int) {
 // replaced would return.
 func (s stored) removalsOfEnded(now int64) (records []shared.Record) {
 	for _, list := range s.lists {
-		needsIt := func(l *apiv1.OwnList) bool {
-			return l.ExpiresAtMs > now && (l == list || slices.Contains(list.Replaces, l.Id))
-		}
-		if !slices.ContainsFunc(s.lists, needsIt) {
+		if !s.isNeeded(list, now) {
 			records = append(records, removalsOf(list)...)
 		}
 	}
 	return records
+}
+
+func (s stored) isNeeded(list *apiv1.OwnList, now int64) bool {
+	return slices.ContainsFunc(s.lists, func(l *apiv1.OwnList) bool {
+		return l.ExpiresAtMs > now && (l == list || slices.Contains(list.Replaces, l.Id))
+	})
 }
 
 func removalsOf(list *apiv1.OwnList) []shared.Record {
@@ -151,12 +163,16 @@ func (k *Keeper) UndoOwnList(ctx context.Context, req *apiv1.UndoOwnListRequest)
 	k.records.Refresh(ctx)
 	var list *apiv1.OwnList
 	err := k.records.Change(func() ([]shared.Record, error) {
-		lists := k.read().unreplaced()
+		s := k.read()
+		lists := s.unreplaced()
 		i := slices.IndexFunc(lists, func(l *apiv1.OwnList) bool { return l.Id == req.Id })
 		if i < 0 {
 			return nil, notInForceError(req.Id)
 		}
 		list = lists[i]
+		if id := s.findUnrestorable(list, k.Now().UnixMilli()); id != "" {
+			return nil, rpcerror.From(listname.UnrestorableError(list.Id, id), problem.WrongState)
+		}
 		return removalsOf(list), nil
 	})
 	if err != nil {

@@ -51,6 +51,9 @@ func undoOwnList(cmd *cobra.Command, c *client.Client, o *undoOptions, id string
 	if i < 0 {
 		return problem.Errorf("import: %.40q is not in force; see your own lists with risknet override list", id)
 	}
+	if err := usecase.RequireRestorable(cmd.Context(), c, lists[i]); err != nil {
+		return err
+	}
 	warnings, err := usecase.OwnListUndoWarnings(cmd.Context(), c, lists[i], lists)
 	if err != nil {
 		return err
