@@ -50,8 +50,8 @@ type Importer struct {
 	// HasRead is an optional callback that runs when reading ends, even if the import was interrupted. Commands may still be in
 	// flight.
 	HasRead func()
-	// Stage, if set, is called at the start of each slow phase: "extend", "compare" or "lift". total is the number
-	// of listings to process, or zero if unknown. The returned function is called periodically with the number
+	// Stage, if set, is called at the start of each slow phase: "send", "extend", "compare" or "lift". total is the
+	// number of listings to process, or zero if unknown. The returned function is called periodically with the number
 	// processed so far.
 	Stage func(name string, total int) (done func(count int))
 
@@ -68,7 +68,7 @@ type Importer struct {
 	// Reporter is the reporting institution. Run reads only this institution's listings from Standing and Past.
 	Reporter risk.ID
 	// Sync also lifts listings that are no longer in the source. If fewer than half of the current listings would
-	// remain, Run returns a [ShrunkError] instead. Set Anyway to force the sync.
+	// remain, Run sends nothing and returns a [ShrunkError]. Set Anyway to force the sync.
 	Sync, Anyway bool
 
 	// Source identifies the list when the institution imports its own cases; see [SourceOf]. It is empty if the cases
@@ -643,7 +643,8 @@ func (run *importRun) markEnd(ctx context.Context) error {
 	return nil
 }
 
-// ImportResult counts records. Read is the sum of the fields from Accepted to Ended.
+// ImportResult counts records. Read is the sum of the fields from Accepted to Ended, unless a [ShrunkError]
+// has held the records back.
 type ImportResult struct {
 	Read      int
 	Accepted  int // new subjects
@@ -680,6 +681,8 @@ type ImportResult struct {
 	// Own counts the records for which the import created an exception. An exception that was set separately is
 	// left unchanged and is not counted.
 	Own int
+	// OwnKept counts the identifiers that keep a standalone exception, or a stricter one from another listing.
+	OwnKept int
 	// OwnEndsAt is when the first of these exceptions ends, in Unix milliseconds. It is zero if there is none.
 	OwnEndsAt int64
 	// Masked counts the records in which a personal number was masked in a free-text field.
