@@ -278,8 +278,8 @@ func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ende
 const maxExceptionBatch = 1024
 
 // PutOverrides sets exceptions in bulk and returns how many changed. An exception from an import
-// never replaces a standalone exception. With an empty list, PutOverrides only tests whether the
-// node accepts exceptions.
+// never replaces a standalone exception, or a stricter exception of another listing. With an empty
+// list, PutOverrides only tests whether the node accepts exceptions.
 func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (changed int, err error) {
 	for {
 		batch := list[:min(len(list), maxExceptionBatch)]
@@ -326,7 +326,7 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 			Advice:       run.Own.Advice.String(),
 			ExpiresAtMs:  item.Expiry,
 			Reporter:     run.Reporter.String(),
-			ListedAtLeaf: receipt.Leaf,
+			ListedAtLeaf: listingLeaf(outcome, receipt),
 			Comment:      fmt.Sprintf("listed by this institution itself, code %02d", item.Code),
 			Tokens:       []*apiv1.AskedListing{{Epoch: epoch, Token: command.keys[i].token[:]}},
 		}
@@ -346,6 +346,9 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 	changed, err := run.Own.To(run.ctx, list) // stores them on our node
 	run.mu.Lock()
 	run.result.Own += changed
+	if err == nil {
+		run.result.OwnKept += len(list) - changed
+	}
 	for _, override := range list {
 		run.result.OwnEndsAt = min(override.ExpiresAtMs, cmp.Or(run.result.OwnEndsAt, override.ExpiresAtMs))
 	}
@@ -357,6 +360,36 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		return fmt.Errorf("own exceptions: %w", err)
 	}
 	return nil
+}
+
+// listingLeaf returns the leaf of a listing's first report, by which the node tells the listings of a subject
+// apart. If the outcome names no listing, it returns the leaf of the command.
+func listingLeaf(outcome *apiv1.Outcome, receipt *apiv1.Receipt) uint64 {
+	if id, err := risk.ParseItemID(outcome.Listing); err == nil {
+		return id.Leaf
+	}
+	return receipt.Leaf
+}
+
+// setExceptionsForExtended creates the exceptions for the records that were extended rather than reported.
+func (run *importRun) setExceptionsForExtended(buffer *importBuffer) error {
+	if run.Own == nil { // the import creates no exceptions
+		return nil
+	}
+	record := -1
+	return buffer.visitCommands(false, func(command *pendingCommand) error {
+		receipt := &apiv1.Receipt{Leaf: run.ledgerSizeAfterExtend - 1}
+		for start, end := 0, 0; start < len(command.items); start = end {
+			end = reportEnd(command.items, start)
+			record += 1 + slices.Index(buffer.needsReport[record+1:], false)
+			outcome := &apiv1.Outcome{Status: risk.Extended.String()}
+			if end == start+1 { // the other identifiers of a case may have been added at later leaves
+				outcome.Listing = risk.ListingID{Leaf: buffer.matchedLeaves[record]}.String()
+			}
+			receipt.Outcomes = append(receipt.Outcomes, slices.Repeat([]*apiv1.Outcome{outcome}, end-start)...)
+		}
+		return run.setOwnExceptions(command, receipt)
+	})
 }
 
 // LastWithdrawalTime returns the time of the most recent withdrawal in list, in Unix milliseconds.

@@ -253,22 +253,6 @@ func (run *importRun) recordNotExtended(buffer *importBuffer, listings []matched
 	}
 }
 
-// setExceptionsForExtended creates our institution's exceptions (advice overrides) for the records
-// that were extended rather than reported.
-func (run *importRun) setExceptionsForExtended(buffer *importBuffer) error {
-	if run.Own == nil { // the import creates no exceptions
-		return nil
-	}
-	accepted := &apiv1.Outcome{Status: risk.Extended.String()}
-	return buffer.visitCommands(false, func(command *pendingCommand) error {
-		receipt := &apiv1.Receipt{
-			Leaf:     run.ledgerSizeAfterExtend - 1,
-			Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items)),
-		}
-		return run.setOwnExceptions(command, receipt)
-	})
-}
-
 // visitCommands groups buffered records into commands and calls visit for each command. If
 // needsReport is true, it selects the records that must be reported; otherwise, the extended ones.
 func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {

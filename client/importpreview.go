@@ -401,6 +401,8 @@ type importBuffer struct {
 	items   int
 	// needsReport[i] is true if record i must be sent as a full report.
 	needsReport []bool
+	// matchedLeaves[i] is the leaf of the listing that record i matches, if any.
+	matchedLeaves []uint64
 
 	// extensions has two entries per (expiry, source date) pair. The first holds the listings whose
 	// expiry stays the same, and the second holds those whose expiry is extended.
@@ -559,6 +561,7 @@ func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.
 				record: uint32(len(w.needsReport)),
 			})
 		}
+		w.matchedLeaves = append(w.matchedLeaves, match.Listing.Leaf)
 		if err := w.addRecord(command, start, end, index == noExtension); err != nil {
 			return err
 		}

@@ -26,6 +26,7 @@ const (
 	WarnMissingFile   WarningKind = "missing file"
 	WarnListingsKept  WarningKind = "listings kept"
 	WarnStaySuspended WarningKind = "stay suspended"
+	WarnAdviceKept    WarningKind = "advice kept"
 	WarnWouldBeHeld   WarningKind = "sync would be held back"
 )
 
@@ -56,6 +57,10 @@ func (p *ImportPlan) warningsAfter(result *client.ImportResult, keys *client.Key
 	p.warnOfOldFile(&w, result)
 	w.addListingsKept(result, p.Rows.MissingFile())
 	w.addSuspended(result)
+	if result.OwnKept > 0 {
+		w.add(WarnAdviceKept, i18n.Textf("--here did not change the advice for %s, because a stricter exception from another of your listings, or a manual exception, takes precedence; to replace it, run risknet override remove and import again",
+			i18n.Count(result.OwnKept, "identifier")))
+	}
 	w.addPredictedShrinkage(result.PredictedShrinkage)
 	return w
 }

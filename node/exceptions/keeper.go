@@ -8,6 +8,7 @@
 //   - closedepochs.go: finds exceptions orphaned by a rotation of the token key
 //   - scopes.go: tracks the IP prefix lengths and domain depths in use
 //   - overrides.go: serves the RPCs
+//   - tied.go: decides whether an import replaces the exception of another listing
 //
 // Identity checks are stored the same way, in a separate set. See identitychecks.go and
 // attestations.go.

@@ -60,27 +60,24 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 
 // put atomically adds a list of exceptions. An exception is either manual or tied to one of the
 // institution's listings, for example by an import. An exception tied to a listing never replaces
-// an unexpired manual exception.
+// an unexpired manual exception, or a stricter exception of another listing.
 func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
 			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
+	var batchLeaf uint64
+	for _, override := range overrides {
+		batchLeaf = max(batchLeaf, override.ListedAtLeaf)
+	}
 	return k.applyOverrides(ctx, overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
 		e.Advice, _ = risk.ParseAdvice(override.Advice) // checked by validateOverride
 		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, override.Comment
 		e.Reporter, _ = parseReporter(override)
 		e.Leaf = override.ListedAtLeaf // the listing's index in the ledger
-		for _, t := range override.Tokens {
-			old := set.Lookup(tokenKey(e.Kind, t))
-			if !e.HasListing() || old == nil || !old.InForce(now) {
-				continue
-			}
-			if !old.HasListing() {
-				return false
-			}
-			e.Expires = max(e.Expires, old.Expires) // an import never shortens an exception
+		if e.HasListing() && !k.fitToExisting(&e, override.Tokens, set, batchLeaf, now) {
+			return false
 		}
 		e.Keep = e.Expires // when the record may be deleted
 		for _, t := range override.Tokens {

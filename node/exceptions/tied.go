@@ -1,0 +1,103 @@
+package exceptions
+
+import (
+	"errors"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// A token has one exception, but an institution may have it on several lists. An import names its listing
+// by the leaf of that listing's first report. Importers up to v0.5.0 name a later leaf, so if a subject has
+// several listings, they cannot lower its advice.
+
+// listingStore is the part of the store that tells listings apart. If a [State] lacks it, no exception is lowered.
+type listingStore interface {
+	Reader() *store.Reader
+	Version() uint64
+	Head() risk.Head
+}
+
+// ownListings are the reporter's listings for the tokens of an imported exception.
+type ownListings struct {
+	all []risk.Listing // including ended ones
+	// ledgerSize is at most the size of the state that was read. It is zero if the listings are unknown.
+	ledgerSize uint64
+}
+
+func (k *Keeper) readOwnListings(e *check.Exception, tokens []*apiv1.AskedListing) ownListings {
+	state, hasListings := k.state.(listingStore)
+	if !hasListings {
+		return ownListings{}
+	}
+	own := ownListings{ledgerSize: state.Head().Size}
+	for _, t := range tokens {
+		details, _, err := state.Reader().Standing(state.Version(), e.Kind, risk.Token(t.Token))
+		if errors.Is(err, store.ErrVersionGone) {
+			details, _, err = state.Reader().Standing(state.Version(), e.Kind, risk.Token(t.Token))
+		}
+		if err != nil {
+			return ownListings{}
+		}
+		for i := range details {
+			if l := &details[i].Listing; l.Reporter == e.Reporter {
+				own.all = append(own.all, *l)
+			}
+		}
+	}
+	return own
+}
+
+// isHeldByAnother reports whether old may belong to a current listing other than that of e.
+func (own ownListings) isHeldByAnother(old, e *check.Exception, now int64) bool {
+	if own.ledgerSize == 0 {
+		return true
+	}
+	current := slices.DeleteFunc(slices.Clone(own.all), func(l risk.Listing) bool { return l.StateAt(now).Terminal() })
+	if isOnlyListing := len(current) == 1 && e.Leaf < own.ledgerSize; isOnlyListing {
+		return false
+	}
+	return slices.ContainsFunc(current, func(l risk.Listing) bool {
+		return l.ID.Leaf != e.Leaf && old.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
+	})
+}
+
+// fitToExisting adapts an imported exception to those that its tokens already have. It reports false if one
+// of them must stay, because it is manual, or is stricter and belongs to another listing.
+//
+// batchLeaf is the highest leaf in the request. It replaces the leaf of a subject's only listing, so that the
+// exceptions of a long list remain equal and share their memory.
+func (k *Keeper) fitToExisting(
+	e *check.Exception, tokens []*apiv1.AskedListing, set *check.Exceptions, batchLeaf uint64, now int64,
+) bool {
+	own, imported := k.readOwnListings(e, tokens), *e
+	if len(own.all) == 1 && e.Leaf != 0 && batchLeaf < own.ledgerSize {
+		e.Leaf = batchLeaf
+	}
+	for _, t := range tokens {
+		old := set.Lookup(tokenKey(e.Kind, t))
+		if old == nil || !old.InForce(now) {
+			continue
+		}
+		if !old.HasListing() {
+			return false
+		}
+		isSameListing := old.Leaf != 0 && old.Leaf == imported.Leaf
+		isShared := own.isHeldByAnother(old, &imported, now)
+		switch {
+		case old.Advice == e.Advice:
+			e.Expires = max(e.Expires, old.Expires) // an import never shortens an exception
+			if isShared && e.Leaf != 0 {
+				e.Leaf = max(e.Leaf, old.Leaf) // it goes on covering the other listing
+			}
+		case isSameListing || !isShared:
+			e.Expires = max(e.Expires, old.Expires)
+		case old.Advice > e.Advice:
+			return false
+		}
+	}
+	return true
+}
