@@ -22,6 +22,8 @@ type fraudCase struct {
 	listings []*apiv1.Listing // ours on the same list, including ended ones
 	// current is the listing that an automatic report would revise, or nil.
 	current *apiv1.Listing
+	// hasUndoneRaise is set if a report of these frauds was taken back with an undo.
+	hasUndoneRaise bool
 	// payee is nil if the payers are not counted.
 	payee *payers.Payee
 }

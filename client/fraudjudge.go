@@ -53,6 +53,9 @@ func (f *FraudFinder) judge(ctx context.Context, subjects []*fraudSubject) error
 	if isShort {
 		f.HistoryFrom = f.evidence.history.FromMs
 	}
+	if err := j.findUndoneRaises(ctx, cases); err != nil {
+		return err
+	}
 	for _, c := range cases {
 		if f.isAutomatic() {
 			j.reportByEvidence(c)
@@ -147,8 +150,7 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	}
 	current := reportOfListing(c.current)
 	isUnfounded := j.isAutomaticReport(c.current) && len(c.withdrawnTimes) > 0 && current.Outranks(v.asReported) && current.Outranks(v.Report)
-	// A complaint shortens a listing, which then only seems to come from a lower row.
-	hasNews := !j.covers(c.current, c) || v.hasAllPayers && c.current.Complaint == "" && v.asReported.Outranks(current)
+	hasNews := j.hasNews(c, v) && !c.hasUndoneRaise
 	switch {
 	case !j.isUnderNewestKey(c.current) && (c.current.Complaint != "" || c.current.State == risk.Suspended.String()):
 		c.leaveOut(i18n.Textf("listing %s stays under the old token key, because replacing it would override a complaint or a suspension", c.current.Id))
@@ -161,11 +163,20 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	case isUnfounded:
 		c.newestLine(false).isShown = true
 		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s stays because some decisions are missing; if it is wrong, end it with risknet list lift", c.current.Id))
+	case c.hasUndoneRaise:
+		c.leaveOut(i18n.Textf("listing %s stays, because a report of these frauds was undone", c.current.Id))
 	case hasNews:
 		c.leaveOut(i18n.Textf("listing %s stays, because a new report would be weaker or shorter: %s", c.current.Id, j.explain(c, v)))
 	default:
 		c.leaveOut(alreadyReported(c.current))
 	}
+}
+
+// hasNews reports whether the evidence goes beyond the current listing.
+func (j *fraudJudge) hasNews(c *fraudCase, v verdict) bool {
+	// A complaint shortens a listing, which then only seems to come from a lower row.
+	isOutranked := v.hasAllPayers && c.current.Complaint == "" && v.asReported.Outranks(reportOfListing(c.current))
+	return !j.covers(c.current, c) || isOutranked
 }
 
 // hasAllFrauds reports whether the frauds behind the current listing can all be seen.
