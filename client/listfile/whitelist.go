@@ -15,13 +15,17 @@ import (
 // list" or "the following were removed". The reader rejects such files when it imports a blacklist.
 
 var (
-	whiteListWords = regexp.MustCompile(`(?i)白名单|[已被均](?:解除|移出|移除|撤销|删除|失效)|不再列入|(?:解除|移出|移除|撤销|豁免)名单|^(?:以下|下列).*(?:解除|移出|移除|撤销|豁免|失效)|white ?list|allow ?list|no longer listed|delisted|following.*(?:cleared|removed|lifted|released|revoked|withdrawn)`)
+	trustWords = regexp.MustCompile(`(?i)白名单|(?:请勿|不要|不得|禁止)(?:拦截|拉黑)|white ?list|allow ?list|(?:^|\s)(?:white|allow)-list(?:$|\s)|\b(?:do not|don['’]t|never) (?:block|blacklist)\b`)
+	// whiteListWords also matches the words for entries that were removed from a list.
+	whiteListWords = regexp.MustCompile(trustWords.String() + `|[已被均](?:解除|移出|移除|撤销|删除|失效)|不再列入|(?:解除|移出|移除|撤销|豁免)名单|^(?:以下|下列).*(?:解除|移出|移除|撤销|豁免|失效)|no longer listed|delisted|following.*(?:cleared|removed|lifted|released|revoked|withdrawn)`)
 	// introducesNextLines matches a comment that introduces the lines below it. Other comments may
 	// mention a white list harmlessly.
-	introducesNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)(?:[:：]?$|\s*[(（]| (?:with|without|except|excluding)\b)`)
+	introducesNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white[ -]?list|allow[ -]?list|do not block)(?:[:：]?$|\s*[(（]| (?:with|without|except|excluding)\b)`)
 	// identifierPattern matches text that is an identifier rather than a caption, such as
 	// whitelist.example.com.
 	identifierPattern = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
+	// captionDate matches a date, time or version that stands apart from other words, as in 白名单 2026.12.30.
+	captionDate = regexp.MustCompile(`(^|[^A-Za-z0-9@/_.-])[vV]?[0-9]{1,4}(?:[-/_.:][0-9]{1,4})+\.?($|[^A-Za-z0-9@/_.-])`)
 	// harmlessPhrases matches the parts of a caption that do not describe the rows. These are mainly
 	// exclusions, such as "without the white list". An exclusion ends with its clause.
 	harmlessPhrases = regexp.MustCompile(`(?i)黑白名单|白名单另|[(（](?:不含|不包括|剔除|excluding|except|without)[^()（）]*[)）]` +
@@ -41,6 +45,7 @@ func fitsCaption(text string) bool {
 
 // announcesWhiteList reports whether a caption says that the rows must not be blacklisted.
 func announcesWhiteList(caption string) bool {
+	caption = withoutDates(caption)
 	if !fitsCaption(caption) {
 		return false
 	}
@@ -48,15 +53,26 @@ func announcesWhiteList(caption string) bool {
 	if isNote := text != caption; isNote && !introducesNextLines.MatchString(text) {
 		return false
 	}
-	return whiteListWords.MatchString(text) &&
-		!identifierPattern.MatchString(text) &&
-		whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
+	return hasWhiteListWords(text) && !identifierPattern.MatchString(text)
+}
+
+// hasWhiteListWords reports whether a text mentions a white list other than to exclude it.
+func hasWhiteListWords(text string) bool {
+	return whiteListWords.MatchString(text) && whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
+}
+
+// withoutDates removes the dates from a caption, because their dots and slashes look like an identifier's.
+func withoutDates(caption string) string {
+	for captionDate.MatchString(caption) { // two dates may share the space between them
+		caption = captionDate.ReplaceAllString(caption, "$1$2")
+	}
+	return strings.TrimSpace(caption)
 }
 
 // Each text that whiteListWords matches has one of these parts. In JSON, an escape can stand for any of them.
 var (
-	whiteListParts        = []string{"white", "allow", "no longer", "delisted", "following", `\u`}
-	chineseWhiteListParts = []string{"白名单", "解除", "移出", "移除", "撤销", "删除", "失效", "豁免", "不再列入"}
+	whiteListParts        = []string{"white", "allow", "block", "blacklist", "no longer", "delisted", "following", `\u`}
+	chineseWhiteListParts = []string{"白名单", "解除", "移出", "移除", "撤销", "删除", "失效", "豁免", "不再列入", "拦截", "拉黑"}
 )
 
 // mayBeWhiteList is a quick test that excludes nearly all lines before the slower announcesWhiteList.
@@ -81,7 +97,7 @@ func (r *RowReader) refuseWhiteListLine(lineNumber int, text string) error {
 	}
 	if isComment(text) {
 		text = strings.TrimLeft(text, "#;/ ")
-		if !introducesNextLines.MatchString(text) {
+		if !introducesNextLines.MatchString(withoutDates(text)) {
 			return nil
 		}
 	} else if text[0] == '{' {
@@ -130,18 +146,22 @@ func (r *RowReader) ValidateRest() error {
 // refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	// A file with a column of delisting dates is expected to mention removed entries, so accept it.
-	// For JSON without column mappings, that column proves nothing: readKeys always adds it.
-	if !r.isBlacklist || r.hasField("delisted") && !r.isUnmappedJSON {
+	if !r.isBlacklist {
 		return nil
 	}
 	for _, text := range captions {
 		text = strings.Trim(normaliseRemark(text), ",;|\t ")
-		if announcesWhiteList(text) {
+		if announcesWhiteList(text) && !r.explainsCaption(text) {
 			return whiteListError(text, line)
 		}
 	}
 	return nil
+}
+
+// explainsCaption reports whether a caption only mentions removed entries, in a file with a column of delisting
+// dates. For JSON without column mappings, that column proves nothing: readKeys always adds it.
+func (r *RowReader) explainsCaption(text string) bool {
+	return r.hasField("delisted") && !r.isUnmappedJSON && !trustWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
 }
 
 func whiteListError(caption string, line int) error {

@@ -51,10 +51,42 @@ func TestExclusionInCaption(t *testing.T) {
 	}
 }
 
+func TestDateInCaptionDoesNotHideItsWords(t *testing.T) {
+	for caption, wantErr := range map[string]bool{
+		"商户白名单 2026.12.30": true, "商户白名单2026.12.30": true, "2026.12.30商户白名单": true, "白名单（2026/12/30更新）": true, "Whitelist 2026/12/30": true,
+		"Allow list 30.12.2026 08:00": true, "Whitelist v1.2": true, "白名单 2026.01.01-2026.12.30": true, "White-list 2026/12": true, "Do not block": true, "请勿拦截": true,
+		"商户黑名单 2026.12.30": false, "黑名单 2026.12.30（不含白名单）": false, "Block list 2026/12/30": false,
+	} {
+		expectRefusal(t, "table", caption+"\nip,note\n203.0.113.7,x\n", RowOptions{Fields: []string{"value", "ip", "note", "delisted"}}, wantErr)
+	}
+	for line, wantErr := range map[string]bool{
+		"白名单 2026.12.30": true, "# Whitelist 2026/12/30": true, "# Do not block": true,
+		"whitelist.evil-shop.cn": false, "whitelist2026.12.example.cn": false, "2026.12.whitelist.cn": false, "device-white-list-7": false,
+	} {
+		expectRefusal(t, "plain list", line+"\nshop.example\n", RowOptions{Format: FormatValues, Fields: []string{"value", "delisted"}, Identity: "value"}, wantErr)
+	}
+}
+
+func TestNameOfWhiteListIsRecognised(t *testing.T) {
+	for path, want := range map[string]bool{
+		"商户白名单.csv": true, "in/merchant_white_list_2026.12.30.xlsx": true, "allow-list.txt": true, "do-not-block.csv": true, "2026.12.30.Whitelist.csv": true,
+		"黑名单.csv": false, "黑白名单.csv": false, "黑名单（不含白名单）.csv": false, "blacklist_without_whitelist.csv": false, "whitelist/fraud.csv": false, "": false,
+		"delisted.csv": false,
+	} {
+		rows, err := NewRowReader(strings.NewReader("ip,delisted\n203.0.113.7,\n"), RowOptions{Format: FormatCSV, Fields: []string{"ip", "delisted"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := rows.IsNamedAsWhiteList(path); got != want {
+			t.Errorf("%s: got %v, want %v", path, got, want)
+		}
+	}
+}
+
 func FuzzQuickTestMissesNoWhiteList(f *testing.F) {
 	for _, caption := range []string{
 		"White list", "ALLOWLIST", "ｗｈｉｔｅｌｉｓｔ", "no longer listed", "deliſted", "The following are cleared", "白名单", "不再列入",
-		"已解除", "被移出", "均移除", "已撤销", "已删除", "已失效", "豁免名单", "下列商户豁免",
+		"已解除", "被移出", "均移除", "已撤销", "已删除", "已失效", "豁免名单", "下列商户豁免", "Never blacklist", "请勿拦截",
 	} {
 		if !announcesWhiteList(normaliseRemark(caption)) {
 			f.Errorf("%s announces no white list", caption)

@@ -20,6 +20,8 @@ type Import struct {
 	Template client.Report
 	// HasChosenExpiry makes it an error if the network allows only a shorter life. A default is shortened.
 	HasChosenExpiry bool
+	// HasChosenList imports a file even if its name says that it is a white list.
+	HasChosenList bool
 	// Source is the name that the user gave the list. Without one, it follows from the input.
 	Source string
 	// Here is an advice for the institution's own nodes. With OnlyHere, the network is told nothing.
@@ -181,7 +183,8 @@ type ImportWatcher struct {
 type ImportResult struct {
 	client.ImportResult
 	Warnings Warnings
-	// HeldBack says why entries that are no longer in the file have not ended. The rest of the import is done.
+	// HeldBack says why entries that are no longer in the file have not ended. If the size guard is the
+	// reason, nothing has changed. Otherwise the rest of the import is done.
 	HeldBack error
 	// InboxEntry is the id of the entry about an unusual list that nobody has confirmed.
 	InboxEntry string

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -82,6 +83,10 @@ func (p *ImportPlan) openRows() (err error) {
 	}
 	if p.Rows, err = in.rows(&p.Template); err != nil {
 		return err
+	}
+	if !p.request.HasChosenList && p.request.NamedList == "" && p.Rows.IsNamedAsWhiteList(in.Name) {
+		return problem.Usage.Errorf("file: the name %q indicates that its rows must not be listed; %s", filepath.Base(in.Name),
+			problem.Remedy("if it is a blacklist, add --list black", "if it is a blacklist, rename the file"))
 	}
 	isOnePerLine := p.Rows.Format() == client.FormatValues || p.Rows.Format() == client.FormatIPsum
 	if p.Template.Kind == 0 && isOnePerLine {

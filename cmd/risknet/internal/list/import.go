@@ -113,6 +113,7 @@ func (o *importOptions) readFlags(cmd *cobra.Command) (err error) {
 	}
 	r.Template.Anybody = o.acceptsBroadValues
 	r.HasChosenExpiry = cmd.Flags().Changed("expires")
+	r.HasChosenList = cmd.Flags().Changed("list")
 	if cmd.Flags().Changed("only-here") {
 		return o.readOnlyHere(cmd)
 	}
