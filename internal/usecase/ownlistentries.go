@@ -191,6 +191,16 @@ func (l *ownList) uncomparedEntries() (count int) {
 	return count
 }
 
+// uncarriedEntries counts those that carryOver cannot keep if their row is rejected.
+func (l *ownList) uncarriedEntries() (count int) {
+	for _, old := range l.earlierImports() {
+		if !l.compared[old.Id] || old.Epoch != l.epoch {
+			count += int(old.Entries)
+		}
+	}
+	return count
+}
+
 // Export shows each earlier entry once, as reported by the oldest import that has it.
 func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing) error) (err error) {
 	imports := slices.DeleteFunc(l.earlierImports(), func(old *apiv1.OwnList) bool { return !l.canCompare(old) })
