@@ -19,6 +19,7 @@ import (
 type Options struct {
 	Amounts  client.AmountUnit // may be empty
 	Currency string            // for rows without one; may be empty
+	Memory   uint64            // bytes that a replay may take; 0 means no limit
 }
 
 // Remarks say how the tables were read, and what in them was not as expected. Numbers count rows.
@@ -50,7 +51,7 @@ type Reader struct {
 	remarks Remarks
 	odd     oddRows
 
-	paymentRows, outcomeRows int
+	rowsRead, paymentRows, outcomeRows int
 
 	usedByOutcomes mappings
 	mapped         []listfile.Column // of the table of payments that was opened last
@@ -147,6 +148,9 @@ func (r *Reader) forEachRow(rows *listfile.RowReader, read func(*listfile.Row) e
 		if err != nil {
 			failures = append(failures, problem.Errorf("read line %d: %w", rows.LineOf(row), err))
 			break
+		}
+		if err := r.countRow(); err != nil {
+			return err
 		}
 		if err = row.Err(); err == nil && slices.ContainsFunc(row.Cells, isFilled) {
 			err = read(&row)

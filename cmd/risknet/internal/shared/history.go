@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +24,7 @@ type HistoryFlags struct {
 	delay             *cli.DurationValue
 	Outcomes          PathsValue
 	currency, amounts string
+	memory            uint64                        // see historyMemory
 	dateOrders        map[string]listfile.DateOrder // by the path of each scanned file
 }
 
@@ -74,6 +74,8 @@ func (f *HistoryFlags) Read(cmd *cobra.Command, paths []string) (*history.Histor
 	if err != nil {
 		return nil, history.Remarks{}, problem.Usage.Wrap(err)
 	}
+	f.memory = historyMemory()
+	options.Memory = f.memory
 	reader := history.NewReader(options)
 	if err := f.readTables(cmd, reader, paths); err != nil {
 		return nil, history.Remarks{}, err
@@ -118,7 +120,7 @@ func (f *HistoryFlags) readPayments(cmd *cobra.Command, reader *history.Reader, 
 		return err
 	}
 	defer file.Close()
-	keepAllInMemory()
+	keepAllInMemory(f.memory)
 	meter := cli.NewMeter(cmd, "records read", size)
 	defer meter.Finish()
 	rows, err := f.openPart(cmd, meter.CountBytes(file), path, parts, reader.OpenPayments)
@@ -172,16 +174,6 @@ func (f *HistoryFlags) scanDateOrder(path string, open cli.TableOpener) listfile
 		return 0
 	}
 	return rows.ScanDateOrder()
-}
-
-// keepAllInMemory replaces the limit of commands that stream their input. A small history collects its
-// garbage rarely. A large one has no pointers, so it can afford to do that often.
-func keepAllInMemory() {
-	const gcPercent, softLimit = 300, 3 << 30
-	if os.Getenv("GOMEMLIMIT") == "" && os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-		debug.SetMemoryLimit(softLimit)
-	}
 }
 
 func inFile(path string, err error) error {
