@@ -50,7 +50,7 @@ func TestManualsQueriesGiveTheFiguresOfASeparateCount(t *testing.T) {
 	blocks := manualsSQL(decisionTime(payments[0].answers[0]))
 	want := countSeparately(payments)
 	for i, engine := range []string{"clickhouse", "duckdb"} {
-		statements := slices.Concat(blocks[i], slices.Concat(blocks[2:]...), []string{"SELECT count(*), sum(CAST(facts['score'] AS INT)) FROM payments"})
+		statements := slices.Concat(blocks[i], slices.Concat(blocks[2:backtestBlock]...), []string{"SELECT count(*), sum(CAST(facts['score'] AS INT)) FROM payments"})
 		results := n.query(python, engine, statements)
 		for j, got := range results[len(results)-len(want):] {
 			if !slices.Equal(got, want[j]) || len(got) == 0 {
@@ -65,6 +65,9 @@ func (n *network) files(pattern string) []string {
 }
 
 func isChargedBack(p *payment) bool { return p.amount%17 == 0 }
+
+// backtestBlock is the index of the manual's block that only DuckDB runs, after the five queries.
+const backtestBlock = 8
 
 // manualsSQL returns the statements of each block of the manual's page, for the two months from a time on.
 func manualsSQL(millis int64) (blocks [][]string) {
