@@ -44,9 +44,9 @@ func (r *Reader) countRow() error {
 		r.options.Memory>>20, roundDown(r.rowsRead-memoryCheckRows/2))
 }
 
-// roundDown keeps two digits of nine tenths of a count. The margin lets a rerun succeed with a little less memory.
+// roundDown keeps two digits of four fifths of a count. The margin lets a rerun succeed with a little less memory.
 func roundDown(count int) int {
-	count, scale := count*9/10, 1
+	count, scale := count*4/5, 1
 	for count/scale >= 100 {
 		scale *= 10
 	}
