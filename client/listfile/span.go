@@ -134,8 +134,8 @@ func daySpan(day time.Time, zone *time.Location) Span {
 // sheetEpoch is day 0 in spreadsheets.
 var sheetEpoch = time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)
 
-// parseIntegerTime interprets an integer by its length: Unix milliseconds or seconds (2001 or
-// later), a date or time without separators, or a spreadsheet day number (1954 to 2119).
+// parseIntegerTime interprets an integer by its length: Unix milliseconds (1989 or later), Unix
+// seconds (2001 or later), a date or time without separators, or a spreadsheet day number (1954 to 2119).
 // Any other number is an error.
 func parseIntegerTime(text string, n int64, zone *time.Location) (Span, error) {
 	switch {
@@ -145,11 +145,11 @@ func parseIntegerTime(text string, n int64, zone *time.Location) (Span, error) {
 		if t, err := time.ParseInLocation("20060102150405", text, zone); err == nil && t.UnixMilli() >= 0 && t.Year() < 2200 {
 			return Span{First: t.UnixMilli(), Last: t.UnixMilli() + 999, HasNoZone: true}, nil
 		}
-	case len(text) == 12:
+	case len(text) == 12 && text[0] < '6': // as milliseconds, these would be before 1989
 		if t, err := time.ParseInLocation("200601021504", text, zone); err == nil && t.UnixMilli() >= 0 && t.Year() < 2200 {
 			return spanWithoutZone(t), nil
 		}
-	case len(text) == 13:
+	case len(text) == 13 || len(text) == 12:
 		return Span{First: n, Last: n}, nil
 	case len(text) == 10:
 		return Span{First: n * 1000, Last: n*1000 + 999}, nil
