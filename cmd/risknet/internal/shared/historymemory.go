@@ -14,7 +14,9 @@ func historyMemory() uint64 {
 	if limit := debug.SetMemoryLimit(-1); os.Getenv("GOMEMLIMIT") != "" && limit != math.MaxInt64 {
 		return uint64(limit)
 	}
-	return system.AvailableMemory()
+	const storeBytes = 256 << 20 // the simulated networks map their files outside the heap
+	available := system.AvailableMemory()
+	return available - min(available/3, storeBytes)
 }
 
 // keepAllInMemory replaces the limit of commands that stream their input. Garbage is collected rarely
