@@ -178,22 +178,25 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	return nil
 }
 
-// compareMoved finds the ended listings of the file's subjects under older token keys. A moved listing has a
-// new report time, but its subject is not new to the list.
+// compareMoved finds the ended listings of the file's subjects under older token keys or institution codes. A
+// moved listing has a new report time, but its subject is not new to the list.
 func (run *importRun) compareMoved(ctx context.Context, found *comparison) error {
 	epochs := run.Keys.ring.Epochs()
 	isOwn := run.Template.Item.Origin.Kind == risk.OriginOwn
-	if !isOwn || run.Past == nil || len(epochs) == 1 || len(found.dropped) == 0 {
+	if !isOwn || run.Past == nil || len(epochs) == 1 && len(run.moves) == 0 || len(found.dropped) == 0 {
 		return nil
 	}
 	newest := slices.Max(epochs)
 	return run.exportOwn(ctx, run.Past, true, func(l *apiv1.Listing) error {
-		if l.EndedAtMs == 0 || risk.Epoch(l.Epoch) == newest || l.CaseId != "" {
+		if l.EndedAtMs == 0 || l.CaseId != "" {
 			return nil
 		}
 		c, key, err := run.claimAndKey(l)
 		if err != nil {
 			return err
+		}
+		if _, isMoved := run.moves[key]; !isMoved && risk.Epoch(l.Epoch) == newest {
+			return nil
 		}
 		if isListed, _ := run.subjects.find(c, key.token); isListed {
 			found.oldestKept = min(found.oldestKept, l.ReportedAtMs)

@@ -572,8 +572,17 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		if err != nil {
 			return err
 		}
+		isShared := false
+		if code != "" {
+			if isShared, err = shared.IsCodeUsedByAnother(cmd, c, code, institution); err != nil {
+				return err
+			}
+		}
 		switch isCodeUnknown := code == ""; {
 		case len(products) == 0:
+			return nil
+		case isShared:
+			cli.Note(cmd, "the permits of code %s stay, because another institution also uses that code, as after a merger; if they should end, run risknet permit revoke --acquirer %s", code, code)
 			return nil
 		case isCodeUnknown && revoke:
 			return problem.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke",

@@ -26,7 +26,7 @@ func noteRemainingPermits(cmd *cobra.Command, c *client.Client, members []Member
 		if code == "" || len(products) == 0 {
 			continue
 		}
-		isInUse, err := isCodeInUse(cmd, c, code, members)
+		isInUse, err := IsCodeUsedByAnother(cmd, c, code, m)
 		if err != nil {
 			return err
 		}
@@ -38,15 +38,16 @@ func noteRemainingPermits(cmd *cobra.Command, c *client.Client, members []Member
 	return nil
 }
 
-// isCodeInUse reports whether an acquirer code belongs to an institution that has not left. After a
-// merger, the name of the institution that has left leads to its successor's code.
-func isCodeInUse(cmd *cobra.Command, c *client.Client, code string, members []Member) (bool, error) {
+// IsCodeUsedByAnother reports whether an acquirer code also belongs to another institution that has not left. After a
+// merger, an institution's name leads to its successor's code.
+func IsCodeUsedByAnother(cmd *cobra.Command, c *client.Client, code string, member *Member) (bool, error) {
 	directory, err := c.InstitutionCodes(cmd.Context())
 	if err != nil {
 		return false, err
 	}
+	members, err := LoadMembers(cmd, c)
 	return slices.ContainsFunc(members, func(m Member) bool {
 		memberCode, _ := client.FindAcquirer(directory, m.Name) // empty unless it is an acquirer
-		return memberCode == code && m.Stage != risk.StageExited.String()
-	}), nil
+		return memberCode == code && m.Reporter != member.Reporter && m.Stage != risk.StageExited.String()
+	}), err
 }
