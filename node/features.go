@@ -146,6 +146,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.ownLists, err = ownlists.Open(f.env, f.shared, n.checker, f.exceptions.UseScopes); err != nil {
 		return err
 	}
+	f.ownLists.Epochs = n.store.Epochs
 	f.endings = endings.New(f.env, f.inbox.Box, n.checker, f.ownLists, endings.ListingsOf(n.store))
 	f.env.FreeBytes = func() int64 { return int64(n.disk.freeBytes.Load()) }
 	if f.answers, err = answers.Open(f.env, n.disk.readOnlyReason, n.keys); err != nil {

@@ -31,6 +31,9 @@ const (
 type Keeper struct {
 	apiv1.UnimplementedOwnListsServer
 	*env.Env
+	// Epochs returns the open token keys. If it is nil, every key counts as open.
+	Epochs func() (risk.Epochs, error)
+
 	records   *shared.Set
 	checker   *check.Checker
 	useScopes func([]risk.Scope)

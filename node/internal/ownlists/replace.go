@@ -21,11 +21,11 @@ func (s stored) replacedBy(list *apiv1.OwnList) []*apiv1.OwnList {
 	})
 }
 
-// findUnrestorable returns the id of an import that list has replaced, and that was deleted or has expired
-// since. It returns "" if an undo of list restores them all.
-func (s stored) findUnrestorable(list *apiv1.OwnList, now int64) string {
+// findUnrestorable returns the id of an import that list has replaced, and that has since been deleted, expired or
+// lost its token key. It returns "" if an undo of list restores them all.
+func (s stored) findUnrestorable(list *apiv1.OwnList, now int64, isOpen func(epoch uint32) bool) string {
 	for _, id := range list.Replaces {
-		if !slices.ContainsFunc(s.lists, func(l *apiv1.OwnList) bool { return l.Id == id && l.ExpiresAtMs > now }) {
+		if !slices.ContainsFunc(s.lists, func(l *apiv1.OwnList) bool { return l.Id == id && l.ExpiresAtMs > now && isOpen(l.Epoch) }) {
 			return id
 		}
 	}

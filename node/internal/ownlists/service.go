@@ -159,6 +159,14 @@ func removalsOf(list *apiv1.OwnList) []shared.Record {
 	return records
 }
 
+func (k *Keeper) isOpenEpoch(epoch uint32) bool {
+	if k.Epochs == nil {
+		return true
+	}
+	epochs, err := k.Epochs()
+	return err == nil && slices.ContainsFunc(epochs.Live, func(e risk.OpenEpoch) bool { return uint32(e.Epoch) == epoch })
+}
+
 func (k *Keeper) UndoOwnList(ctx context.Context, req *apiv1.UndoOwnListRequest) (*apiv1.OwnListsResponse, error) {
 	k.records.Refresh(ctx)
 	var list *apiv1.OwnList
@@ -170,7 +178,7 @@ func (k *Keeper) UndoOwnList(ctx context.Context, req *apiv1.UndoOwnListRequest)
 			return nil, notInForceError(req.Id)
 		}
 		list = lists[i]
-		if id := s.findUnrestorable(list, k.Now().UnixMilli()); id != "" {
+		if id := s.findUnrestorable(list, k.Now().UnixMilli(), k.isOpenEpoch); id != "" {
 			return nil, rpcerror.From(listname.UnrestorableError(list.Id, id), problem.WrongState)
 		}
 		return removalsOf(list), nil
