@@ -255,7 +255,11 @@ func Money(text, currency string) (int64, error) {
 	if match != nil && isCurrency(match[1], currency) && isCurrency(match[3], currency) {
 		normalised = match[2]
 	}
-	return risk.ParseAmount(simplifyAmount(listfile.RemoveRoundingError(normalised), currency), currency)
+	amount, err := risk.ParseAmount(simplifyAmount(listfile.RemoveRoundingError(normalised), currency), currency)
+	if err != nil && mask.Text(normalised) != normalised { // the error must not quote a card number
+		return risk.ParseAmount(mask.Text(normalised), currency)
+	}
+	return amount, err
 }
 
 // isCurrency reports whether word is empty or names the given currency.

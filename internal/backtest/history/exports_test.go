@@ -173,3 +173,34 @@ func TestWhenHoursAreKnown(t *testing.T) {
 		}
 	}
 }
+
+func TestFileWithoutLabelsBesideLabelledOnesGetsAWarning(t *testing.T) {
+	const labelled, unlabelled = "time,payer,amount_decimal,fraud\n2026-03-01 10:00,a,1,1\n", "time,payer,amount_decimal\n2026-03-02 10:00,b,2\n"
+	for _, c := range []struct {
+		files    []string
+		warnings int
+	}{{[]string{labelled, unlabelled}, 1}, {[]string{labelled, labelled}, 0}, {[]string{unlabelled, unlabelled}, 0}} {
+		r := NewReader(Options{})
+		for i, text := range c.files {
+			rows, err := r.OpenPayments(strings.NewReader(text), listfile.RowOptions{Format: listfile.FormatCSV, Guess: true})
+			if err == nil {
+				err = r.ReadPayments(fmt.Sprint(i, ".csv"), rows, func(int) {})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := r.Warnings(); len(got) != c.warnings {
+			t.Errorf("%q: got the warnings %v, want %d", c.files, got, c.warnings)
+		}
+	}
+}
+
+func TestErrorAboutAnAmountMasksACardNumber(t *testing.T) {
+	for _, cell := range []string{"4111 1111 1111 1111", "卡4111111111111111", "4111-1111-1111-1111", "4111111111111111", "$4111111111111111"} {
+		_, _, err := input{payments: "time,payer,amount_decimal\n2026-03-01 10:00,a," + cell + "\n"}.read()
+		if err == nil || strings.Count(err.Error(), "1111") > 2 {
+			t.Errorf("%s: got %v, want an error without the number", cell, err)
+		}
+	}
+}

@@ -51,6 +51,9 @@ func (r *Reader) ReadPayments(name string, rows *listfile.RowReader, progress fu
 	t := r.newPaymentTable(rows)
 	r.zone = rows.Zone()
 	r.builder.history.Files = append(r.builder.history.Files, name)
+	if len(t.labels.fraud)+len(t.labels.result) == 0 {
+		r.odd.unlabelledFiles = append(r.odd.unlabelledFiles, name)
+	}
 	count := 0
 	err := r.forEachRow(rows, func(row *listfile.Row) error {
 		if count++; count%4096 == 0 {

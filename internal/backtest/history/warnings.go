@@ -14,6 +14,7 @@ type oddRows struct {
 	customWords        tally.Values
 	atMidnight         int
 	unlabelledOutcomes int
+	unlabelledFiles    []string // tables of payments without a column of labels
 }
 
 func (o *oddRows) addDamaged(d damage, field string) {
@@ -45,6 +46,11 @@ func (r *Reader) Warnings() (warnings []i18n.Text) {
 		i18n.Textf("these are custom words, so rules on standard words such as qr_static do not match them; a node needs them in its setting \"words\""))...)
 	if r.odd.unlabelledOutcomes > 0 {
 		warnings = append(warnings, i18n.Textf("outcomes with an empty label are left out (%s)", rows(r.odd.unlabelledOutcomes)))
+	}
+	if files := r.odd.unlabelledFiles; len(files) < len(r.builder.history.Files) && r.outcomeRows == 0 {
+		for _, name := range files {
+			warnings = append(warnings, i18n.Textf("%s has no column of labels, unlike the other files, so all its payments count as good; add the column, or leave the file out", name))
+		}
 	}
 	return warnings
 }

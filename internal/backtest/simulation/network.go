@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"syscall"
 	"time"
 
 	"github.com/risknet/risknet/check"
@@ -97,6 +98,9 @@ func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err 
 
 // temporaryFolderError replaces an error of the store, whose remedies are for a node.
 func temporaryFolderError(err error) error {
+	if errors.Is(err, syscall.ENOMEM) {
+		return problem.Errorf("memory: the simulated network does not fit into the available memory; raise the limit")
+	}
 	if pathErr, isAboutFile := errors.AsType[*fs.PathError](err); isAboutFile {
 		err = pathErr
 	} else if errors.Is(err, store.ErrDamaged) {

@@ -83,5 +83,7 @@ func fraudShareInterval(victims []victim) Interval {
 	}
 	slices.Sort(shares)
 	const outside = resamples / 40 // 2.5% at each end
-	return Interval{Low: shares[outside], High: shares[resamples-1-outside]}
+	// If every victim is matched, or none, all resamples agree. The exact binomial bound covers these cases.
+	bound := math.Pow(0.025, 1/float64(len(victims)))
+	return Interval{Low: min(shares[outside], bound), High: max(shares[resamples-1-outside], 1-bound)}
 }

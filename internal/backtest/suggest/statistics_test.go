@@ -40,6 +40,13 @@ func TestOneCardWithManyFraudsWidensTheInterval(t *testing.T) {
 	}
 }
 
+func TestIntervalIsUncertainEvenIfEveryVictimIsMatched(t *testing.T) {
+	got := fraudShareInterval(slices.Repeat([]victim{{frauds: 1, matched: 1}}, 48))
+	if math.Abs(got.Low-0.926) > 0.001 || got.High != 1 {
+		t.Errorf("48 of 48 payers: got %+v, want 92.6%% to 100%%", got)
+	}
+}
+
 // countsOf returns counts of frauds that have no payer.
 func countsOf(frauds, good int) Counts {
 	return Counts{
