@@ -10,13 +10,13 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"syscall"
 	"time"
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -98,7 +98,7 @@ func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err 
 
 // temporaryFolderError replaces an error of the store, whose remedies are for a node.
 func temporaryFolderError(err error) error {
-	if errors.Is(err, syscall.ENOMEM) {
+	if durable.IsOutOfMemory(err) {
 		return problem.Errorf("memory: the simulated network does not fit into the available memory; raise the limit")
 	}
 	if pathErr, isAboutFile := errors.AsType[*fs.PathError](err); isAboutFile {

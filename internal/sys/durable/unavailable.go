@@ -26,6 +26,9 @@ func IsUnavailable(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || slices.ContainsFunc(unavailable, isCause)
 }
 
+// IsOutOfMemory reports whether the system had no memory for an operation, such as mapping a file.
+func IsOutOfMemory(err error) bool { return err != nil && isCausedBy(err, syscall.ENOMEM) }
+
 func isCausedBy(err error, cause syscall.Errno) bool {
 	return errors.Is(err, cause) || strings.Contains(err.Error(), cause.Error())
 }
