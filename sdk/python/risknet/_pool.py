@@ -6,7 +6,9 @@ is free, and no caller blocks on a socket.
 
 from __future__ import annotations
 
+import atexit
 import json
+import os
 import ssl
 import threading
 from collections import deque
@@ -14,7 +16,8 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from http.client import BadStatusLine, HTTPException, HTTPSConnection
 from queue import Empty, SimpleQueue
-from time import monotonic
+from time import monotonic, sleep
+from weakref import WeakSet
 
 from ._request import PROBE, Json, Request, RisknetError
 from ._tls import Tls
@@ -24,6 +27,7 @@ _MAX_HANDSHAKES = 8
 _IDLE_SECONDS = 30
 _MIN_READ_SECONDS = 2  # a late answer is still read, because a new connection would cost more
 _MAX_ANSWER_BYTES = 16 << 20
+_EXIT_SECONDS = 1  # a thread that is busy for longer is blocked on a socket, which is harmless
 
 
 @dataclass(eq=False)
@@ -47,6 +51,8 @@ class Pool:
         self._threads = self._connecting = self._idle = 0
         self._generation = 0  # a broken connection ends it, because the others are probably broken too
         self._is_closed = False
+        self._process = os.getpid()
+        _pools.add(self)
 
     def send(self, call: Call) -> None:
         """The caller keeps its own time, and cancels the call when it gives up."""
@@ -75,6 +81,10 @@ class Pool:
         with self._lock:
             self._is_closed = True
             self._lock.notify_all()
+
+    def is_busy(self) -> bool:
+        """Reports whether a thread is working or about to end. A child has none of its parent's threads."""
+        return self._process == os.getpid() and self._threads > (0 if self._is_closed else self._idle)
 
     def _count_waiting(self) -> int:
         while self._waiting and self._waiting[0].is_cancelled:
@@ -184,3 +194,14 @@ class Pool:
             # A server that refuses the certificate may hang up before its TLS alert is read.
             text += f"; check the CA, the address, and that {self._tls.certificate} is still valid"
         return RisknetError(f"{self.address}: {text}")
+
+
+_pools: WeakSet[Pool] = WeakSet()
+
+
+@atexit.register
+def _wait_for_busy_threads() -> None:
+    """OpenSSL frees its locks at exit, so a thread that uses it or ends just then crashes the process."""
+    pools, deadline = list(_pools), monotonic() + _EXIT_SECONDS
+    while any(pool.is_busy() for pool in pools) and monotonic() < deadline:
+        sleep(0.005)
