@@ -252,6 +252,19 @@ func TestRetryHonorsRetryDelay(t *testing.T) {
 	})
 }
 
+func TestBusyNodeIsRetriedWhileAnotherIsSilent(t *testing.T) {
+	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
+		c := network.newClient(network.newConfig())
+		network.net.SetUnresponsive(hostName(0), true)
+		network.nodes[1].setAnswer(429, `{"code":"resource_exhausted","message":"too many checks"}`, true)
+		time.AfterFunc(requestTimeout*7/16, func() { network.nodes[1].setAnswer(0, allowAnswer, true) })
+		answer, elapsed, err := checkPayment(t.Context(), c)
+		if err != nil || !answer.Authorize() || network.nodes[1].requestCount() != 3 {
+			t.Errorf("got %+v, %v after %s and %d requests, want an answer to the third", answer, err, elapsed, network.nodes[1].requestCount())
+		}
+	})
+}
+
 // Payments must not pile up while they wait for nodes that are down.
 func TestCheckFailsFastWhileAllNodesAreDown(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {

@@ -46,9 +46,11 @@ type race struct {
 	best           *checkResponse
 	hasReconnected bool
 
-	// The rest is for one round, which asks each node once at most.
+	// The rest is for one round, which ends when no node is left to wait for.
 	untried  []*node
 	asked    []*node // and not yet answered
+	failed   []*node // to be asked again after the pause
+	pause    <-chan time.Time
 	replies  chan reply
 	alarm    *time.Timer
 	failures []error
@@ -67,6 +69,7 @@ func (r *race) round(ctx context.Context) error {
 		r.slow = max(time.Millisecond, time.Until(deadline)/4)
 	}
 	r.untried, r.asked, r.failures = slices.Clone(r.client.nodesInOrder()), nil, nil
+	r.failed, r.pause = nil, nil
 	r.replies, r.alarm = make(chan reply, 2*len(r.untried)), time.NewTimer(r.slow)
 	defer r.alarm.Stop()
 	for r.askNext(ctx); len(r.asked) > 0; {
@@ -81,6 +84,9 @@ func (r *race) round(ctx context.Context) error {
 			if r.mayHedge() {
 				r.askNext(ctx)
 			}
+		case <-r.pause:
+			r.untried, r.failed = append(r.failed, r.untried...), nil
+			r.askNext(ctx)
 		case <-ctx.Done():
 			r.abandon(ctx)
 		}
@@ -134,6 +140,7 @@ func (r *race) take(ctx context.Context, got reply) (isOver bool, err error) {
 	case isOfNode:
 		r.failures = append(r.failures, nodeErr)
 		r.client.recordFailure(got.node, nodeErr.state)
+		r.scheduleRetry(got.node, nodeErr)
 	case got.err != nil:
 		return true, got.err // the other nodes would refuse it too
 	case got.answer.Stale:
@@ -157,6 +164,13 @@ func (r *race) take(ctx context.Context, got reply) (isOver bool, err error) {
 		r.askNext(ctx)
 	}
 	return false, nil
+}
+
+// scheduleRetry lets a busy node be asked again while the check waits for another node, which may never answer.
+func (r *race) scheduleRetry(n *node, err *nodeError) {
+	if err.state == ready && err.retryAfter != noRetry && !slices.Contains(r.failed, n) {
+		r.failed, r.pause = append(r.failed, n), time.After(max(err.retryAfter, r.slow/2))
+	}
 }
 
 // abandon gives up the nodes that have not answered.

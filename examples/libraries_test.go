@@ -3,10 +3,12 @@
 package examples
 
 import (
+	"io"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -42,6 +44,22 @@ func TestLibrariesLoseNoPaymentToOneNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLibrariesRetryABusyNodeWhileAnotherIsSilent(t *testing.T) {
+	n := startSuite(t, "30s")
+	silent := n.startMock("nodes/n2", answerChecks(func(_ http.ResponseWriter, r *http.Request, _ string) { <-r.Context().Done() }))
+	var seen sync.Map
+	busyOnce := n.startMock("nodes/n3", answerChecks(func(w http.ResponseWriter, _ *http.Request, body string) {
+		if _, isRetry := seen.LoadOrStore(body, true); isRetry {
+			_, _ = io.WriteString(w, `{"advice": "allow"}`)
+			return
+		}
+		http.Error(w, `{"code": "resource_exhausted", "message": "overloaded"}`, http.StatusTooManyRequests)
+	}))
+	n.startDrivers("enforce", []string{silent, busyOnce}).forEach(t, "the second request is answered", func(t *testing.T, d *driver) {
+		d.want(t, "check", goodMerchant, allowed)
+	})
 }
 
 func TestLibrariesSayWhyThereIsNoAnswer(t *testing.T) {

@@ -112,3 +112,15 @@ func freeAddress(t *testing.T) string {
 	defer listener.Close()
 	return listener.Addr().String()
 }
+
+// answerChecks returns a handler that is ready for every probe, and passes the body of each check to answer.
+func answerChecks(answer func(w http.ResponseWriter, r *http.Request, body string)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if strings.HasSuffix(r.URL.Path, "/Check") {
+			answer(w, r, string(body))
+			return
+		}
+		_, _ = io.WriteString(w, `{"ready": true}`)
+	}
+}

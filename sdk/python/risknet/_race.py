@@ -59,11 +59,19 @@ class Race:
         if not self._asked:  # at first, and after all have failed
             self._untried = self._nodes.in_order()
             self._ask_next()
+        elif not self._untried and (failed := self._failed_nodes()):
+            self._untried = failed[:1]
+            self._ask_next()
         elif self._may_hedge():
             self._ask_next()
         else:
             self._alarm = monotonic() + self._nodes.slow / 4
         return None
+
+    def _failed_nodes(self) -> list[Node]:
+        """Return the nodes that may have been only busy. An awaited node may never answer."""
+        usable = [node for node in self._nodes.in_order() if node.state < NodeState.STALE]
+        return [node for node in usable if node not in self._asked.values()]
 
     def _may_hedge(self) -> bool:
         """Leaving a node that others have found slow is a failover, and costs no budget."""
@@ -101,9 +109,9 @@ class Race:
             self._untried = [node for node in self._untried if node.state < NodeState.STALE]
         if self._untried:
             self._ask_next()
-        elif not self._asked:
-            if self._stale or self._nodes.best_state() == NodeState.DOWN:
-                return self._give_up()
+        elif not self._asked and (self._stale or self._nodes.best_state() == NodeState.DOWN):
+            return self._give_up()
+        else:
             self._alarm = monotonic() + self._nodes.slow / 2
         return None
 

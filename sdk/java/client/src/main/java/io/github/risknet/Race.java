@@ -74,11 +74,24 @@ final class Race {
     } else if (asked.isEmpty()) { // all have failed, and the pause is over
       untried = nodes.inOrder();
       askNext();
-    } else if (mayHedge()) {
+    } else if (requeueFailedNode() || mayHedge()) {
       askNext();
     } else {
       wakeAfter(nodes.slowNanos / 4);
     }
+  }
+
+  /** A node may have been only busy, and the node that the check waits for may never answer. */
+  private boolean requeueFailedNode() {
+    if (!untried.isEmpty()) {
+      return false;
+    }
+    for (Node node : nodes.inOrder()) {
+      if (!asked.containsKey(node) && node.state().compareTo(NodeState.STALE) < 0) {
+        return untried.add(node);
+      }
+    }
+    return false;
   }
 
   /** Leaving a node that others have found slow is a failover, and costs no budget. */
@@ -127,10 +140,10 @@ final class Race {
     }
     if (!untried.isEmpty()) {
       askNext();
-    } else if (asked.isEmpty() && stale == null && !areAllDown()) {
-      wakeAfter(nodes.slowNanos / 2);
-    } else if (asked.isEmpty()) {
+    } else if (asked.isEmpty() && (stale != null || areAllDown())) {
       giveUp();
+    } else {
+      wakeAfter(nodes.slowNanos / 2);
     }
   }
 
