@@ -242,6 +242,27 @@ func (web *webClient) tryNewRule() (source, after string) {
 	return html.UnescapeString(textBetween(web.t, page, "hidden>\n", "</textarea>")), textBetween(web.t, page, `name="after" value="`, `"`)
 }
 
+// A company that runs its own network is the hub, and also checks payments.
+func TestHubHasAMembersPaymentsListsAndOwnRules(t *testing.T) {
+	day := newWorkday(t)
+	web := day.hub
+	wantInOrder(t, web.get(200, "decisions"), `/decisions" aria-current="page"`, `/listings"`, `/rules"`, `/alerts"`, `/comparison"`, `/month/close"`)
+	for _, page := range []string{"alerts", "comparison", "month/close", "exceptions"} {
+		web.get(200, page)
+	}
+	web.finished(web.post(200, "comparison"))
+
+	wantTexts(t, web.get(200, "rules/new"), "for all institutions")
+	form := web.get(200, web.find(web.get(200, "own-rules"), `rules/new\?own=\w+`))
+	wantTexts(t, form, "acts only at your institution", `name="own" value="yes"`)
+	trial := web.finished(web.post(200, "rules/new", append([]string{"own", "yes"}, largeAppRule...)...))
+	source := html.UnescapeString(textBetween(t, trial, "hidden>\n", "</textarea>"))
+	after := textBetween(t, trial, `name="after" value="`, `"`)
+	web.confirm(200, web.postFile(200, "own-rules", "", nil, "source", source, "after", after))
+	wantTexts(t, web.pay("0102/1", "T-1", "31"), `class="advice step_up"`)
+	wantTexts(t, day.member.pay("0102/1", "T-2", "31"), "Nothing was found")
+}
+
 func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
 	web := newWorkday(t).member
 	source, after := web.tryNewRule()

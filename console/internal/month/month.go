@@ -139,7 +139,7 @@ func figuresLanguage(pc *web.Page) figures.Language {
 
 func (h *Handlers) monthPage(pc *web.Page) error {
 	page := &monthView{Month: pc.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
-	page.CanClose = h.Role == web.RoleMember && h.CanWrite()
+	page.CanClose = h.Role != web.RoleAuditor && h.CanWrite()
 	page.IsJustClosed = pc.URL.Query().Has("closed")
 	status := http.StatusOK
 	if m, err := h.readSelectedMonth(pc); err != nil {

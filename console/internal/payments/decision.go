@@ -154,7 +154,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		return err
 	}
 	whole := stored.PaymentOf(decision, sameOrderDecisions) // nil for a look-up or a refund
-	if page.Transaction != "" && whole != nil && h.Role == web.RoleMember && h.CanWrite() {
+	if page.Transaction != "" && whole != nil && h.Role != web.RoleAuditor && h.CanWrite() {
 		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision, whole.Amount))
 	}
 	page.Verdict = verdictSentence(pc.Locale, decision, page.Answer)

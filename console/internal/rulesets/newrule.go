@@ -19,6 +19,7 @@ import (
 )
 
 // The form for a new rule adds it to the hub's set if the user is the hub, and else to the own set.
+// The hub chooses its own set with the parameter "own".
 
 const maxComparisons = 5
 
@@ -46,7 +47,8 @@ type newRuleView struct {
 }
 
 func (h *Handlers) readNewRule(pc *web.Page) (*newRuleView, error) {
-	page := &newRuleView{IsOwn: h.Role != web.RoleHub, Operators: operators(pc.Locale), Form: pc.Filled(newRuleForm...)}
+	isOwn := h.Role != web.RoleHub || pc.Input().Get("own") == "yes"
+	page := &newRuleView{IsOwn: isOwn, Operators: operators(pc.Locale), Form: pc.Filled(newRuleForm...)}
 	for number := 1; number <= maxComparisons; number++ {
 		cell := func(name string) string { return strings.TrimSpace(pc.Input().Get(name + strconv.Itoa(number))) }
 		page.Comparisons = append(page.Comparisons, comparison{number, cell("fact"), cell("is"), cell("value")})

@@ -133,8 +133,8 @@ func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*ap
 // alertGroupsForListings returns the alerts caused by the given listings. An alert means that an
 // earlier payment would get a different answer now, such as "deny" instead of "allow".
 func (h *Handlers) alertGroupsForListings(pc *web.Page, listings []*apiv1.Listing) (groups []*payments.AlertGroup, err error) {
-	if h.Node.Profile().Role() != web.RoleMember && h.Node.Profile().Role() != "" {
-		return nil, nil // nodes store alerts only for member institutions
+	if role := h.Node.Profile().Role(); role != web.RoleMember && role != web.RoleHub && role != "" {
+		return nil, nil // only institutions that check payments have alerts
 	}
 	alerts, _, _, err := h.payments.Alerts.Read(pc.Context(), h.Node)
 	for _, g := range payments.GroupAlerts(alerts) {

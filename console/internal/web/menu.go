@@ -80,21 +80,30 @@ func (e MenuEntry) withTab(tab Section) MenuEntry {
 	return e
 }
 
+// The hub checks payments and keeps lists as a member does.
+const (
+	paymentsTabs = "decisions ask alerts comparison month/close"
+	listsTabs    = "listings report inspections exceptions"
+)
+
 // menus holds the menu of each role. The first tab of the first entry is the start page.
 var menus = map[string][]MenuEntry{
 	RoleMember: {
 		newMenuEntry("Today", "home", "inbox"),
-		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts comparison month/close"),
+		newMenuEntry("{entrykinds}Payments", "payments", paymentsTabs),
 		newMenuEntry("Requests", "talk", "holds warnings escrows complaints holds/partners"),
-		newMenuEntry("Lists", "list", "listings report inspections exceptions"),
-		newMenuEntry("{menu}Network", "network", "rules own-rules network month permits"),
+		newMenuEntry("Lists", "list", listsTabs),
+		newMenuEntry("{entrykinds}Rules", "rules", "rules own-rules"),
+		newMenuEntry("{menu}Network", "network", "network month permits"),
 	},
 	RoleHub: {
 		newMenuEntry("Today", "home", "today inbox drafts"),
-		newMenuEntry("{entrykinds}Rules", "rules", "rules rules/new rules/edit"),
+		newMenuEntry("{entrykinds}Payments", "payments", paymentsTabs),
+		newMenuEntry("Lists", "list", listsTabs).withTab(HubListingsTab),
+		newMenuEntry("{entrykinds}Rules", "rules", "rules own-rules rules/new rules/edit"),
 		newMenuEntry("Institutions", "institutions", "institutions permits month"),
-		newMenuEntry("Cases", "scales", "complaints listings report inspections holds warnings").withTab(HubListingsTab),
-		newMenuEntry("{menu}Nodes", "network", "network ask decisions exceptions"),
+		newMenuEntry("Cases", "scales", "complaints holds warnings"),
+		newMenuEntry("{menu}Nodes", "network", "network"),
 	},
 	RoleAuditor: {
 		newMenuEntry("Verify", "shield", "verify"),
