@@ -347,6 +347,7 @@ func TestARequestIsReadAndApproved(t *testing.T) {
 	wantTexts(t, send(400, joining.Fingerprint(strings.Repeat("1", 32)), "licence"), "nothing was done")
 	keptFile := textBetween(t, send(400, request.Fingerprint(), ""), `name="kept_file" value="`, `"`)
 	plan := day.hub.postFile(200, "institutions/request", "", nil, "kept_file", keptFile, "fingerprint", string(request.Fingerprint()), "vetted", "licence")
+	wantTexts(t, plan, "only one voter")
 	page := day.hub.confirm(200, plan)
 
 	file := filepath.Join(t.TempDir(), "answer.txt")

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/idna"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -115,7 +116,8 @@ func verifyAddressesUnused(network *apiv1.NetworkResponse, terms Terms, r Reques
 				if sameAddress(address, used) {
 					return problem.Errorf("%s: %s is already used by node %s; choose a different address", field, address, n.Name)
 				}
-				if host := hostOf(address); n.Institution != terms.Institution && host == hostOf(used) && !isLoopback(host) {
+				// Institutions may share a loopback host, as they do in a test network.
+				if host := hostOf(address); n.Institution != terms.Institution && host == hostOf(used) && !identity.IsLoopbackHost(host) {
 					return problem.Errorf("%s: host %s is already used by node %s (institution %s); choose a host that only %s uses", field, host, n.Name, n.Institution, terms.Institution)
 				}
 			}
@@ -131,11 +133,4 @@ func CheckMove(network *apiv1.NetworkResponse, record *risk.NodeRecord) error {
 		return err
 	}
 	return verifyAddressesUnused(network, Terms{Name: record.Name, Institution: record.Institution}, Request{Raft: record.Raft, API: record.API, HTTP: record.HTTP})
-}
-
-// isLoopback reports whether host is localhost or a loopback address. Institutions may share such a
-// host, as they do in a test network.
-func isLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
 }

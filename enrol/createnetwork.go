@@ -45,6 +45,8 @@ type CreatedNetwork struct {
 	Network string // the network's id
 	Config  string // the first node's configuration
 	Profile string // the hub's client configuration
+	// Payments is the directory with the TLS files for the hub's own payment system.
+	Payments string
 }
 
 // lowercaseNamePattern matches valid names for a new network, its hub and its first node. The
@@ -85,8 +87,8 @@ type networkWriter struct {
 	foundingCommands []*risk.Signed // the first commands of the ledger
 }
 
-// CreateNetwork creates the directory of a new network, with the CA, the hub's keys and profile, and the
-// first node's files. The directory appears atomically.
+// CreateNetwork creates the directory of a new network, with the CA, the hub's keys and profile, the
+// first node's files, and a certificate for the hub's payment system. The directory appears atomically.
 func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
@@ -109,7 +111,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 		f.keys = append(f.keys, key)
 	}
 	client.SortKeys(f.keys) // the first Threshold keys are used, and the rest are spares
-	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub, f.writeSigners} {
+	for _, write := range []func() error{f.writeAuthority, f.writeFirstNode, f.writeHub, f.writeSigners, f.writePayments} {
 		if err := write(); err != nil {
 			return nil, err
 		}
@@ -117,7 +119,12 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	if _, err := f.dir.complete(nil); err != nil {
 		return nil, err
 	}
-	return &CreatedNetwork{Network: f.network.String(), Config: filepath.Join(o.Dir, o.Node, configFile), Profile: filepath.Join(o.Dir, o.Institution+".yaml")}, nil
+	return &CreatedNetwork{
+		Network:  f.network.String(),
+		Config:   filepath.Join(o.Dir, o.Node, configFile),
+		Profile:  filepath.Join(o.Dir, o.Institution+".yaml"),
+		Payments: filepath.Join(o.Dir, f.paymentsFolder()),
+	}, nil
 }
 
 // writeAll writes files into a subdirectory of the new directory.
@@ -306,6 +313,28 @@ func (f *networkWriter) writeSigners() error {
 		}
 	}
 	return nil
+}
+
+// paymentsName names the payment system's certificate and folder, as it does for a member that joins.
+const paymentsName = "payments"
+
+// paymentsFolder avoids the folders of the hub and of its node, whose names the user chooses.
+func (f *networkWriter) paymentsFolder() string {
+	folder := paymentsName
+	for folder == f.Institution || folder == f.Node {
+		folder += "-tls"
+	}
+	return folder
+}
+
+// writePayments writes the TLS files of the hub's payment system. Its certificate has the role member, so a
+// compromised payment server gets none of the hub's permissions.
+func (f *networkWriter) writePayments() error {
+	cert, key, err := f.issue(node.RoleMember, paymentsName, nil)
+	if err != nil {
+		return err
+	}
+	return f.writeAll(f.paymentsFolder(), map[string][]byte{"ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key})
 }
 
 func publicKey(key ed25519.PrivateKey) risk.PublicKey {

@@ -52,7 +52,12 @@ func (r ApproveAdmission) Plan(ctx context.Context, hub *client.Client) (*Approv
 			return nil, err
 		}
 	}
-	return &ApprovalPlan{Caveats{NeedsConfirmation: true}, approval, vetted}, nil
+	plan := &ApprovalPlan{Caveats{NeedsConfirmation: true}, approval, vetted}
+	if n := approval.Node; n != nil {
+		added := &apiv1.Node{Name: n.Name, Institution: n.Institution, Raft: n.Raft, Api: n.API, Suffrage: n.Suffrage.String()}
+		plan.Warnings = NewNodeWarnings(approval.NetworkNodes(), added)
+	}
+	return plan, nil
 }
 
 // Apply returns the answer, which only the applicant can open.

@@ -122,6 +122,7 @@ func (h *Handlers) previewRequest(pc *web.Page) error {
 	if approval.IsRegistered {
 		plan.Lines = append(plan.Lines, pc.Translate("this request was approved before, and its node stays as it is"))
 	}
+	plan.Lines = append(plan.Lines, pc.WarningLines(approval.Warnings)...)
 	return pc.ShowPlan(web.Confirmation{
 		Plan: plan, Title: "An institution's request", BackURL: "institutions",
 		ButtonText: pc.Translate("Approve it, and hand this out"),

@@ -65,10 +65,15 @@ func (w *Welcome) verifyNodeRecorded(ctx context.Context, hub *client.Client) er
 		network, err = apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{})
 		return err
 	})
-	if err != nil || slices.ContainsFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Id == w.derive("node").String() }) {
+	if err != nil {
 		return err
 	}
-	return problem.Errorf("answer: the hub has removed the node %s since; ask the hub why", w.Terms().Node)
+	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Id == w.derive("node").String() })
+	if index < 0 {
+		return problem.Errorf("answer: the hub has removed the node %s since; ask the hub why", w.Terms().Node)
+	}
+	w.NetworkNodes, w.OwnNode = network.Nodes, network.Nodes[index]
+	return nil
 }
 
 // cosign signs only an application with the certificates' name and role, and no key but the applicant's.

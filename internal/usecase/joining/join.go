@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
@@ -19,6 +20,10 @@ import (
 // Welcome is a verified answer, with its request.
 type Welcome struct {
 	*Request
+	// NetworkNodes and OwnNode are the ledger's records. [Welcome.Join] sets them for a new institution.
+	NetworkNodes []*apiv1.Node
+	OwnNode      *apiv1.Node
+
 	dir    Applicant
 	answer answerBody
 }

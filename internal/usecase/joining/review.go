@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -61,6 +60,9 @@ func Review(ctx context.Context, hub *client.Client, openingsPath string, r *Req
 	}
 	return a, a.reviewCertificate()
 }
+
+// NetworkNodes returns the nodes that the network had at the review.
+func (a *Approval) NetworkNodes() []*apiv1.Node { return a.network.Nodes }
 
 func readCAs(path string) ([]byte, error) {
 	text, err := os.ReadFile(path)
@@ -164,7 +166,7 @@ func (a *Approval) reviewCertificate() error {
 			continue
 		}
 		for _, host := range normalHosts(hostsOf(n.Raft, n.Api, n.Http)) {
-			if slices.Contains(grant.Hosts, host) && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+			if slices.Contains(grant.Hosts, host) && !identity.IsLoopbackHost(host) {
 				return problem.Errorf("host: %s belongs to the node %s of %s; ask for a request with the institution's own host", host, n.Name, n.Institution)
 			}
 		}

@@ -59,6 +59,7 @@ func (o *approveOptions) approve(cmd *cobra.Command, c *client.Client, author *c
 		return err
 	}
 	noteApproval(cmd, plan.Approval)
+	shared.NoteWarnings(cmd, plan.Warnings)
 	if err := cli.Confirm(cmd, o.yes, "Hand this out?"); err != nil {
 		return err
 	}

@@ -124,10 +124,10 @@ func newInstitutionAdmitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "admit --name NAME --reporter-key FILE",
 		Short: "Admit an institution at once, without the usual stages",
-		Long: `Admits an institution and makes it live at once, without the usual stages of admission. Use this
-command for the founding members of the network. For later members, use "risknet institution
-apply". Only the hub can admit an institution. The command must be signed with the required number
-of hub keys (usually two).
+		Long: `Admits an institution and makes it live at once, without the usual stages of admission. It gets no
+node and no certificate, so use this command for an institution that connects through a host. A
+partner with its own node runs "risknet institution request" instead. Only the hub can admit an
+institution. The command must be signed with the required number of hub keys (usually two).
 
 The command prints the institution's reporting id (its pseudonym) and a random value, the salt.
 Other members see only the reporting id. You need the salt to prove which name belongs to that id,

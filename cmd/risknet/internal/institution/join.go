@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
 )
@@ -67,6 +69,7 @@ func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool
 	}
 	if welcome.Kind == joining.NewInstitution {
 		out.Profile = welcome.ProfilePath()
+		shared.NoteWarnings(cmd, usecase.NewNodeWarnings(welcome.NetworkNodes, welcome.OwnNode))
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, applicant, welcome) })
 }

@@ -32,6 +32,9 @@ func newInstitutionRequestCommand() *cobra.Command {
 		Long: `Makes keys in DIR, and a request file for the hub. Unpack the hub's answer with "risknet institution
 join". Running the same command again shows the same fingerprint.
 
+The applicant runs this command. The hub answers with "risknet ca sign" and "risknet institution
+approve".
+
 With --name, a new institution asks to join. Other requests are signed with your profile's
 certificate. A renewal needs no profile until the old certificate has expired.`,
 		Example: "  risknet institution request --dir acme --name acme --raft n4.example:7001 --api n4.example:7002 --http n4.example:7003\n" +

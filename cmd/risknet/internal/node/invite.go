@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +28,8 @@ type inviteOptions struct {
 	listen, advertise         string
 	ttl                       time.Duration
 	yes, replace              bool
-	replaced                  *apiv1.Node // the node being replaced, or nil
+	replaced                  *apiv1.Node   // the node being replaced, or nil
+	nodes                     []*apiv1.Node // all nodes of the network
 }
 
 func newNodeInviteCommand() *cobra.Command {
@@ -39,6 +41,9 @@ func newNodeInviteCommand() *cobra.Command {
 hub's profile and the private key of the certificate authority (CA). Never run it on a machine that
 runs a node.
 
+Use this command for the hub's own voters, and for nodes of institutions that are members already.
+A new partner runs "risknet institution request" instead.
+
 The command prints a token and waits. Give the token to the operator of the new node, who passes it
 to "risknet node join". The command then shows the new node's addresses and public key, and asks you
 whether to accept the node. The token works only once, and only while this command is running. Keep
@@ -47,7 +52,7 @@ the token secret, like a password.
 With --replace, the new node takes the place of the existing node with the same name. If the old node
 was a voter and both nodes belong to the same institution, the new node also becomes a voter. To
 prevent this, add --voter=false. Voters elect the leader and confirm new ledger entries.`,
-		Example: "  risknet --profile hub.yaml node invite --ca ca.pem --ca-key ca.key --name n6 --institution member-5 --listen 0.0.0.0:7000 --advertise hub.example:7000",
+		Example: "  risknet --profile hub.yaml node invite --ca ca.pem --ca-key ca.key --name n2 --institution hub --voter --listen 0.0.0.0:7000 --advertise hub.example:7000",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.inheritVoterStatus = !cmd.Flags().Changed("voter")
@@ -147,10 +152,18 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	if err != nil {
 		return nil, err
 	}
+	o.nodes = records.Nodes
 	o.findReplaced(records.Nodes)
 	o.terms.Suffrage = risk.NonVoter
 	if o.voter {
 		o.terms.Suffrage = risk.Voter
+	}
+	isKnown, err := shared.IsKnownInstitution(cmd, c, o.terms.Institution)
+	if err != nil {
+		return nil, err
+	}
+	if !isKnown {
+		cli.Note(cmd, "warning: %s is not a known institution. Its node would get the token key and every listing, but the invitation does not make it a member. A new partner runs \"risknet institution request\" instead. If it is a member already, check the spelling and openings.txt", o.terms.Institution)
 	}
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
@@ -228,6 +241,8 @@ func confirmJoinRequest(ctx context.Context, cmd *cobra.Command, o inviteOptions
 	for _, change := range o.describeReplacement(&r) {
 		cli.Note(cmd, "  %s", change)
 	}
+	added := &apiv1.Node{Name: o.terms.Name, Institution: o.terms.Institution, Raft: r.Raft, Api: r.API, Suffrage: o.terms.Suffrage.String()}
+	shared.NoteWarnings(cmd, usecase.NewNodeWarnings(o.nodes, added))
 	// The log key is the new node's public key for signing its ledger. Both operators see it.
 	question := cli.Tr("Does the new node's operator see the same log key, and are these addresses correct?")
 	if o.replaced != nil {

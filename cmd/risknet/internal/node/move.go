@@ -36,6 +36,9 @@ signing keys.
 The node's operator must write the same addresses under "listen" in the node's configuration file.
 The node's certificate must be valid for the new host name or IP address.
 
+If the node is the only voter, run this command while the node still runs at its old addresses.
+Then stop the node, change its configuration and certificate, and start it again.
+
 The JSON output has the fields "name", "raft", "api", "http" and "size" (number of ledger entries).`,
 		Example: "  risknet --profile hub.yaml node move --node n1 --raft 192.0.2.7:7001 --api 192.0.2.7:7002 --http 192.0.2.7:7003",
 		Args:    cobra.NoArgs,

@@ -35,6 +35,7 @@ var commandsByGuess = map[string]string{
 	"search":    "list find, decision list",
 	"start":     "node run, demo",
 	"init":      "network new, testnet up",
+	"invite":    "institution request, node invite",
 	"whoami":    "status",
 	"health":    "status",
 	"info":      "status",
@@ -112,11 +113,13 @@ var commandsByGuess = map[string]string{
 	"permit remove":  "permit revoke",
 
 	"institution show":    "institution list",
-	"institution add":     "institution apply, institution admit",
+	"institution add":     "institution request",
+	"institution invite":  "institution request",
 	"institution remove":  "institution suspend",
 	"institution approve": "institution advance",
 	"network list":        "status, cluster status",
 	"network show":        "status, cluster status",
+	"network invite":      "institution request, node invite",
 	"network add":         "network new",
 
 	"node show":      "node list",

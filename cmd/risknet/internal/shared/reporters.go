@@ -52,6 +52,16 @@ func ReporterIfKnown(cmd *cobra.Command, c *client.Client, institution string) (
 	return ids[0], err
 }
 
+// IsKnownInstitution reports whether a name is the profile's own institution, or one that is both in
+// openings.txt and in the ledger.
+func IsKnownInstitution(cmd *cobra.Command, c *client.Client, name string) (bool, error) {
+	if name == c.Profile().Institution {
+		return true, nil
+	}
+	ids, _, err := findReporterIDs(cmd, c, name)
+	return len(ids) > 0, err
+}
+
 // ReporterOfNode returns the reporting id of the institution that runs the client's node, or "" if
 // it is unknown.
 func ReporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
