@@ -38,6 +38,18 @@ func TestOperatorPages(t *testing.T) {
 	}
 }
 
+// TestOneNodeGrowsToANetwork runs the page that creates a network, with a network namespace for each machine.
+func TestOneNodeGrowsToANetwork(t *testing.T) {
+	t.Parallel()
+	installed.Require(t, "ip", "nsenter", "python3", "unshare")
+	probe := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--mount", "ip", "link", "add", "lan", "type", "bridge")
+	if out, err := probe.CombinedOutput(); err != nil {
+		t.Skipf("this machine cannot create network namespaces: %v: %s", err, out)
+	}
+	// PORTS only selects the stand-in for systemd, because each machine has its own ports.
+	compareTypedBlocks(t, runPageScript(t, "onenode", []string{"PORTS=7000"}))
+}
+
 func runPageScript(t *testing.T, name string, env []string) string {
 	t.Helper()
 	here, err := os.Getwd()

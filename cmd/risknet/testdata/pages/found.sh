@@ -1,12 +1,9 @@
 # The hub founds a network and watches it. A member's node joins, and a small institution connects through a host.
 . "${BASH_SOURCE%/*}/lib.sh"
 
-page hub/found#create-the-keys 1
-profiles=$PWD
-page hub/found#start-the-first-node 1
-page hub/found#start-the-first-node 2
+first_node
 for node in n2 n3; do
-  invite page hub/found#add-two-voters 1 n2=$node
+  invite page hub/found#add-two-voters 1 /media/ca/= n2=$node
   page hub/found#add-two-voters 2 n2=$node < "$work/token"
   joined
   [ $node != n2 ] || host_key=$(printed_log_key)
@@ -33,7 +30,7 @@ fi
 
 # An empty volume is as good as a new folder.
 runuser -u risknet -- mkdir -p "$nodes/n4/lost+found"
-invite page hub/found#add-two-voters 1 n2=n4 'hub --voter=member-3'
+invite page hub/found#add-two-voters 1 /media/ca/= n2=n4 'hub --voter=member-3'
 page hub/found#add-two-voters 2 n2=n4 < "$work/token"
 joined
 risknet cluster wait
@@ -66,5 +63,4 @@ for who in hub small; do
 done
 as small risknet report close --none "$(date -d '2 days ago' +%F)"
 
-skip hub/found#hand-out-the-keys 1 # joining.sh types it
-all_typed hub/found operate/monitor deploy/hosted
+all_typed operate/monitor deploy/hosted

@@ -32,9 +32,7 @@ changed() { sed '4 y/ABCDEFGHIJKLMNOPQRSTUVWXYZ/BCDEFGHIJKLMNOPQRSTUVWXYZA/' "$1
 bea_signs() { (cp "$1.draft" ../bea && at bea && page hub/admit#the-stages 3 signed="$1"); }
 counts() { [ "$(risknet institution list -o json | jq length) $(risknet cluster status -o json | jq length)" = "$1" ]; }
 
-page hub/found#create-the-keys 1
-page hub/found#start-the-first-node 1
-page hub/found#start-the-first-node 2
+first_node
 page hub/found#hand-out-the-keys 1
 cd "$work"
 mv founding/signer-1 ann && mv founding/signer-2 bea && mv founding/signer-3 safe && mv founding ca

@@ -102,9 +102,6 @@ invite() {
 }
 joined() { wait "$invitation"; }
 
-# All nodes run on this machine.
-scp() { cp -r "$2" "${3#*:}"; }
-
 if [ -n "${PORTS:-}" ]; then
   . "${BASH_SOURCE%/*}/standins.sh"
 else
@@ -151,12 +148,20 @@ test_network() {
   export RISKNET_PROFILE=$profiles/hub.yaml
 }
 
+# first_node creates a network at its final address, starts n1 as a service, and enters the hub's directory.
+# The CA's key stays there. onenode.sh takes the longer way of the page.
+first_node() {
+  page hub/found#start-a-node 1 'risknet node run=: ' \
+    '--dir founding=--dir founding --raft n1.example:7001 --api n1.example:7002 --http n1.example:7003'
+  cd founding
+  profiles=$PWD
+  export RISKNET_PROFILE=$PWD/hub.yaml
+  page hub/found#restart-as-a-service 1
+}
+
 # found_network founds a network of services, in which n1 is the hub's, n2 is member-1's and n3 is member-2's.
 found_network() {
-  page hub/found#create-the-keys 1
-  profiles=$PWD
-  page hub/found#start-the-first-node 1
-  page hub/found#start-the-first-node 2
+  first_node
   add_member member-1 n2
   add_member member-2 n3
   risknet cluster wait --voters 3
@@ -168,7 +173,7 @@ add_member() {
   risknet key new --out "$1/signing.key"
   risknet institution admit --name "$1" --reporter-key "$1/signing.key.pub" -o json > admitted.json
   jq -r '"\(.reporter) \(.salt) \(.name)"' admitted.json >> openings.txt
-  invite page hub/found#add-two-voters 1 n2="$2" "institution hub=institution $1"
+  invite page hub/found#add-two-voters 1 /media/ca/= n2="$2" "institution hub=institution $1"
   page hub/found#add-two-voters 2 n2="$2" < "$work/token"
   joined
   on_this_machine > "$1.yaml" << END
