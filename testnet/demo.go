@@ -314,7 +314,7 @@ const demoRule = `
     when: payment.currency == "CNY" && payment.amount >= 500000 && payment.hour < 6
     advice: step_up
     reason:
-      en: A payment of 5,000 yuan or more between midnight and six
+      en: Payment of 5,000 yuan or more between midnight and 6 a.m.
       zh: 夜间大额交易
     mode: on
 `

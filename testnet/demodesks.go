@@ -161,7 +161,7 @@ func (sim *simulation) connectHub(ctx context.Context) (*client.Client, *client.
 }
 
 // limitReplacer lowers the amount limit in one of the built-in rules.
-var limitReplacer = strings.NewReplacer("payment.amount > 50000", "payment.amount > 20000", "More than 500 yuan on a printed code", "More than 200 yuan on a printed code", "静态条码支付超过 500 元", "静态条码支付超过 200 元")
+var limitReplacer = strings.NewReplacer("payment.amount > 50000", "payment.amount > 20000", "Static QR payment over 500 yuan", "Static QR payment over 200 yuan", "静态条码支付超过 500 元", "静态条码支付超过 200 元")
 
 // proposeRules publishes a rule set and leaves its activation as a draft, signed with the hub's
 // second key. The demo user, who holds the first key, can then add the missing signature.

@@ -21,10 +21,10 @@ rules:
     when: payee.black && payee.level == 1 && !payee.victim
     advice: deny
     reason:
-      en: The payee is on a black list at the gravest level.
+      en: Payee is blacklisted at the highest risk level.
       zh: 收款方在黑名单内，风险等级一级。
     public_reason:
-      en: Risk information about the payee is on record.
+      en: Risk information is on record for the payee.
       zh: 收款方存在风险信息记录。
 
   - id: payee-corroborated
@@ -32,10 +32,10 @@ rules:
     when: payee.black && payee.origins >= 2 && !payee.victim
     advice: hold_funds
     reason:
-      en: At least two independent origins speak of the payee.
+      en: Payee is blacklisted and was reported by two or more independent sources.
       zh: 至少两个独立来源将收款方列入黑名单。
     public_reason:
-      en: Risk information about the payee is on record.
+      en: Risk information is on record for the payee.
       zh: 收款方存在风险信息记录。
 
   - id: payee-gambling
@@ -47,10 +47,10 @@ rules:
     advice: deny
     code: 46
     reason:
-      en: The payee is listed for gambling or for moving gambling money.
+      en: Payee is listed for gambling or for transferring gambling funds.
       zh: 收款方涉及赌博、跨境赌博或其资金中转。
     public_reason:
-      en: Risk information about the payee is on record.
+      en: Risk information is on record for the payee.
       zh: 收款方存在风险信息记录。
 
   - id: payee-cash-out
@@ -61,10 +61,10 @@ rules:
     advice: delay_settlement
     code: 02
     reason:
-      en: A payment of 1,000 yuan or more to a payee that is listed for cashing out.
+      en: Payment of 1,000 yuan or more to a payee listed for credit card cash-out.
       zh: 向涉嫌套现的收款方支付 1,000 元及以上。
     public_reason:
-      en: Risk information about the payee is on record.
+      en: Risk information is on record for the payee.
       zh: 收款方存在风险信息记录。
 
   - id: payee-hint
@@ -72,10 +72,10 @@ rules:
     when: payee.hint && !payee.black && !payee.victim
     advice: step_up
     reason:
-      en: A risk hint names the payee; verify the payer first.
+      en: Payee is on the risk hint list. Verify the payer first.
       zh: 收款方有风险提示信息，须先核验付款方。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: any-watch
@@ -83,7 +83,7 @@ rules:
     when: any.watch && !any.black && !any.hint
     advice: observe
     reason:
-      en: A subject of the payment is on a watch list.
+      en: A party or identifier in this payment is on the watch list.
       zh: 交易主体在观察名单内。
 
   # -- the payer ------------------------------------------------------------
@@ -96,10 +96,10 @@ rules:
     advice: hold_funds
     code: 04
     reason:
-      en: The payer is listed as a money mule, for selling accounts or for money laundering.
+      en: Payer is listed for money mule activity, account trading or money laundering.
       zh: 付款方涉嫌协助转移赃款、买卖账户或洗钱。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
   - id: victim-warned
@@ -107,10 +107,10 @@ rules:
     when: payer.victim || person.victim || account.victim || phone.victim
     advice: step_up
     reason:
-      en: The payer is protected as a victim of fraud; warn and verify before the payment goes on.
+      en: Payer is protected as a fraud victim. Warn and verify the payer before proceeding.
       zh: 付款方属受害人保护对象，须提醒并核实后再支付。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   # -- amount by merchant category and channel ------------------------------
@@ -122,10 +122,10 @@ rules:
       payment.currency == "CNY" && payment.amount >= 5000000
     advice: step_up
     reason:
-      en: 50,000 yuan or more at a merchant that sells money or what is close to it.
+      en: Payment of 50,000 yuan or more at a quasi-cash merchant.
       zh: 类现金类商户单笔 50,000 元及以上。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: betting-category
@@ -134,10 +134,10 @@ rules:
     advice: deny
     code: 46
     reason:
-      en: A betting category, accepted where betting by such means is not lawful.
+      en: Payment at a gambling merchant in mainland China, where such payments are illegal.
       zh: 境内受理博彩类商户类别码交易。
     public_reason:
-      en: Payments of this kind are not supported.
+      en: This type of payment is not supported.
       zh: 不支持此类交易。
 
   - id: jewellery-round-large
@@ -148,7 +148,7 @@ rules:
     advice: observe
     code: 02
     reason:
-      en: A large round amount for jewellery, a common way to cash out a credit card.
+      en: Large round amount at a jewelry merchant, a common sign of credit card cash-out.
       zh: 珠宝类商户大额整数交易，疑似套现。
 
   - id: static-code-limit
@@ -158,10 +158,10 @@ rules:
       payment.amount > 50000
     advice: limit
     reason:
-      en: More than 500 yuan on a printed code.
+      en: Static QR payment over 500 yuan.
       zh: 静态条码支付超过 500 元。
     public_reason:
-      en: The amount is above the limit for a printed payment code.
+      en: The amount exceeds the limit for static QR code payments.
       zh: 交易金额超过静态条码支付限额。
 
   - id: online-listed-address
@@ -172,10 +172,10 @@ rules:
       domain.black || domain.hint || url.black || url.hint)
     advice: step_up
     reason:
-      en: An online payment from an address, device, mailbox or site that is listed.
+      en: Online payment with a listed IP address, device, email address, domain or URL.
       zh: 线上交易的 IP、设备、邮箱、域名或网址在名单内。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: unusual-amount
@@ -184,10 +184,10 @@ rules:
     advice: step_up
     mode: shadow
     reason:
-      en: More than four times the usual spread above what the payer pays at this institution.
+      en: Amount is more than 4 standard deviations above the payer's average at this institution.
       zh: 付款金额明显超出其在本机构的交易习惯。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   # -- time -----------------------------------------------------------------
@@ -199,10 +199,10 @@ rules:
       payment.currency == "CNY" && payment.amount >= 2000000
     advice: step_up
     reason:
-      en: 20,000 yuan or more between midnight and six.
+      en: Payment of 20,000 yuan or more between midnight and 6 a.m.
       zh: 零时至六时单笔 20,000 元及以上。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: night-listed
@@ -212,10 +212,10 @@ rules:
       (any.black || any.hint) && any.level in [1, 2]
     advice: limit
     reason:
-      en: A listed subject of level one or two pays or is paid at night.
+      en: Nighttime payment involving a party or identifier listed at risk level 1 or 2.
       zh: 夜间交易涉及一、二级风险主体。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
   # -- across the border ----------------------------------------------------
@@ -230,10 +230,10 @@ rules:
     advice: step_up
     code: 41
     reason:
-      en: A large payment across the border.
+      en: Large cross-border payment.
       zh: 跨境大额交易。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: inbound-wallet-listed
@@ -243,10 +243,10 @@ rules:
       (wallet.black || wallet.hint || payer.black || payer.hint || payee.black || payee.hint)
     advice: hold_funds
     reason:
-      en: A foreign wallet used in China, with a listed wallet, payer or payee.
+      en: Foreign wallet payment in China involving a listed wallet, payer or payee.
       zh: 外包内用交易涉及名单内钱包、付款方或收款方。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
   - id: outbound-gambling
@@ -258,10 +258,10 @@ rules:
     advice: deny
     code: 42
     reason:
-      en: A Chinese wallet used abroad for gambling.
+      en: Chinese wallet used for gambling abroad.
       zh: 内包外用交易涉及跨境赌博。
     public_reason:
-      en: Payments of this kind are not supported.
+      en: This type of payment is not supported.
       zh: 不支持此类交易。
 
   - id: exchange-fraud
@@ -272,10 +272,10 @@ rules:
     advice: delay_settlement
     code: 32
     reason:
-      en: A payment across the border by a subject that is listed for evading exchange control.
+      en: Cross-border payment involving a party listed for foreign-exchange violations.
       zh: 跨境交易主体涉嫌套汇、逃汇或骗汇。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
   # -- mini-programs, e-CNY, agents ------------------------------------------
@@ -289,10 +289,10 @@ rules:
     advice: delay_settlement
     code: 09
     reason:
-      en: A listed mini-program merchant; its acquirer is advised to settle later.
+      en: Mini-program merchant is listed. The acquirer should delay settlement.
       zh: 风险小程序商户：建议收单机构延迟结算，防止卷款跑路。
     public_reason:
-      en: Risk information about the payee is on record.
+      en: Risk information is on record for the payee.
       zh: 收款方存在风险信息记录。
 
   - id: ecny-large-listed
@@ -302,10 +302,10 @@ rules:
       (wallet.black || wallet.hint || payee.black || payee.hint)
     advice: hold_funds
     reason:
-      en: 5,000 yuan or more of e-CNY to or from a listed wallet or payee.
+      en: Payment of 5,000 yuan or more in e-CNY involving a listed wallet or payee.
       zh: 数字人民币交易 5,000 元及以上涉及名单内钱包或收款方。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
   - id: agent-struck-off
@@ -314,10 +314,10 @@ rules:
     advice: delay_settlement
     code: 17
     reason:
-      en: The outsourcing institution behind the merchant is listed.
+      en: Merchant's outsourced service provider is listed.
       zh: 商户的外包服务机构在名单内。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
   # -- on trial --------------------------------------------------------------
@@ -328,10 +328,10 @@ rules:
     advice: step_up
     mode: shadow
     reason:
-      en: An unusual amount, and another payment of this payer was suspicious in the last days.
+      en: Unusual amount from a payer with another suspicious payment in the last 7 days.
       zh: 付款金额超出交易习惯，且该付款方近日有可疑交易。
     public_reason:
-      en: For your safety, this payment needed a further identity check.
+      en: For your security, this payment required additional identity verification.
       zh: 为保障资金安全，该笔交易需要进一步核实身份。
 
   - id: app-not-open
@@ -342,10 +342,10 @@ rules:
     advice: deny
     mode: shadow
     reason:
-      en: App payment is not open to the acquirer of the merchant.
+      en: Merchant's acquirer is not enabled for in-app payments.
       zh: 商户的收单机构尚未开通 App 支付。
     public_reason:
-      en: This way of paying is not available at this merchant.
+      en: This payment method is not available at this merchant.
       zh: 该商户暂不支持此支付方式。
 
   - id: terminal-moved
@@ -357,8 +357,8 @@ rules:
     code: 11
     mode: shadow
     reason:
-      en: A terminal listed as moved is used abroad.
+      en: Terminal listed for relocation or illegal use is being used abroad.
       zh: 移机终端在境外使用。
     public_reason:
-      en: Risk information about a party to the payment is on record.
+      en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。

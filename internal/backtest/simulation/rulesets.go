@@ -23,7 +23,7 @@ id: ` + AmountRule + `
 phase: in
 when: payment.amount > 22000
 advice: step_up
-reason: {en: An amount that customers here do not pay in one go., zh: 单笔金额异常偏大。}
+reason: {en: Unusually large amount for a single payment., zh: 单笔金额异常偏大。}
 `
 
 // watchPayersRules are the starter rules that Options.WatchPayers takes out of shadow.

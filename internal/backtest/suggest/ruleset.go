@@ -57,7 +57,7 @@ func ruleID(index int) string { return "suggested-" + strconv.Itoa(index+1) }
 func (s *setFile) addRule(when string, reason i18n.Text) {
 	s.Rules = append(s.Rules, ruleFile{
 		ID: ruleID(len(s.Rules)), Phase: []string{"pre", "in"}, When: when, Advice: "step_up", Mode: "shadow",
-		Reason: inBoth(reason), PublicReason: inBoth(i18n.Textf("{suggested}We needed to confirm that it is you.")),
+		Reason: inBoth(reason), PublicReason: inBoth(i18n.Textf("{suggested}We needed to verify your identity.")),
 	})
 }
 

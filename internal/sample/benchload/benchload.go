@@ -27,12 +27,12 @@ func Rules(starter []byte) []byte {
     phase: [pre, in]
     when: payer.count_24h > 5000
     advice: observe
-    reason: {en: The payer has paid very often today., zh: 付款方今日付款次数过多。}
+    reason: {en: Payer has made too many payments in 24 hours., zh: 付款方今日付款次数过多。}
   - id: bench-payee-parties
     phase: [pre, in]
     when: payee.parties_1h > 5000000
     advice: observe
-    reason: {en: The payee has very many payers., zh: 收款方的付款方过多。}
+    reason: {en: Payee has too many distinct payers in an hour., zh: 收款方的付款方过多。}
 `...)
 }
 
