@@ -75,7 +75,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 	}{
 		"no prompt is configured": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", wantAmbiguous: 1},
 		"the user does not answer": {answer: "nothing", text: "card,code\n" + card + ",04\n",
-			wantError: "04 is Selling stolen goods or helping to move illicit money (销赃或协助转移赃款) for merchants, and Lost or stolen card (victim) (失窃卡（受害人信息）) for persons"},
+			wantError: "04 is Selling stolen goods or transferring illicit funds (销赃或协助转移赃款) for merchants, and Lost or stolen card (victim) (失窃卡（受害人信息）) for persons"},
 		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "specify whether the list uses merchant or person risk types"},
 		"the user chooses the table for persons": {answer: "person", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n,13800138002,8\n",
 			listings: "card 46 suspect deny, phone 1008 victim step_up, phone 1009 suspect deny, phone 99 suspect deny"},

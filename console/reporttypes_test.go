@@ -37,7 +37,7 @@ func TestVictimTypesAreOfferedForReportsButNotHolds(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.get(200, "report"), `<option value="4">04 Selling stolen goods`, `<option value="1004">1004 Lost or stolen card (victim)`)
 	page := web.get(200, "holds/ask")
-	wantTexts(t, page, `<option value="1009">1009 Online fraud with a bank card (suspect)`)
+	wantTexts(t, page, `<option value="1009">1009 Online card fraud (suspect)`)
 	if strings.Contains(page, "(victim)") {
 		t.Error("hold form offers a victim risk type")
 	}

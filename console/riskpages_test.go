@@ -237,7 +237,7 @@ func TestDecisionPageLinksToHoldAndReport(t *testing.T) {
 	wantTexts(t, web.get(200, "decisions/"+decisionID), strings.ReplaceAll(holdURL, "&", "&amp;"), reportURL)
 	wantTexts(t, web.get(200, holdURL), `value="T-1"`, `value="99.50"`)
 	page := web.get(200, reportURL)
-	wantTexts(t, page, "Look up the order in your own system", `<option value="merchant" selected>`, "13 Merchant that takes part in fraud")
+	wantTexts(t, page, "Look up the order in your own system", `<option value="merchant" selected>`, "13 Merchant collusion")
 	if strings.Contains(page, "(suspect)") {
 		t.Error("form for a merchant offers risk types for individuals")
 	}
