@@ -98,7 +98,7 @@ func describeFacts(problem string, names []string, others int) i18n.Text {
 		if risk.IsFactName(strings.ToLower(name)) {
 			list = append(list, name)
 		} else {
-			list = append(list, i18n.Textf("{fact}a name that is not valid"))
+			list = append(list, i18n.Textf("{fact}an invalid name"))
 		}
 	}
 	if others > 0 {
@@ -106,13 +106,13 @@ func describeFacts(problem string, names []string, others int) i18n.Text {
 	}
 	switch problem {
 	case missingFacts:
-		return i18n.Textf("facts: missing, so the default applies: %s", list)
+		return i18n.Textf("facts: not provided, so the default was used: %s", list)
 	case unreadableFacts:
-		return i18n.Textf("facts: not of the declared type or range, so the default applies: %s", list)
+		return i18n.Textf("facts: wrong type or out of range, so the default was used: %s", list)
 	case outOfRangeFacts:
-		return i18n.Textf("facts: outside the declared range, so its nearest end applies: %s", list)
+		return i18n.Textf("facts: outside the declared range, so the nearest bound was used: %s", list)
 	case lackingFacts:
-		return i18n.Textf("facts: required, but missing or unreadable, so rules that depend on them fail: %s", list)
+		return i18n.Textf("facts: required but missing or invalid, so the rules that use them failed: %s", list)
 	}
-	return i18n.Textf("facts: not declared in your own rule set, so ignored: %s", list)
+	return i18n.Textf("facts: ignored because your own rule set does not declare them: %s", list)
 }

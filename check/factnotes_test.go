@@ -25,10 +25,10 @@ rules:
 		advice risk.Advice
 		note   string
 	}{
-		"":     {risk.StepUp, "rules that depend on them fail: logins"},
-		"many": {risk.StepUp, "rules that depend on them fail: logins"},
-		"-1":   {risk.StepUp, "rules that depend on them fail: logins"},
-		"25":   {risk.Deny, "nearest end applies: logins"},
+		"":     {risk.StepUp, "rules that use them failed: logins"},
+		"many": {risk.StepUp, "rules that use them failed: logins"},
+		"-1":   {risk.StepUp, "rules that use them failed: logins"},
+		"25":   {risk.Deny, "nearest bound was used: logins"},
 		"4":    {risk.Allow, ""},
 	} {
 		v := finalVerdict(t, c, &Query{OwnFacts: []risk.Fact{{Name: "logins", Value: value}}})

@@ -136,17 +136,17 @@ func newCounterNote(english, chinese string) *Note {
 
 // restoringNote is added to answers while the saved counters are being loaded at startup.
 var restoringNote = sync.OnceValue(func() *Note {
-	return newCounterNote(i18n.Both("this node has just started and is still loading its payment counters, so rules may see too few payments"))
+	return newCounterNote(i18n.Both("this node has just started and is still loading its velocity counters, so rules may count too few payments"))
 })
 
 // incompleteNote is added to answers until the node has a copy of its siblings' counters.
 var incompleteNote = sync.OnceValue(func() *Note {
-	return newCounterNote(i18n.Both("this node's counts are incomplete until it has copied them from the institution's other nodes, so rules may see too few payments"))
+	return newCounterNote(i18n.Both("this node is still copying velocity counters from the institution's other nodes, so rules may count too few payments"))
 })
 
 // foreignCountsNote is added to answers for other institutions.
 var foreignCountsNote = sync.OnceValue(func() *Note {
-	return newCounterNote(i18n.Both("this node belongs to another institution, so it has not counted this payment, and rules have seen no earlier payments"))
+	return newCounterNote(i18n.Both("this node belongs to another institution, so the payment was not counted and rules ran without payment history"))
 })
 
 // findCountedSubjects sets w.payment, and collects the subjects whose payments are counted.

@@ -19,7 +19,7 @@ type keyChange struct {
 
 func newKeyChange(at int64) keyChange {
 	when := time.UnixMilli(at).UTC().Format(time.RFC3339)
-	text := i18n.Textf("the token key was replaced at %s, so rules may see too few of the payments before that time", when)
+	text := i18n.Textf("the token key was replaced at %s, so velocity counters may omit earlier payments", when)
 	return keyChange{at, newCounterNote(text.String(), text.Chinese())}
 }
 

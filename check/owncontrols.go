@@ -39,7 +39,7 @@ func (w *workspace) addMissingControls() {
 	if w.ownControls == nil || !w.ownControls.AreMissing {
 		return
 	}
-	english, chinese := i18n.Both("this node lacks the institution's own rules, lists or exceptions")
+	english, chinese := i18n.Both("this node is missing the institution's own rules, lists or exceptions")
 	w.verdict.Stale = true
 	w.addReason(risk.Reason{
 		Rule: risk.ReasonStale, IsOwn: true, Advice: w.checker.config.StaleAdvice,
@@ -57,7 +57,7 @@ func (w *workspace) markOldControls() {
 	if !isOld && !isMissingUnsaid {
 		return
 	}
-	english, chinese := i18n.Both("this node may lack recent changes to own rules, lists, exceptions and counts")
+	english, chinese := i18n.Both("this node may be missing recent changes to the institution's own rules, lists, exceptions and velocity counters")
 	w.addReason(risk.Reason{
 		Rule: risk.ReasonOwnControlsOld, IsOwn: true, Advice: risk.Allow,
 		Subject: noSubject, Text: english, TextZH: chinese,

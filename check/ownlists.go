@@ -22,7 +22,7 @@ func (c *Checker) SetOwnLists(entries []ExceptionChange) {
 	byAdvice := map[risk.Advice][]ExceptionChange{}
 	for _, e := range entries {
 		if _, hasTexts := lists.texts[e.Comment]; !hasTexts {
-			english, chinese := i18n.Both("on an own list of this institution (%s)", e.Comment)
+			english, chinese := i18n.Both("on one of this institution's own lists (%s)", e.Comment)
 			lists.texts[e.Comment] = [2]string{english, chinese}
 		}
 		e.Keep = e.Expires

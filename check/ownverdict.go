@@ -72,7 +72,7 @@ func (w *workspace) runOwnPrograms(q *Query) {
 func (w *workspace) addOwnUnknownWords(program *rules.Program, d *rules.Decision) *rules.Rule {
 	affected := w.ownRuleAffectedByUnknownWords(program, d)
 	if affected != nil {
-		english, chinese := i18n.Both("rule %q may apply to this payment, whose channel or scene is not known", affected.ID)
+		english, chinese := i18n.Both("rule %q may apply to this payment, but its channel or scene is unknown", affected.ID)
 		w.addReason(risk.Reason{
 			Rule: risk.ReasonInput, Advice: program.OnError(w.phase), Subject: noSubject, Text: english, TextZH: chinese,
 		})

@@ -28,7 +28,7 @@ func listingReason(found subjectListing, role risk.Role, advice risk.Advice, sta
 		Kind: listing.Item.Kind, Role: role, Case: listing.Case,
 	}
 	if r.Text == "" {
-		r.Text = fmt.Sprintf("%s is on the %s list, level %d, code %02d", listing.Item.Kind, r.List, r.Level, r.Code)
+		r.Text = fmt.Sprintf("%s is on the %s, level %d, code %02d", listing.Item.Kind, listEN[min(int(r.List), len(listEN)-1)], r.Level, r.Code)
 	}
 	if r.TextZH == "" {
 		r.TextZH = fmt.Sprintf(i18n.Chinese("{reason}%s, level %d, code %02d"), listZH[min(int(r.List), len(listZH)-1)], r.Level, r.Code)
@@ -40,7 +40,10 @@ func listingReason(found subjectListing, role risk.Role, advice risk.Advice, sta
 	return r
 }
 
-var listZH = [...]string{"名单", "黑名单", "风险提示信息", "观察名单"}
+var (
+	listEN = [...]string{"list", "blacklist", "hint list", "watch list"}
+	listZH = [...]string{"名单", "黑名单", "风险提示信息", "观察名单"}
+)
 
 func overrideReason(e *Exception, subject int) risk.Reason {
 	text := e.Comment
@@ -54,17 +57,17 @@ func overrideReason(e *Exception, subject int) risk.Reason {
 func identityReason(subject int, expires int64, isForOnePayment bool) risk.Reason {
 	r := risk.Reason{Rule: risk.ReasonIdentity, Advice: risk.Allow, Subject: subject, Expires: expires}
 	if isForOnePayment {
-		r.Text, r.TextZH = i18n.Both("the payer was identified for this payment, so step_up is not needed again")
+		r.Text, r.TextZH = i18n.Both("the payer is already verified for this payment, so no further step_up is required")
 	} else {
-		r.Text, r.TextZH = i18n.Both("the payer was identified on this device, so step_up is not needed again")
+		r.Text, r.TextZH = i18n.Both("the payer is already verified on this device, so no further step_up is required")
 	}
 	return r
 }
 
 func protectedReason(p *risk.ProtectionDetail, subject int) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonProtected, Advice: risk.Allow, Subject: subject, Expires: p.Expiry,
-		Text:   fmt.Sprintf("%s is protected (%s), so reports alone lead to step_up at most; %s", p.Kind, p.Body.Covers, p.Body.Comment),
-		TextZH: i18n.Chinese("the subject is protected, so reports alone lead to step_up at most")}
+		Text:   fmt.Sprintf("%s is protected (%s), so reports alone cannot raise the advice above step_up; %s", p.Kind, p.Body.Covers, p.Body.Comment),
+		TextZH: i18n.Chinese("the subject is protected, so reports alone cannot raise the advice above step_up")}
 }
 
 func damageReason(kind risk.Kind, subject int, advice risk.Advice) risk.Reason {
@@ -76,7 +79,7 @@ func damageReason(kind risk.Kind, subject int, advice risk.Advice) risk.Reason {
 func staleReason(age, limit time.Duration, advice risk.Advice) risk.Reason {
 	text := fmt.Sprintf("this node's data was last up to date %v ago; the limit is %v", age.Round(time.Millisecond), limit)
 	if age == math.MaxInt64 {
-		text = fmt.Sprintf("this node does not know yet whether its data is up to date; the age limit is %v", limit)
+		text = fmt.Sprintf("this node has not yet confirmed that its data is up to date; the age limit is %v", limit)
 	}
 	return risk.Reason{Rule: risk.ReasonStale, Advice: advice, Subject: noSubject,
 		Text: text, TextZH: i18n.Chinese("this node's data is older than the limit")}

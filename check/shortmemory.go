@@ -61,7 +61,7 @@ func neededHabitRetention(readsHabits bool) time.Duration {
 
 // fullMemoryNote is added to each answer whose counts may be too low for lack of memory.
 var fullMemoryNote = sync.OnceValue(func() *Note {
-	return newCounterNote(i18n.Both("memory is full or was recently, at this node or a sibling, so payments have been forgotten, and rules may see too few payments"))
+	return newCounterNote(i18n.Both("this node or another of the institution's nodes recently ran out of memory for velocity counters and dropped payments, so rules may count too few payments"))
 })
 
 // formatDuration formats d in a single unit, such as 30d, 5h, 12m or 40s.

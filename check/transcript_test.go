@@ -328,7 +328,7 @@ func TestReasonHasATextIfTheListingHasNone(t *testing.T) {
 	k := keyNumber(0)
 	c.ApplyBatch(source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{detail} }, []Key{k}, nil))
 	reason := mustCheck(t, c, queryFor(k)).Reasons[0]
-	if want := "merchant is on the black list, level 1, code 02"; reason.Text != want {
+	if want := "merchant is on the blacklist, level 1, code 02"; reason.Text != want {
 		t.Errorf("the text is %q, want %q", reason.Text, want)
 	}
 	if want := "黑名单，风险等级1，类型02"; reason.TextZH != want {

@@ -65,7 +65,7 @@ func unknownWordReason(unknown rules.UnknownWord) risk.Reason {
 	}
 	documented := strings.Join(words.Words(), ", ")
 	_, key, _ := strings.Cut(unknown.Field, ".")
-	english, chinese := i18n.Both("%s: %.64q is neither documented nor used by a rule; use one of %s, or add it to words.%s in node.yaml",
+	english, chinese := i18n.Both("%s: %.64q is not a standard value and no rule uses it; use one of %s, or add it to words.%s in node.yaml",
 		unknown.Field, unknown.Word, documented, key)
 	return risk.Reason{Rule: risk.ReasonInput, Advice: risk.Allow, Subject: noSubject, Text: english, TextZH: chinese}
 }

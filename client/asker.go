@@ -759,8 +759,8 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule 
 		Advice:  errorAdvice.String(),
 		Subject: -1,
 		OfPayer: errorAdvice > risk.Limit,
-		Text:    fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
-		TextZh:  i18n.Fill("the answer came from another institution's node, but %s", cause.Chinese()),
+		Text:    fmt.Sprintf("the response came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
+		TextZh:  i18n.Fill("the response came from another institution's node, but %s", cause.Chinese()),
 	})
 	return addReasonsToAdvice(answer, 1)
 }

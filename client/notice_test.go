@@ -16,7 +16,7 @@ func newDenyDecision(reasons ...*apiv1.Reason) *apiv1.Decision {
 
 func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
 	appeal := risk.DefaultAppealInstructions()
-	listing := &apiv1.Reason{Listing: "41.7", Code: 12, Advice: "deny", Text: "merchant is on the black list", Reporter: "5a386e6b68a2007898b5d3ce4845ae65",
+	listing := &apiv1.Reason{Listing: "41.7", Code: 12, Advice: "deny", Text: "merchant is on the blacklist", Reporter: "5a386e6b68a2007898b5d3ce4845ae65",
 		Exit: &apiv1.Exit{How: appeal.How, Papers: appeal.Papers, Whom: appeal.Whom, Days: 7}}
 	for _, c := range []struct {
 		chinese bool

@@ -15,7 +15,7 @@ import (
 func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 	member, _ := startRealNodes(t)
 	for _, tc := range []struct{ language, verdictText, notice, otherLanguageText string }{
-		{"en", "merchant is on the black list", "If you object", "异议申诉"},
+		{"en", "merchant is on the blacklist", "If you object", "异议申诉"},
 		{"zh-CN", "黑名单", "异议申诉", "If you object"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {

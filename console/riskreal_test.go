@@ -72,7 +72,7 @@ func TestIdentityCheckIsNotRepeated(t *testing.T) {
 		t.Fatal("answer page has no identity check button")
 	}
 	wantTexts(t, web.post(200, form), "ask about the payment again")
-	if page := pay(); identityForm.MatchString(page) || !strings.Contains(page, "the payer was identified on this device") {
+	if page := pay(); identityForm.MatchString(page) || !strings.Contains(page, "the payer is already verified on this device") {
 		t.Error("an identified payer is asked to verify again")
 	}
 }

@@ -21,12 +21,12 @@ func (a Advice) Chinese() string {
 // Chinese is like String, but in Chinese. It avoids temporary allocations, because it runs for
 // every check that finds a listed subject.
 func (w *Weight) Chinese() string {
-	text := appendWithNumber(make([]byte, 0, 256), i18n.Chinese("{weight}%d independent origins"), int64(w.Origins))
+	text := appendWithNumber(make([]byte, 0, 256), i18n.Chinese("{weight}%d independent sources"), int64(w.Origins))
 	if w.Authority {
-		text = append(text, i18n.Chinese("{weight}, among them an authority")...)
+		text = append(text, i18n.Chinese("{weight}, including an authority")...)
 	}
 	if w.Named { // the subject is identified only by its name
-		text = append(text, i18n.Chinese("{weight}, known by a name alone")...)
+		text = append(text, i18n.Chinese("{weight}, identified by name only")...)
 	}
 	if w.ReviewDue {
 		text = append(text, i18n.Chinese("{weight}, a case is due for review")...)

@@ -330,15 +330,15 @@ func (w *Weight) StateOf(s *ListingDetail, now int64) ListingState {
 // String explains the strictest advice that the listings can give.
 func (w *Weight) String() string {
 	text := strconv.AppendInt(make([]byte, 0, 256), int64(w.Origins), 10)
-	text = append(text, " independent origin"...)
+	text = append(text, " independent source"...)
 	if w.Origins != 1 {
 		text = append(text, 's')
 	}
 	if w.Authority {
-		text = append(text, ", among them an authority"...)
+		text = append(text, ", including an authority"...)
 	}
 	if w.Named {
-		text = append(text, ", known by a name alone"...)
+		text = append(text, ", identified by name only"...)
 	}
 	if w.ReviewDue {
 		text = append(text, ", a case is due for review"...)

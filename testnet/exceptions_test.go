@@ -65,7 +65,7 @@ func (n *network) liftListings(profile string, kind risk.Kind, value string) {
 func formatAnswer(a *apiv1.CheckResponse) string {
 	lines := []string{}
 	for _, r := range a.Reasons {
-		if a.OtherInstitution != nil && strings.Contains(r.Text, "has not counted this payment") {
+		if a.OtherInstitution != nil && strings.Contains(r.Text, "the payment was not counted") {
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("  %s%s %s about %d", r.Rule, r.Listing, r.Advice, r.Subject))

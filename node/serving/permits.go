@@ -140,7 +140,7 @@ func (k *Keys) Products(q *check.Query, now int64) check.Products {
 		acquirer, _ = AcquirerOf(merchant.value)
 	}
 	if k.Permits.find(acquirer) == nil {
-		english, chinese := i18n.Both("the rules depend on which products the merchant's acquirer may offer, but the merchant has no known acquirer code; put the code before a slash, as in 0102/4711")
+		english, chinese := i18n.Both("the rules depend on which products the merchant's acquirer may offer, but the merchant has no known acquirer code; prefix the merchant number with the acquirer code, as in 0102/4711")
 		products.Note = &check.Note{Subject: index, Text: english, TextZH: chinese}
 		return products
 	}

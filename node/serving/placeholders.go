@@ -106,8 +106,8 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 	if firstMissing >= 0 {
 		// With Fails set, the advice is at least as strict as the rule set's on_error advice.
 		s.addNote(q, "subjects.value", check.Note{Subject: firstMissing, Fails: true,
-			Text:   fmt.Sprintf("subjects[%d].value: this value is a placeholder, and the payee has no other identifier, so no listing was looked up; specify the payee's account, merchant or phone", firstMissing),
-			TextZH: fmt.Sprintf(i18n.Chinese("subject %d is a placeholder, and the payee has no other identifier, so no listing was looked up; specify the payee's account, merchant or phone"), firstMissing+1)})
+			Text:   fmt.Sprintf("subjects[%d].value: this value is a placeholder, and the payee has no other identifier, so no listings were looked up; add the payee's account, merchant or phone", firstMissing),
+			TextZH: fmt.Sprintf(i18n.Chinese("subject %d is a placeholder, and the payee has no other identifier, so no listings were looked up; add the payee's account, merchant or phone"), firstMissing+1)})
 	}
 }
 

@@ -103,7 +103,7 @@ func (s *Service) handleNoSubjects(q *check.Query, unreadable *unreadableSubject
 		}
 		return rpcerror.From(unreadable.firstErr, problem.Invalid)
 	}
-	english, chinese := i18n.Both("subjects: are missing, so no listing was looked up; specify the payer and the payee, or set no_subjects if the payment has none")
+	english, chinese := i18n.Both("subjects: not provided, so no listings were looked up; add the payer and the payee, or set no_subjects if the payment has none")
 	s.addNote(q, "subjects", check.Note{Subject: -1, Fails: true, Text: english, TextZH: chinese})
 	return nil
 }

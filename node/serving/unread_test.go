@@ -114,8 +114,8 @@ func TestIncompleteCheckGetsOnErrorAdvice(t *testing.T) {
 			listed     bool
 			wantReason string // text of the reason
 		}{
-			"no subjects": {&apiv1.CheckRequest{Payment: payment}, "limit", false, "subjects: are missing"},
-			"no subjects, in a check after the payment":                    {&apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 1, Currency: "CNY", Phase: "post"}}, "observe", false, "subjects: are missing"},
+			"no subjects": {&apiv1.CheckRequest{Payment: payment}, "limit", false, "subjects: not provided"},
+			"no subjects, in a check after the payment":                    {&apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 1, Currency: "CNY", Phase: "post"}}, "observe", false, "subjects: not provided"},
 			"no subjects, and no_subjects confirms it":                     {&apiv1.CheckRequest{Payment: payment, NoSubjects: true}, "allow", false, ""},
 			"no subjects, and no_subjects confirms it, but a rule matches": {&apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: 1_000_000, Currency: "CNY"}, NoSubjects: true}, "deny", false, ""},
 			"no_subjects, although there are subjects":                     {&apiv1.CheckRequest{Subjects: newPhonePayees(damagedPhone, cleanPhone), NoSubjects: true}, "limit", false, "subjects[0].value: this phone was not looked up: it "},
@@ -186,7 +186,7 @@ func TestListedPayeeIsExplainedInChinese(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
 		resp, err := check(&apiv1.CheckRequest{Subjects: newPhonePayees(listedPhone)})
-		if err != nil || len(resp.Weights) != 1 || !strings.HasPrefix(resp.Weights[0].Text, "1 independent origin") || !strings.HasPrefix(resp.Weights[0].TextZh, "1 个独立来源") {
+		if err != nil || len(resp.Weights) != 1 || !strings.HasPrefix(resp.Weights[0].Text, "1 independent source") || !strings.HasPrefix(resp.Weights[0].TextZh, "1 个独立来源") {
 			t.Errorf("%s: %v, %v", method, resp, err)
 		}
 	}
@@ -222,10 +222,10 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 		args, advice, wantReason string
 		listed                   bool
 	}{
-		{args: "amount=1000 currency=CNY", advice: "limit", wantReason: "subjects: are missing"},
+		{args: "amount=1000 currency=CNY", advice: "limit", wantReason: "subjects: not provided"},
 		{args: "amount=1000 currency=CNY no_subjects=true", advice: "allow"},
 		{args: "amount=1000 currency=CNY no-subjects=true", advice: "allow"},
-		{args: "amount=1000 currency=CNY no_subjects=false", advice: "limit", wantReason: "subjects: are missing"},
+		{args: "amount=1000 currency=CNY no_subjects=false", advice: "limit", wantReason: "subjects: not provided"},
 		{args: "payer.phone=" + damagedPhone + " payee.phone=" + listedPhone, advice: "limit", wantReason: "subjects[0].value: ", listed: true},
 		{args: "payer.phone= payee.phone=" + listedPhone, advice: "limit", wantReason: "subjects[0].value: ", listed: true},
 		{args: "payee.phone=" + cleanPhone, advice: "allow"},

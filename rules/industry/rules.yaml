@@ -72,7 +72,7 @@ rules:
     when: payee.hint && !payee.black && !payee.victim
     advice: step_up
     reason:
-      en: Payee is on the risk hint list. Verify the payer first.
+      en: Payee is on the hint list. Verify the payer first.
       zh: 收款方有风险提示信息，须先核验付款方。
     public_reason:
       en: For your security, this payment required additional identity verification.

@@ -158,7 +158,7 @@ func (n *network) ask(node *testNode, id int) (count int64, isIncomplete bool) {
 	if facts.Payments != facts.Count[3] {
 		n.Fatalf("the habit has %d of %d payments", facts.Payments, facts.Count[3])
 	}
-	return facts.Count[3], strings.Contains(fmt.Sprint(v.Reasons), "counts are incomplete")
+	return facts.Count[3], strings.Contains(fmt.Sprint(v.Reasons), "still copying velocity counters")
 }
 
 func (n *network) expect(node *testNode, wantCount int64, wantIncomplete bool) {
