@@ -40,6 +40,8 @@ type Monitor struct {
 	// Both are needed to check promises and to detect commands forged in the institution's name.
 	Reporter risk.ID
 	Outbox   func() (map[risk.Hash]*client.Sent, error)
+	// KeyNames holds optional names of signing keys, for alarms.
+	KeyNames map[risk.ID]string
 
 	replica         *Replica
 	savedSize       uint64            // number of leaves covered by the saved state
@@ -388,12 +390,41 @@ func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 	}
 	slices.SortFunc(foreign, func(a, b risk.Hash) int { return cmp.Compare(m.ownCommands[a], m.ownCommands[b]) })
 	if own == 0 && len(foreign) > 1 {
-		m.raiseAlarm(newAlarm(i18n.Textf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, one of our signing keys is compromised; retire that key", len(foreign))))
+		m.raiseAlarm(newAlarm(i18n.Textf("none of the %d leaves in our name is in the outbox (signed with %s): name the right file with --outbox, and add the outboxes of colleagues and other programs with --also-outbox. If the alarm stays, retire these keys",
+			len(foreign), m.describeKeys(foreign...))))
 		return
 	}
 	for _, id := range foreign {
-		m.raiseAlarm(newAlarm(i18n.Textf("leaf %d is command %s in our name, and we did not send it: one of our signing keys is compromised; retire that key", m.ownCommands[id], id)))
+		m.raiseAlarm(newAlarm(i18n.Textf("leaf %d is command %s in our name, and we did not send it according to the outbox (signed with %s): if a colleague or another program sent it, add their outbox with --also-outbox; otherwise retire the key",
+			m.ownCommands[id], id, m.describeKeys(id))))
 	}
+}
+
+// describeKeys lists our keys that signed the commands. It gives whole ids, as needed to retire a key.
+func (m *Monitor) describeKeys(commands ...risk.Hash) (keys i18n.List) {
+	isListed := map[risk.ID]bool{}
+	for _, id := range commands {
+		data, err := m.replica.store.Leaf(m.ownCommands[id])
+		var command *risk.Command
+		if err == nil {
+			_, command, err = readLeaf(m.ownCommands[id], data)
+		}
+		if err != nil { // the alarm must be raised anyway
+			return append(keys, i18n.Textf("a key that could not be read (%v)", textOf(err)))
+		}
+		for _, signer := range command.Signers {
+			if signer.Reporter != m.Reporter || isListed[signer.Key] {
+				continue
+			}
+			isListed[signer.Key] = true
+			label := signer.Key.String()
+			if name := m.KeyNames[signer.Key]; name != "" {
+				label = name + " " + label
+			}
+			keys = append(keys, i18n.Textf("{monitor}key %s", label))
+		}
+	}
+	return keys
 }
 
 // checkPromise asks the nodes about a promised command that we have not seen in the ledger.

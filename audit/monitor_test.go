@@ -310,8 +310,8 @@ func (network *testNetwork) testStolenKey(t *testing.T) {
 	network.reportIPs("member-1", 1, 3<<20) // a command that the frozen outbox lacks
 	network.awaitCheckpoint()
 	alarms := network.poll(m)
-	if len(alarms) != 1 || !strings.Contains(alarms[0].Text, "in our name") {
-		t.Errorf("got alarms %v, want one about a command in our name", alarms)
+	if len(alarms) != 1 || !strings.Contains(alarms[0].Text, "in our name") || !strings.Contains(alarms[0].Text, "signed with key ") {
+		t.Errorf("got alarms %v, want one about a command in our name, with its key", alarms)
 	}
 }
 

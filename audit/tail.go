@@ -14,6 +14,7 @@ type Line struct {
 	At       time.Time
 	Command  risk.Hash
 	Kind     string
+	Params   risk.Params
 	Author   risk.ID
 	Proposer risk.ID // the node that was the leader
 	Signers  []risk.Signer
@@ -38,7 +39,8 @@ type Line struct {
 type Filter struct {
 	Author  risk.ID
 	Kind    string
-	Refused bool // only commands that were refused, or have a refused item
+	Group   string // see [KindsInGroup]
+	Refused bool   // only commands that were refused, or have a refused item
 	// Accepted selects only commands that were accepted with all their items.
 	Accepted bool
 	// Listing selects only commands that created, changed or confirmed the listing.
@@ -47,6 +49,7 @@ type Filter struct {
 
 func (f *Filter) matches(l *Line) bool {
 	return (f.Author.IsZero() || l.Author == f.Author) && (f.Kind == "" || l.Kind == f.Kind) &&
+		(f.Group == "" || isInGroup(l.Kind, f.Group)) &&
 		(!f.Refused || l.isRefused()) && (!f.Accepted || !l.isRefused()) && (f.Listing == risk.ListingID{} || l.concerns(f.Listing))
 }
 
@@ -111,7 +114,7 @@ func readLeaf(index uint64, data []byte) (*risk.Leaf, *risk.Command, error) {
 // DescribeLeaf is like [Describe], but for a leaf that is already decoded.
 func DescribeLeaf(index uint64, leaf *risk.Leaf, command *risk.Command) *Line {
 	l := &Line{Leaf: index, At: time.UnixMilli(leaf.At), Command: risk.CommandID(leaf.Header), Kind: command.Params.Kind().String(),
-		Author: command.Author, Proposer: leaf.Proposer, Signers: command.Signers, Items: len(command.Items), Outcomes: map[string]int{}, Results: risk.AllOutcomes(command.Params, leaf.Outcomes)}
+		Params: command.Params, Author: command.Author, Proposer: leaf.Proposer, Signers: command.Signers, Items: len(command.Items), Outcomes: map[string]int{}, Results: risk.AllOutcomes(command.Params, leaf.Outcomes)}
 	l.Said, l.Why = describeTarget(command.Params)
 	l.About = l.Said.String()
 	if leaf.Refusal != risk.Accepted {
@@ -136,7 +139,7 @@ func Tail(ctx context.Context, log *Log, from uint64, follow bool, filter Filter
 			return err
 		}
 		if signed.Size > from {
-			if err := log.showLeaves(ctx, signed, from, filter, show); err != nil {
+			if err := log.ReadForwards(ctx, signed, Span{from, signed.Size}, filter, show); err != nil {
 				return err
 			}
 			from = signed.Size
@@ -150,8 +153,14 @@ func Tail(ctx context.Context, log *Log, from uint64, follow bool, filter Filter
 	}
 }
 
-func (l *Log) showLeaves(ctx context.Context, signed *SignedCheckpoint, from uint64, filter Filter, show func(*Line) error) error {
-	return l.Leaves(ctx, from, signed.Size, func(first uint64, leaves [][]byte) error {
+// ReadForwards calls show for each leaf in a span that matches the filter, oldest first. Leaves are
+// verified against signed.
+func (l *Log) ReadForwards(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, show func(*Line) error) error {
+	until := min(span.Until, signed.Size)
+	if span.From >= until {
+		return nil
+	}
+	return l.Leaves(ctx, span.From, until, func(first uint64, leaves [][]byte) error {
 		if err := l.verifyLeaves(ctx, signed.Checkpoint, first, leaves); err != nil {
 			return err
 		}

@@ -234,8 +234,8 @@ func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	node := &fakeNode{profile: client.Profile{Reporter: acme.String(), Institution: "Acme Bank"}, institutions: []*apiv1.Institution{{Reporter: acme.String()}}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "found the network: testnet", "Entries: 3 (numbers 0 to 2).")
-	wantTexts(t, web.get(200, "ledger?lang=zh-CN"), "变更机构准入阶段：Acme Bank 转入阶段：正式上线", "拒绝：无权执行", "报送或解除名单记录", "新增 2")
+	wantTexts(t, web.get(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "founded the network testnet", "Entries: 3 (numbers 0 to 2).")
+	wantTexts(t, web.get(200, "ledger?lang=zh-CN"), "变更机构准入阶段：Acme Bank 转入阶段：正式上线", "拒绝：无权执行", "Acme Bank（密钥 17000000）报送或变更了名单记录", "新增 2")
 	web.get(200, "ledger?lang=en")
 	wantTexts(t, web.get(200, "ledger/1"), "ledger?listing=1.0", "refused: bad field", "ledger/1.json", "proof-of-entry-1.json", "Acme Bank, with the key <code>17000000")
 	wantTexts(t, web.get(200, "ledger/1.csv"), "0,created,'1.0")

@@ -84,7 +84,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "of them were verified before")
 
 	page := web.get(200, "ledger?kind=listings")
-	wantTexts(t, page, "report or end listings", "created 1", `<td class="p2">institution A</td>`)
+	wantTexts(t, page, "reported or changed listings", "created 1", `<td class="p2">institution A</td>`)
 	_, rest, _ := strings.Cut(page, `<tr><td><a href="`)
 	entry, _, _ := strings.Cut(rest, `"`)
 	_, entry, _ = strings.Cut(entry, "ledger/")
@@ -143,4 +143,18 @@ func (web *webClient) checkPastState(name, moment string) string {
 	web.readBody(200, response, err)
 	_, page, _ := strings.Cut(response.Request.URL.Path, "/then/")
 	return web.waitForPage("then/" + page)
+}
+
+// The auditor's tutorial sends its readers to this page.
+func TestAuditorExportsAnInstitutionsListings(t *testing.T) {
+	_, auditor := newAuditedNetwork(t)
+	web := openConsole(t, auditor, "")
+	wantTexts(t, web.get(200, "ledger?kind=rules"), ") published rule set 1: &#43;", ") activated rule set 1")
+	query := "?reporter=" + url.QueryEscape("institution A")
+	wantTexts(t, web.get(200, "listings"+query), "Reports by institution A", "listings.csv?reporter=")
+	file := web.get(200, "listings.csv"+query)
+	if strings.Count(file, "\n") != 2 || !strings.Contains(file, ",institution A,") {
+		t.Errorf("got %q, want a header and the institution's listing", file)
+	}
+	web.get(400, "listings.csv?reporter=nobody")
 }

@@ -23,60 +23,19 @@ type commandGroup struct {
 	Choices []selectChoice // a choice for the whole group, and one for each kind
 	name    string         // used in URLs
 	title   web.Phrase
-	kinds   []risk.CommandKind
 }
 
 // otherCommandsGroup names the catch-all group.
 const otherCommandsGroup = "others"
 
 var commandGroups = []commandGroup{
-	{
-		name:  "rules",
-		title: web.Phrase("{entrykinds}Rules"),
-		kinds: []risk.CommandKind{
-			risk.KindPublishRules, risk.KindActivateRules, risk.KindSetRulesStage, risk.KindRollbackRules,
-			risk.KindRestoreRules, risk.KindSwitchRule,
-		},
-	},
-	{
-		name:  "reports",
-		title: web.Phrase("Listings"),
-		kinds: []risk.CommandKind{
-			risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindUndo,
-			risk.KindProtect, risk.KindErase,
-		},
-	},
-	{
-		name:  "complaints",
-		title: web.Phrase("Complaints"),
-		kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays},
-	},
-	{
-		name:  "institutions",
-		title: web.Phrase("Institutions"),
-		kinds: []risk.CommandKind{
-			risk.KindRecordApplication, risk.KindAdmit, risk.KindChangeStage, risk.KindSetPurposes, risk.KindStrikeErrors,
-			risk.KindSetInstitutionCodes, risk.KindCloseDays,
-		},
-	},
-	{
-		name:  "products",
-		title: web.Phrase("{entrykinds}Products"),
-		kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits},
-	},
-	{
-		name:  "policy",
-		title: web.Phrase("Policy"),
-		kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes},
-	},
-	{
-		name:  "keys",
-		title: web.Phrase("Keys and certificates"),
-		kinds: []risk.CommandKind{
-			risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate,
-			risk.KindOpenEpoch, risk.KindCloseEpoch,
-		},
-	},
+	{name: "rules", title: web.Phrase("{entrykinds}Rules")},
+	{name: "reports", title: web.Phrase("Listings")},
+	{name: "complaints", title: web.Phrase("Complaints")},
+	{name: "institutions", title: web.Phrase("Institutions")},
+	{name: "products", title: web.Phrase("{entrykinds}Products")},
+	{name: "policy", title: web.Phrase("Policy")},
+	{name: "keys", title: web.Phrase("Keys and certificates")},
 	{name: otherCommandsGroup, title: web.Phrase("Nodes and network")},
 }
 
@@ -90,7 +49,7 @@ func findCommandGroup(name string) *commandGroup {
 
 func (g *commandGroup) contains(kind string) bool {
 	hasKind := func(g commandGroup) bool {
-		return slices.ContainsFunc(g.kinds, func(k risk.CommandKind) bool { return k.String() == kind })
+		return slices.ContainsFunc(audit.KindsInGroup(g.name), func(k risk.CommandKind) bool { return k.String() == kind })
 	}
 	if g.name == otherCommandsGroup {
 		return !slices.ContainsFunc(commandGroups, hasKind)

@@ -19,7 +19,7 @@ type entryView struct {
 }
 
 // signerRow is a key that signed an entry.
-type signerRow struct{ Institution, Key string }
+type signerRow struct{ Institution, Key, KeyName string }
 
 type itemRow struct {
 	Item            int
@@ -67,14 +67,15 @@ func (h *Handlers) entryPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
+	narrator := h.newNarrator(pc.Locale, reporterNames)
 	page := &entryView{
-		entryRow: newEntryRow(pc.Locale, line, reporterNames),
+		entryRow: newEntryRow(pc, line, narrator),
 		Command:  line.Command.String(),
 		Proposer: h.nodeName(pc, ledger, line.Proposer),
 		Items:    items,
 	}
 	for _, s := range line.Signers {
-		page.Signers = append(page.Signers, signerRow{reporterNames.DisplayName(s.Reporter.String()), s.Key.String()})
+		page.Signers = append(page.Signers, signerRow{reporterNames.DisplayName(s.Reporter.String()), s.Key.String(), narrator.Keys[s.Key]})
 	}
 	return pc.Render(http.StatusOK, "entry.html", "Entry of the ledger", "ledger/"+digits, page)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ledgertext"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -36,6 +36,7 @@ type ledgerView struct {
 	UnverifiedCount   uint64
 	DailyChart        *columnchart.Chart
 	IsChartComplete   bool
+	ListingsURL       string // the listings of the selected institution, if the user may see them
 	OldestSearched    uint64 // number of the oldest entry scanned, if older ones remain
 }
 
@@ -208,12 +209,16 @@ func (h *Handlers) ledgerPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
+	narrator := h.newNarrator(pc.Locale, reporterNames)
 	page.Table = web.MapRows(web.NewTable(pc, "ledger", lines), func(line *audit.Line) ledgerTableRow {
-		return ledgerTableRow{entryRow: newEntryRow(pc.Locale, line, reporterNames), IsRefused: line.Refusal != ""}
+		return ledgerTableRow{entryRow: newEntryRow(pc, line, narrator), IsRefused: line.Refusal != ""}
 	})
 	page.UnverifiedCount = h.markVerified(page.Rows, checkpoint.Size)
 	page.DailyChart, page.IsChartComplete = h.entriesByDayChart(pc, since, checkpoint.Size)
 	page.Size = checkpoint.Size
+	if reporter != "" && h.Role != web.RoleMember {
+		page.ListingsURL = web.URL("listings", url.Values{"reporter": {reporter}})
+	}
 	var cursor string
 	if remainingSpan.From < remainingSpan.Until {
 		page.OldestSearched = remainingSpan.Until
@@ -277,13 +282,27 @@ func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint6
 	return result, counts.ReachedOldest && counts.ReachedNewest || counts.Err != nil
 }
 
-// newEntryRow describes a ledger entry in the page's language.
-func newEntryRow(l web.Locale, line *audit.Line, reporterNames web.NamesByReporter) entryRow {
-	description := commandText(l, line.Kind)
-	// Said is what the command said, such as its parameters.
-	if details := formatPhrase(l, line.Said, reporterNames); details != "" {
-		description = l.Translate("%s: %s", description, details)
+// newNarrator returns a narrator that uses the page's words for protocol terms.
+func (h *Handlers) newNarrator(l web.Locale, reporterNames web.NamesByReporter) *ledgertext.Narrator {
+	return &ledgertext.Narrator{
+		Institution: reporterNames.DisplayName,
+		Keys:        ledgertext.KeyNames(h.ProfilePath),
+		Node:        h.Node,
+		Term: func(term fmt.Stringer) string {
+			switch term := term.(type) {
+			case risk.Stage:
+				return l.StageTitle(term)
+			case risk.Purpose:
+				return l.PurposesText(term)
+			}
+			return l.TermLabel(term.String())
+		},
 	}
+}
+
+// newEntryRow describes a ledger entry in the page's language.
+func newEntryRow(pc *web.Page, line *audit.Line, narrator *ledgertext.Narrator) entryRow {
+	l := pc.Locale
 	reason := line.Why
 	if line.Sealed && reason == "" {
 		reason = l.TermLabel("sealed")
@@ -293,34 +312,11 @@ func newEntryRow(l web.Locale, line *audit.Line, reporterNames web.NamesByReport
 	return entryRow{
 		Entry:       line.Leaf,
 		AtMS:        line.At.UnixMilli(),
-		Description: description,
-		Author:      reporterNames.DisplayName(line.Author.String()),
+		Description: l.Format(narrator.Sentence(pc.Context(), line)),
+		Author:      narrator.Institution(line.Author.String()),
 		Result:      resultText(l, line),
 		Reason:      reason,
 	}
-}
-
-// formatPhrase formats p in the page's language, replacing reporter ids with institution names.
-func formatPhrase(l web.Locale, p audit.Phrase, reporterNames web.NamesByReporter) string {
-	if p.Format == "" {
-		return ""
-	}
-	args := make([]any, len(p.Args))
-	for i, arg := range p.Args {
-		switch a := arg.(type) {
-		case risk.ID:
-			args[i] = reporterNames.DisplayName(a.String())
-		case risk.Stage:
-			args[i] = l.StageTitle(a)
-		case risk.Purpose:
-			args[i] = l.PurposesText(a)
-		case fmt.Stringer:
-			args[i] = l.TermLabel(a.String())
-		default:
-			args[i] = arg
-		}
-	}
-	return i18n.Format(l.Translate(p.Format), args)
 }
 
 // resultText describes the result of a command.
@@ -364,10 +360,16 @@ func (h *Handlers) ledgerCSV(pc *web.Page) error {
 		entryRow
 		at        time.Time
 		commandID string
+		keys      []string
 	}
 	var rows []csvRow
+	narrator := h.newNarrator(pc.Locale, reporterNames)
 	for _, line := range lines {
-		rows = append(rows, csvRow{newEntryRow(pc.Locale, line, reporterNames), line.At, line.Command.String()})
+		row := csvRow{entryRow: newEntryRow(pc, line, narrator), at: line.At, commandID: line.Command.String()}
+		for _, signer := range line.Signers {
+			row.keys = append(row.keys, signer.Key.String())
+		}
+		rows = append(rows, row)
 	}
 	table := web.NewTable(pc, "ledger", rows)
 	table.AddColumn("Entry", func(r csvRow) string { return web.NumberCell(r.Entry) })
@@ -377,6 +379,7 @@ func (h *Handlers) ledgerCSV(pc *web.Page) error {
 	table.AddColumn("Result", func(r csvRow) string { return r.Result })
 	table.AddColumn("Why", func(r csvRow) string { return r.Reason })
 	table.AddColumn("Command id", func(r csvRow) string { return r.commandID })
+	table.AddColumn("{ledger}Signing keys", func(r csvRow) string { return strings.Join(r.keys, " ") })
 	name := "ledger"
 	if remainingSpan.From < remainingSpan.Until { // flag the truncation in the file name
 		name = fmt.Sprintf("ledger-from-entry-%d", remainingSpan.Until)

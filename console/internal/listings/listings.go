@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/ledgertext"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -29,7 +30,8 @@ type listingsView struct {
 	View           string
 	Subject        web.SubjectRow // the identifier in the search form
 	SubjectOptions web.SubjectOptions
-	SearchedKind   string // identifier kind, when searching by identifier
+	SearchedKind   string   // identifier kind, when searching by identifier
+	SearchLimits   []string // how far back a search by identifier reaches
 	Error          *web.ErrorView
 	ScannedCount   int    // records scanned so far, if the scan is incomplete
 	CurrentCount   string // such as "All current listings: 12"; shown if no listing ends soon
@@ -121,6 +123,36 @@ func listingViews(pc *web.Page, current string) (links []web.ViewLink) {
 	return links
 }
 
+// selectedView returns the view that a URL asks for. By default, users see which of their own listings
+// end soon, but all current listings of an institution that they name.
+func selectedView(query url.Values) string {
+	if query.Get("reporter") != "" {
+		return cmp.Or(query.Get("view"), "all")
+	}
+	return cmp.Or(query.Get("view"), "ending")
+}
+
+// resolveReporter returns the reporting id for text, which is such an id or an institution's name.
+func (h *Handlers) resolveReporter(pc *web.Page, text string) (string, error) {
+	if _, err := risk.ParseID(text); err == nil {
+		return text, nil
+	}
+	names, err := h.LoadNames(pc)
+	if err != nil {
+		return "", err
+	}
+	var matches []string
+	for reporter, name := range names {
+		if name == text {
+			matches = append(matches, reporter)
+		}
+	}
+	if len(matches) != 1 {
+		return "", web.Errorf("reporter: this is neither a reporting id nor the name of exactly one institution; select the institution on the Ledger page")
+	}
+	return matches[0], nil
+}
+
 // listingFilter parses the filter in the request URL. It returns the node request and the filled
 // form.
 func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []web.Field, error) {
@@ -136,8 +168,8 @@ func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []we
 		{Name: "code", Label: "Risk type", Options: append([]web.Option{{}}, pc.RiskTypeOptions()...), Value: query.Get("code")},
 		{Name: "list", Label: "List", Options: append([]web.Option{{}}, listOptions(pc.Locale)...), Value: request.List},
 	}
-	switch query.Get("view") {
-	case "ending", "":
+	switch selectedView(query) {
+	case "ending":
 		request.EndsBeforeMs = wallclock.Now().Add(endingSoonPeriod).UnixMilli()
 	case "review":
 		request.States = []string{risk.ReviewDue.String()}
@@ -155,11 +187,11 @@ func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []we
 		}
 		request.Code = new(uint32(code))
 	}
-	if reporter := query.Get("reporter"); reporter != "" && h.Role == web.RoleHub {
-		if _, err := risk.ParseID(reporter); err != nil {
-			return request, form, web.Errorf("reporter: invalid reporting id; open the reports from the institution's page")
+	if text := query.Get("reporter"); text != "" && (h.Role == web.RoleHub || h.Role == web.RoleAuditor) {
+		var err error
+		if request.Reporter, err = h.resolveReporter(pc, text); err != nil {
+			return request, form, err
 		}
-		request.Reporter = reporter
 	}
 	if request.Reporter == "" {
 		return request, form, web.Errorf("profile: your profile has no reporting id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
@@ -207,7 +239,7 @@ func (h *Handlers) listingsPage(pc *web.Page) error {
 	request, form, err := h.listingFilter(pc)
 	page := &listingsView{
 		Filter:  form,
-		View:    cmp.Or(query.Get("view"), "ending"),
+		View:    selectedView(query),
 		Subject: web.SubjectRow{Kind: risk.KindPhone.String()},
 	}
 	if err == nil && (len(query) == 0 || page.View == uploadsView) {
@@ -307,9 +339,23 @@ func (h *Handlers) showSubjectListings(pc *web.Page) error {
 	}
 	page.SearchedKind = pc.SubjectLabel("", s.Kind)
 	page.Subject.Kind = s.Kind
+	page.SearchLimits = searchLimits(pc.Locale, s)
 	page.ExportURL = web.URL("listings.csv", pc.URL.Query())
 	page.Rows, err = h.subjectListingRows(pc, s)
 	return showListings(pc, page, err)
+}
+
+// searchLimits says how far back a search with the subject's tokens reaches.
+func searchLimits(l web.Locale, s *apiv1.Subject) []string {
+	limits := []string{l.Format(ledgertext.RetentionLimit())}
+	if len(s.Tokens) == 0 {
+		return limits
+	}
+	oldest := slices.MinFunc(s.Tokens, func(a, b *apiv1.AskedToken) int { return cmp.Compare(a.Epoch, b.Epoch) })
+	if oldest.Epoch > 1 {
+		limits = append(limits, l.Format(ledgertext.EpochLimit(oldest.Epoch, time.Time{})))
+	}
+	return limits
 }
 
 func (h *Handlers) subjectListingRows(pc *web.Page, s *apiv1.Subject) (rows []ListingRow, err error) {
@@ -349,8 +395,11 @@ func (h *Handlers) showSearchFault(pc *web.Page, formErr error) error {
 	return showListings(pc, &listingsView{Filter: form, Subject: pc.SubmittedSubject()}, formErr)
 }
 
-// listingsCSV exports the listings of one identifier, or those matching the filter. A search by
-// filter stops after SlowDataTimeout, so the file may be incomplete.
+// maxExportTime limits the search for a CSV file, and leaves time to send the result.
+const maxExportTime = web.RequestTimeout * 2 / 3
+
+// listingsCSV exports the listings of one identifier, or those matching the filter. If a search by
+// filter exceeds maxExportTime or MaxCSVRows, the file's name says that it is incomplete.
 func (h *Handlers) listingsCSV(pc *web.Page) error {
 	if text := pc.URL.Query().Get("subject"); text != "" {
 		s, err := web.ParseSubject(text)
@@ -368,7 +417,7 @@ func (h *Handlers) listingsCSV(pc *web.Page) error {
 		return err
 	}
 	request.Limit = web.MaxCSVRows
-	listings, next, readCount, err := h.findListings(pc, request, web.SlowDataTimeout)
+	listings, next, readCount, err := h.findListings(pc, request, maxExportTime)
 	if err != nil {
 		return err
 	}

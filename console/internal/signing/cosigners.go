@@ -1,15 +1,12 @@
 package signing
 
 import (
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/ledgertext"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -70,7 +67,7 @@ func (h *Handlers) FindCosignerSet(pc *web.Page, author *client.Author) (set Cos
 	}
 	set.defaultKeys = client.FirstSigners(institutionKeys, ownKeys, int(network.Threshold), now)
 	set.eligibleKeys = slices.DeleteFunc(validKeys, func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
-	set.names = signerNames(h.ProfilePath)
+	set.names = ledgertext.KeyNames(h.ProfilePath)
 	set.MissingCount = int(network.Threshold) - len(ownKeys)
 	if set.MissingCount > len(set.eligibleKeys) {
 		return CosignerSet{}, web.Errorf("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)",
@@ -103,20 +100,4 @@ func (h *Handlers) selectedCosigners(pc *web.Page, author *client.Author) ([]ris
 		return nil, web.Errorf("cosigner: choose who signs next: %d of the keys", cosignerKeys.MissingCount)
 	}
 	return selected, nil
-}
-
-// signerNames names each key by its file beside the profile: li.pub gives "li". A file that is no key is skipped.
-func signerNames(profilePath string) map[risk.ID]string {
-	names := map[risk.ID]string{}
-	if profilePath == "" {
-		return names
-	}
-	dir := filepath.Dir(profilePath)
-	files, _ := fs.Glob(os.DirFS(dir), "*.pub") // the pattern is well formed
-	for _, file := range files {
-		if key, err := client.PublicKeyFromPEMFile(filepath.Join(dir, file)); err == nil {
-			names[key.ID()] = strings.TrimSuffix(strings.TrimSuffix(file, ".pub"), ".key")
-		}
-	}
-	return names
 }

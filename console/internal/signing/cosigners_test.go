@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/risknet/risknet/internal/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,7 +23,7 @@ func TestSignerHasTheNameOfHisFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [ed25519.PublicKeySize]byte(public)}.ID()
-	set := CosignerSet{MissingCount: 1, eligibleKeys: []risk.ID{{1}, id}, names: signerNames(filepath.Join(dir, "hub.yaml"))}
+	set := CosignerSet{MissingCount: 1, eligibleKeys: []risk.ID{{1}, id}, names: ledgertext.KeyNames(filepath.Join(dir, "hub.yaml"))}
 	if got := set.Choices(); got[0].Name != "" || got[1].Name != "李明" {
 		t.Errorf("got %+v", got)
 	}

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
@@ -21,7 +20,6 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 func NewAuditCommand() *cobra.Command {
@@ -56,9 +54,16 @@ func openAudit(cmd *cobra.Command) (*auditor, error) {
 // display counts the ledger entries (leaves) that were applied. If withBodies is true, the audit
 // also fetches the contents of listings, which it needs to answer payment checks.
 func (a *auditor) options(cmd *cobra.Command, withBodies bool) (audit.Options, func()) {
+	options, endProgress := auditOptions(cmd, a.Network)
+	options.Bodies = withBodies
+	return options, endProgress
+}
+
+// auditOptions is like [auditor.options], but needs no node.
+func auditOptions(cmd *cobra.Command, network risk.Hash) (audit.Options, func()) {
 	audit.LimitMemory()
 	progress := cli.NewMeter(cmd, "leaves", 0)
-	return audit.Options{Network: a.Network, Bodies: withBodies, Progress: func(done, total uint64) { progress.Update(int(done)) }}, progress.Finish
+	return audit.Options{Network: network, Progress: func(done, total uint64) { progress.Update(int(done)) }}, progress.Finish
 }
 
 // nodeStateJSON is the result of comparing one node's stored records with the ledger.
@@ -120,7 +125,7 @@ type verifyOptions struct {
 func newAuditVerifyCommand() *cobra.Command {
 	var o verifyOptions
 	cmd := &cobra.Command{
-		Use:   "verify [--keep DIR] [--state] [--save FILE]",
+		Use:   "verify [--keep DIR] [--state] [--save FILE] | verify BACKUP [--checkpoint FILE]",
 		Short: "Verify the whole ledger, and optionally the data that each node stores",
 		Long: `Verify the ledger, which is the signed history of all commands in the network. The audit downloads
 the ledger from the node in your profile, and runs every command again on this machine. It verifies
@@ -138,10 +143,17 @@ neither identifiers nor their hashes.
 
 The audit detects accidental damage to the directory. But anyone with write access can forge the
 result of an audit, so protect the directory as carefully as the profile. Run a full audit with
---from-start after you upgrade risknet, and before you report any tampering.`,
+--from-start after you upgrade risknet, and before you report any tampering.
+
+With BACKUP, the audit contacts no node. It replays the ledger in a file from "risknet node backup
+--shared-only", and compares the result with the records in that file. The backup must belong to the
+network in your profile, and must begin with the entries of the --checkpoint. Later entries are
+unconfirmed: their signatures are verified, but some could have been removed or reordered. The backup
+is unpacked and replayed in the temporary directory ($TMPDIR).`,
 		Example: "  risknet --profile auditor.yaml audit verify --state\n  risknet --profile auditor.yaml audit verify --keep /var/lib/audit\n" +
-			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json",
-		Args: cobra.NoArgs,
+			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json\n" +
+			"  risknet --profile auditor.yaml audit verify april.backup --checkpoint march.checkpoint",
+		Args: cobra.MaximumNArgs(1),
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&o.verifyNodeData, "state", false, "also verify that the data stored on each node matches the ledger")
@@ -150,7 +162,14 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 		"save progress in this `directory`, and continue from the progress that an earlier run saved there")
 	flags.BoolVar(&o.fromStart, "from-start", false,
 		"verify the whole ledger again, and replace the progress saved in the --keep directory")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	trusted := flags.String("checkpoint", "", "with BACKUP: a checkpoint `file` from --save, which the backup must match")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return verifyBackup(cmd, args[0], *trusted)
+		}
+		if flags.Changed("checkpoint") {
+			return cli.Usagef("checkpoint: requires BACKUP; to compare a running network with a checkpoint, use risknet audit prove --since")
+		}
 		a, err := openAudit(cmd)
 		if err != nil {
 			return err
@@ -260,136 +279,6 @@ func printVerified(cmd *cobra.Command, out verifiedJSON) error {
 	})
 }
 
-// leafJSON is one ledger entry in the output of "audit tail".
-type leafJSON struct {
-	Leaf     uint64         `json:"leaf"`
-	At       string         `json:"at"`
-	Kind     string         `json:"kind"`
-	Author   string         `json:"author"`
-	Command  string         `json:"command"`
-	Result   string         `json:"result"`
-	Items    int            `json:"items"`
-	Outcomes map[string]int `json:"outcomes,omitempty"` // number of items with each result
-	Proposer string         `json:"proposer"`           // the Raft leader at the time
-	About    string         `json:"about,omitempty"`    // what the command affects, such as an institution or a node
-	Why      string         `json:"why,omitempty"`      // the author's comment
-	Sealed   bool           `json:"sealed,omitempty"`   // the profile cannot decrypt the complaint's text
-}
-
-func newAuditTailCommand() *cobra.Command {
-	var filter audit.Filter
-	var author string
-	var from, last uint64
-	var follow bool
-	cmd := &cobra.Command{
-		Use:     "tail [--follow]",
-		Short:   "Print the entries of the ledger, oldest first",
-		Example: "  risknet --profile auditor.yaml audit tail --last 20\n  risknet --profile auditor.yaml audit tail --follow --kind listings --refused -o ndjson",
-		Args:    cobra.NoArgs,
-	}
-	flags := cmd.Flags()
-	flags.Uint64Var(&from, "from", 0, "start at the ledger entry (`leaf`) with this number")
-	flags.Uint64Var(&last, "last", 0, "start this many entries before the end of the ledger")
-	flags.BoolVarP(&follow, "follow", "f", false, "keep printing new entries until interrupted")
-	flags.StringVar(&author, "author", "", "show only commands sent by the institution with this reporting `id`")
-	flags.StringVar(&filter.Kind, "kind", "", "show only commands of this kind, such as listings or add_key")
-	flags.BoolVar(&filter.Refused, "refused", false, "show only commands that the network refused in whole or in part")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if author != "" {
-			id, err := risk.ParseID(author)
-			if err != nil {
-				return cli.Usagef("author: %v; copy a reporting id from the output of `risknet audit tail`", err)
-			}
-			filter.Author = id
-		}
-		if filter.Kind != "" {
-			warnOfUnknownCommandKind(cmd, filter.Kind)
-		}
-		if from > 0 && last > 0 {
-			cli.Note(cmd, "warning: from: is ignored because of --last; use only one of the two flags")
-		}
-		a, err := openAudit(cmd)
-		if err != nil {
-			return err
-		}
-		defer a.log.Close()
-		if last > 0 || from > 0 && !follow {
-			signed, err := a.log.Checkpoint(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if last > 0 {
-				from = signed.Size - min(last, signed.Size)
-			} else if from > signed.Size { // a script that polls for new entries passes the size itself
-				cli.Note(cmd, "warning: from: %d is beyond the end of the ledger, which has %d entries", from, signed.Size)
-			}
-		}
-		return tailLedger(cmd, a, from, follow, filter)
-	}
-	return cmd
-}
-
-func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter audit.Filter) error {
-	format, _ := cli.FormatOf(cmd)
-	out := cli.NewRowWriter(cmd)
-	err := audit.Tail(cmd.Context(), a.log, from, follow, filter, func(entry *audit.Line) error {
-		result := "accepted"
-		if entry.Refusal != "" {
-			result = entry.Refusal
-		}
-		row := leafJSON{
-			entry.Leaf, entry.At.UTC().Format(time.RFC3339Nano), entry.Kind, entry.Author.String(),
-			entry.Command.String(), result, entry.Items, entry.Outcomes, entry.Proposer.String(), entry.About,
-			entry.Why, entry.Sealed,
-		}
-		if format != "human" {
-			return errors.Join(out.Write(row), out.Flush(follow))
-		}
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf,
-			entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind,
-			entry.Author, leafResultText(entry.Refusal), leafDetails(entry))
-		return err
-	})
-	if format == "human" {
-		return err
-	}
-	return errors.Join(err, out.Finish(err))
-}
-
-// leafDetails returns the end of an entry's line in the text output. It shows the subject of the
-// command ([audit.Line.About]), the number of items with each result, and the author's comment.
-func leafDetails(entry *audit.Line) string {
-	var parts []string
-	if entry.About != "" {
-		parts = append(parts, cli.OneLine(entry.About))
-	}
-	for _, c := range entry.Counts() {
-		parts = append(parts, fmt.Sprintf("%d %s", c.Items, strings.ReplaceAll(c.Status, "_", " ")))
-	}
-	text := ""
-	if len(parts) > 0 {
-		text = ": " + strings.Join(parts, ", ")
-	}
-	reason := cli.OneLine(entry.Why)
-	if entry.Sealed && reason == "" {
-		reason = cli.Tr("sealed")
-	} else if entry.Sealed {
-		reason = cli.Tr("%s; sealed", reason)
-	}
-	if reason != "" {
-		text += " (" + reason + ")"
-	}
-	return text
-}
-
-// leafResultText says whether the network accepted the command of a ledger entry.
-func leafResultText(refusal string) string {
-	if refusal == "" {
-		return cli.Tr("{leaf}accepted")
-	}
-	return cli.Tr("{refused leaf}%s", refusal)
-}
-
 // validateOutputFile returns an error if the file that a flag names cannot be created at that path.
 // An audit may take an hour, so commands call it before they start. An empty path is valid.
 func validateOutputFile(flag, path string) error {
@@ -426,24 +315,4 @@ func validateDirectory(flag, path string) error {
 
 func notDirectoryError(flag, path string) error {
 	return problem.Errorf("%s: %s is a file, not a directory; choose a directory", flag, path)
-}
-
-// warnOfUnknownCommandKind warns if no kind of command has the name. This is not an error, because
-// released versions accept any name.
-func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
-	var names []string
-	for number := range 256 {
-		if kind := risk.CommandKind(number); kind.Protocol() > 0 {
-			if kind.String() == name {
-				return
-			}
-			names = append(names, kind.String())
-		}
-	}
-	if hint := rules.SuggestText(name, names); hint.String() != "" {
-		cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
-		return
-	}
-	cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches; use one of %s",
-		name, strings.Join(names, ", "))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -102,6 +103,7 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 		}
 		audit.LimitMemory()
 		m.Keep = o.stateDir
+		m.KeyNames = shared.KeyNames(cmd)
 		if m.Outbox == nil {
 			cli.Note(cmd, "profile: \"outbox\" or \"reporter\" is not set, so the monitor cannot detect lost commands or commands that others sign in your name")
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,28 @@ type replayedJSON struct {
 	Time    string `json:"time"`
 	Missing uint64 `json:"bodies_missing"`
 	OK      bool   `json:"ok"`
+
+	RulesVersion uint32   `json:"rules_version"` // the active rule set; 0 if there was none
+	RulesOff     []string `json:"rules_off,omitempty"`
+	// The rule set that was active at only some institutions, if any.
+	StagedVersion      uint32   `json:"staged_version,omitempty"`
+	StagedInstitutions []string `json:"staged_institutions,omitempty"`
+}
+
+func (r *replayedJSON) print(w io.Writer) {
+	cli.Printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n",
+		cli.FormatCount(int(r.Entries)), r.Root, r.Time)
+	if r.RulesVersion == 0 {
+		cli.Printf(w, "no rule set was active\n")
+	} else {
+		cli.Printf(w, "rule set %d was active; to see its rules, run: risknet rules show %[1]d\n", r.RulesVersion)
+	}
+	for _, rule := range r.RulesOff {
+		cli.Printf(w, "its rule %s was turned off\n", rule)
+	}
+	if r.StagedVersion != 0 {
+		cli.Printf(w, "at %s, rule set %d was active instead\n", cli.OneLine(strings.Join(r.StagedInstitutions, ", ")), r.StagedVersion)
+	}
 }
 
 // replayOptions holds the flags of "audit replay".
@@ -178,11 +201,23 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	if o.check.File != "" {
 		return o.replayChecks(cmd, replica, checks, keys)
 	}
-	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, cli.TimeText(report.Time.UnixMilli()), report.Missing, true}
-	return cli.Emit(cmd, out, func(w io.Writer) {
-		cli.Printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n",
-			cli.FormatCount(int(out.Entries)), out.Root, out.Time)
-	})
+	active, err := replica.ActiveRules(o.at)
+	if err != nil {
+		return err
+	}
+	out := replayedJSON{
+		Size:               report.Size,
+		Root:               hex.EncodeToString(report.Root[:]),
+		Entries:            report.Entries,
+		Time:               cli.TimeText(report.Time.UnixMilli()),
+		Missing:            report.Missing,
+		OK:                 true,
+		RulesVersion:       active.Version,
+		RulesOff:           active.Off,
+		StagedVersion:      active.StagedVersion,
+		StagedInstitutions: active.StagedAt,
+	}
+	return cli.Emit(cmd, out, out.print)
 }
 
 // replayChecks answers the payment checks in the --check file as a node would have answered them in

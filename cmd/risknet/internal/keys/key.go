@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -90,19 +91,26 @@ type keyChangeJSON struct {
 	Size     uint64 `json:"size"` // number of ledger entries after the change
 }
 
-// addReporterIDFlag adds the flag --reporter, which selects an institution by its pseudonym. It
-// returns a parser for the flag. The parser defaults to ownID, the user's own institution.
+// addReporterIDFlag adds the flag --reporter, which selects an institution by its name or its
+// pseudonym. It returns a resolver for the flag, which defaults to ownID, the user's own institution.
 func addReporterIDFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
-	text := cmd.Flags().String("reporter", "", "reporting `id` of the institution (default: your own institution)")
+	text := cmd.Flags().String("reporter", "", "the `institution`, given as a name or a reporting id (default: your own institution)")
 	return func(ownID risk.ID) (risk.ID, error) {
 		if *text == "" {
 			return ownID, nil
 		}
-		id, err := risk.ParseID(*text)
-		if err != nil {
-			return id, cli.Usagef("reporter: %v; see institution list", err)
+		if id, err := risk.ParseID(*text); err == nil {
+			return id, nil
 		}
-		return id, nil
+		var reporter string
+		err := cli.WithNode(cmd, func(c *client.Client) (err error) {
+			reporter, err = shared.ResolveReporterID(cmd, c, *text)
+			return err
+		})
+		if err != nil {
+			return risk.ID{}, err
+		}
+		return risk.ParseID(reporter)
 	}
 }
 
@@ -233,9 +241,6 @@ func confirmIfLastKey(cmd *cobra.Command, yes bool, resolveReporter func(risk.ID
 // and a sentence for the text output.
 func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, error),
 	buildChange func(risk.ID) (risk.Params, keyChangeJSON, i18n.Text)) error {
-	if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
-		return err
-	}
 	return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		reporterID, err := resolveReporter(signer.Reporter)
 		if err != nil {
@@ -258,6 +263,7 @@ type keyJSON struct {
 	Public    string `json:"public"`
 	From      string `json:"from"`
 	RetiredAt string `json:"retired_at"`
+	Name      string `json:"name,omitempty"` // of its .pub file next to the profile
 }
 
 func newKeyListCommand() *cobra.Command {
@@ -269,9 +275,6 @@ func newKeyListCommand() *cobra.Command {
 	}
 	resolveReporter := addReporterIDFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
-			return err
-		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			ownID, _ := risk.ParseID(c.Profile().Reporter)
 			reporterID, err := resolveReporter(ownID)
@@ -286,13 +289,15 @@ func newKeyListCommand() *cobra.Command {
 				return err
 			}
 			out, lines := []keyJSON{}, []table.Row{}
+			names := shared.KeyNames(cmd)
 			for _, k := range keys {
-				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), cli.TimeText(k.FromMs), cli.TimeText(k.RetiredAtMs)}
+				id, _ := risk.ParseID(k.Id) // an invalid id has no name
+				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), cli.TimeText(k.FromMs), cli.TimeText(k.RetiredAtMs), names[id]}
 				out = append(out, row)
-				lines = append(lines, table.Row{row.ID, cli.SigningKeyStates.Label(row.State), row.From, row.RetiredAt})
+				lines = append(lines, table.Row{row.ID, cli.SigningKeyStates.Label(row.State), row.From, row.RetiredAt, cli.OneLine(row.Name)})
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.PrintTable(w, append(cli.Columns("id", "state"), cli.Tr("{key}from"), cli.Tr("{key}retired")), lines)
+				cli.PrintTable(w, append(cli.Columns("id", "state"), cli.Tr("{key}from"), cli.Tr("{key}retired"), cli.Tr("{key}name")), lines)
 			})
 		})
 	}

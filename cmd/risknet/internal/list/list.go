@@ -47,6 +47,7 @@ type listGetOutputJSON struct {
 	Listed   bool                 `json:"listed"`
 	Listings []shared.ListingJSON `json:"listings"`
 	Around   []shared.ListingJSON `json:"around,omitempty"` // listings of IP ranges and domains that contain the identifier
+	Reach    *reachJSON           `json:"reach,omitempty"`  // set for a search by identifier
 }
 
 func newListGetCommand() *cobra.Command {
@@ -90,7 +91,13 @@ func newListGetCommand() *cobra.Command {
 			}
 			out.mergeCases()
 			names.AddLabels(cmd, c, out.Listings, out.Around)
-			return cli.Emit(cmd, out, func(w io.Writer) { printListings(w, kind, args[0], out) })
+			if out.Reach, err = readReach(cmd.Context(), c); err != nil {
+				return err
+			}
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				printListings(w, kind, args[0], out)
+				out.Reach.print(cmd.Context(), w, c.Profile(), len(out.Listings) > 0)
+			})
 		})
 	}
 	return cmd

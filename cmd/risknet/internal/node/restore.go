@@ -36,7 +36,10 @@ Add them at a later stop with --answers-only, before the backup is deleted.
 
 With --verify, the command verifies the backup and says what is in it, without restoring it. It unpacks
 the shared state in the --scratch directory, and removes the unpacked files afterwards. This needs about
-twice as much free disk space as the size of the state.`,
+twice as much free disk space as the size of the state.
+
+--verify checks only integrity: it detects damage, but not a forged backup. To verify the signatures
+and the history, use "risknet audit verify BACKUP".`,
 		Example: `  risknet node restore --config /etc/risknet/node.yaml --own-only /backup/n1/
   risknet node restore --verify /backup/n1/`,
 		Args: cobra.ExactArgs(1),
@@ -54,7 +57,11 @@ twice as much free disk space as the size of the state.`,
 					return err
 				}
 				out.LockAway = filesToLockAway
-				return out.emit(cmd, "verified")
+				if err := out.emit(cmd, "verified"); err != nil {
+					return err
+				}
+				cli.Note(cmd, "only the backup's integrity was checked; to verify its signatures and history, run: risknet audit verify %s", out.File)
+				return nil
 			case configFile == "":
 				return cli.Usagef("config: is missing; name the configuration file of the node to restore")
 			}

@@ -3,7 +3,9 @@ package rules
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,11 +23,19 @@ type fieldChangeJSON struct {
 	After  string `json:"after"`
 }
 
+type addedRuleJSON struct {
+	Rule   string `json:"rule"`
+	When   string `json:"when"`
+	Advice string `json:"advice"`
+}
+
 type diffJSON struct {
 	Added   []string          `json:"added"`
 	Removed []string          `json:"removed"`
 	Changed []fieldChangeJSON `json:"changed"`
 	Summary []string          `json:"summary"` // all changes in prose, including changes to the set's settings
+	// AddedRules has the details of the rules in Added.
+	AddedRules []addedRuleJSON `json:"added_rules,omitempty"`
 
 	summary []explain.Text
 }
@@ -103,6 +113,11 @@ func diffSets(before, after *rules.Set) diffJSON {
 	for _, change := range diff.Changed {
 		out.Changed = append(out.Changed, fieldChangeJSON(change))
 	}
+	for _, rule := range after.Rules {
+		if slices.Contains(diff.Added, rule.ID) {
+			out.AddedRules = append(out.AddedRules, addedRuleJSON{rule.ID, rule.When, rule.Advice.String()})
+		}
+	}
 	return out
 }
 
@@ -116,8 +131,8 @@ func printDiff(w io.Writer, out diffJSON) {
 	for _, id := range out.Removed {
 		fmt.Fprintf(w, "- %s\n", id)
 	}
-	for _, id := range out.Added {
-		fmt.Fprintf(w, "+ %s\n", id)
+	for _, r := range out.AddedRules {
+		fmt.Fprintf(w, "+ %s\n    when: %s\n    advice: %s\n", r.Rule, strings.ReplaceAll(strings.TrimSpace(r.When), "\n", "\n      "), r.Advice)
 	}
 	for _, c := range out.Changed {
 		fmt.Fprintf(w, "~ %s: %s\n    - %s\n    + %s\n", c.Rule, c.Field, c.Before, c.After)

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -10,7 +11,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/ledgertext"
 )
 
 var ruleSetStatesInChinese = map[string]string{
@@ -26,6 +29,9 @@ type historyJSON struct {
 	Author      string `json:"author"`
 	PublishedAt string `json:"published_at"`
 	Hash        string `json:"hash"`
+	AuthorName  string `json:"author_name,omitempty"`
+	// Absent if the set was never active, or if the ledger was not read.
+	Periods []periodJSON `json:"periods,omitempty"`
 	// Set only for the active rule set.
 	Since string        `json:"in_force_since,omitempty"`
 	Off   []ruleOffJSON `json:"off,omitempty"`
@@ -56,52 +62,75 @@ func (h *historyJSON) addStageDetails(s *apiv1.StagedRules) {
 }
 
 func newRulesHistoryCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "history",
 		Aliases: []string{"list"},
-		Short:   "List all published rule sets",
-		Example: "  risknet rules history -o json",
+		Short:   "List all published rule sets, and the periods during which they were active",
+		Example: "  risknet rules history -o json\n  risknet rules history --periods",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cli.WithNode(cmd, func(c *client.Client) error {
-				sets, err := c.RuleSets(cmd.Context())
-				if err != nil {
-					return err
-				}
-				out := []historyJSON{}
-				rows := []table.Row{}
-				for _, set := range sets.RuleSets {
-					row := historyJSON{
-						Version:     set.Version,
-						State:       set.State,
-						Author:      set.Author,
-						PublishedAt: cli.TimeText(set.PublishedAtMs),
-						Hash:        fmt.Sprintf("%x", set.Hash),
-					}
-					if set.Version == sets.Active {
-						row.addActiveDetails(sets)
-					}
-					if sets.Staged != nil && set.Version == sets.Staged.Version {
-						row.addStageDetails(sets.Staged)
-					}
-					out = append(out, row)
-					state := cli.Glossed(cli.Colourize(row.State), ruleSetStatesInChinese[row.State])
-					rows = append(rows, table.Row{
-						row.Version, cli.Tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))],
-					})
-				}
-				return cli.Emit(cmd, out, func(w io.Writer) {
-					cli.PrintTable(w, cli.Columns("version", "state", "author", "published", "hash"), rows)
-					if sets.Staged != nil {
-						cli.Printf(w, "{stage}rule set %d is %s\n", sets.Staged.Version, explain.Stage(sets.Staged))
-					}
-					for _, h := range out {
-						for _, o := range h.Off {
-							cli.Printf(w, "rule %s of rule set %d is off until %s\n", o.Rule, o.Version, o.Until)
-						}
-					}
-				})
-			})
-		},
+	}
+	needsPeriods := cmd.Flags().Bool("periods", false,
+		"read the periods from the ledger even if it has more than 4,096 entries, and fail if that is not possible")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			sets, err := c.RuleSets(cmd.Context())
+			if err != nil {
+				return err
+			}
+			periods, err := readPeriods(cmd, c.Profile(), *needsPeriods)
+			if err != nil && *needsPeriods {
+				return fmt.Errorf("periods: %w", err)
+			}
+			if err != nil {
+				cli.Note(cmd, "the periods of the rule sets are not shown: %v", err)
+			}
+			out := newHistory(sets, periods, shared.NewNameLookup(cmd, c))
+			return cli.Emit(cmd, out, func(w io.Writer) { printHistory(w, out, sets.Staged, periods) })
+		})
+	}
+	return cmd
+}
+
+func newHistory(sets *apiv1.RuleSetsResponse, periods []*ledgertext.RulePeriod, nameOf func(string) string) []historyJSON {
+	history := []historyJSON{}
+	for _, set := range sets.RuleSets {
+		row := historyJSON{
+			Version:     set.Version,
+			State:       set.State,
+			Author:      set.Author,
+			PublishedAt: cli.TimeText(set.PublishedAtMs),
+			Hash:        fmt.Sprintf("%x", set.Hash),
+			AuthorName:  nameOf(set.Author),
+			Periods:     periodsOf(set.Version, periods),
+		}
+		if set.Version == sets.Active {
+			row.addActiveDetails(sets)
+		}
+		if sets.Staged != nil && set.Version == sets.Staged.Version {
+			row.addStageDetails(sets.Staged)
+		}
+		history = append(history, row)
+	}
+	return history
+}
+
+func printHistory(w io.Writer, history []historyJSON, staged *apiv1.StagedRules, periods []*ledgertext.RulePeriod) {
+	rows := []table.Row{}
+	for _, h := range history {
+		state := cli.Glossed(cli.Colourize(h.State), ruleSetStatesInChinese[h.State])
+		author := cli.OneLine(cmp.Or(h.AuthorName, h.Author))
+		rows = append(rows, table.Row{h.Version, cli.Tr("%s", state), author, h.PublishedAt, h.Hash[:min(16, len(h.Hash))]})
+	}
+	cli.PrintTable(w, cli.Columns("version", "state", "author", "published", "hash"), rows)
+	for _, period := range periods {
+		cli.Printf(w, "%s\n", period.Text())
+	}
+	if staged != nil {
+		cli.Printf(w, "{stage}rule set %d is %s\n", staged.Version, explain.Stage(staged))
+	}
+	for _, h := range history {
+		for _, o := range h.Off {
+			cli.Printf(w, "rule %s of rule set %d is off until %s\n", o.Rule, o.Version, o.Until)
+		}
 	}
 }
