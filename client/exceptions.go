@@ -94,14 +94,22 @@ func overrideBatch(list []*apiv1.Override) *apiv1.OverrideBatch {
 	return batch
 }
 
-// PutOverride sets an exception on the node.
+// PutOverride sets an exception on the node. It replaces the identifier's earlier exception, even if that was made
+// under another code of the same institution.
 func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Override, error) {
 	list, err := c.makeOverrides(ctx, e)
 	if err != nil {
 		return nil, err
 	}
-	if len(list) > 1 { // one call sets both or neither
+	replaced, err := c.overridesUnderOtherCodes(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if len(list) > 1 || len(replaced) > 0 { // one call sets both spellings or neither
 		if _, err := c.PutOverrides(ctx, list); err != nil {
+			return nil, err
+		}
+		if _, err := c.RemoveOverrides(ctx, replaced); err != nil {
 			return nil, err
 		}
 		return c.Overrides(ctx)

@@ -287,6 +287,11 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 			toLift = append(toLift, id)
 		}
 	}
+	if len(toLift) > 0 {
+		if err := run.copyExceptionsOfMoved(ctx); err != nil {
+			return err
+		}
+	}
 	const note = "It was replaced by a listing under the newer token key or normal form."
 	if !run.Keys.hasCases {
 		restOfCases = nil // a withdrawal ends the whole case

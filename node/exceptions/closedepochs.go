@@ -22,12 +22,24 @@ import (
 // orphanedExceptions tracks the number of orphaned exceptions.
 type orphanedExceptions struct {
 	count atomic.Uint64
+	tied  atomic.Pointer[map[risk.Epoch]uint64] // orphans that are tied to a listing, by epoch
 
 	// The following fields are owned by Run. They determine when to recount.
 	countedSet  *check.Exceptions
 	oldestEpoch risk.Epoch // oldest open epoch at the last count
 	nextExpiry  int64      // earliest expiry of an orphan, in Unix ms
 	lastError   string     // last error logged
+	// stillListed is the result of countStillListed for oldestEpoch. It is read only once, because it
+	// needs a lookup for each token.
+	stillListed map[check.Exception]int
+}
+
+// countTied returns the number of an epoch's orphans that are tied to a listing.
+func (o *orphanedExceptions) countTied(epoch risk.Epoch) uint64 {
+	if counts := o.tied.Load(); counts != nil {
+		return (*counts)[epoch]
+	}
+	return 0
 }
 
 // alarm returns an error if there are orphaned exceptions.
@@ -62,14 +74,18 @@ func (o *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 	if o.countedSet == k.currentSet() && o.oldestEpoch == oldest && now < o.nextExpiry {
 		return nil
 	}
+	if o.oldestEpoch != oldest {
+		o.stillListed = k.countStillListed(oldest, now)
+	}
 	var scan closedEpochScan
 	if _, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		scan = scanClosedEpochs(set, openEpochs, now, k.nodeTiebreaker())
+		scan = scanClosedEpochs(set, openEpochs, o.stillListed, now, k.nodeTiebreaker())
 		return scan.removals
 	}); err != nil {
 		return err
 	}
 	o.countedSet, o.oldestEpoch, o.nextExpiry = k.currentSet(), oldest, scan.nextExpiry
+	o.tied.Store(&scan.tiedOrphans)
 	if oldCount := o.count.Swap(scan.orphans); scan.orphans > oldCount {
 		k.Log.Error("alarm", "error", o.alarm())
 	}
@@ -77,15 +93,18 @@ func (o *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 }
 
 type closedEpochScan struct {
-	removals   []check.ExceptionChange // changes that remove obsolete tokens
-	orphans    uint64
-	nextExpiry int64 // earliest expiry of an orphan
+	removals    []check.ExceptionChange // changes that remove obsolete tokens
+	orphans     uint64
+	tiedOrphans map[risk.Epoch]uint64
+	nextExpiry  int64 // earliest expiry of an orphan
 }
 
 // scanClosedEpochs finds the obsolete tokens and the orphans among the unexpired exceptions. The
 // removals are attributed to the node with nodeTiebreaker.
-func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64, nodeTiebreaker uint64) closedEpochScan {
-	scan, oldest := closedEpochScan{nextExpiry: math.MaxInt64}, slices.Min(openEpochs)
+func scanClosedEpochs(
+	set *check.Exceptions, openEpochs []risk.Epoch, stillListed map[check.Exception]int, now int64, nodeTiebreaker uint64,
+) closedEpochScan {
+	scan, oldest := closedEpochScan{nextExpiry: math.MaxInt64, tiedOrphans: map[risk.Epoch]uint64{}}, slices.Min(openEpochs)
 	if oldest == 1 {
 		return scan
 	}
@@ -105,7 +124,12 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 		for _, epoch := range openEpochs {
 			matches = max(matches, counts[contentKey(exception, epoch)])
 		}
-		return max(0, counts[contentKey(exception, exception.Epoch)]-matches)
+		content := contentKey(exception, exception.Epoch)
+		unmatched := max(0, counts[content]-matches)
+		if listed, isKnown := stillListed[content]; isKnown {
+			return min(unmatched, listed) // the others had ended with their listings
+		}
+		return unmatched
 	}
 	orphansByContent := map[check.Exception]int{}
 	for exception, tokenList := range tokens {
@@ -122,8 +146,11 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 		scan.removals = append(scan.removals, check.ExceptionChange{Tokens: tokenList,
 			Exception: check.Exception{Kind: exception.Kind, Epoch: exception.Epoch, Changed: exception.Changed + 1, By: nodeTiebreaker, Keep: exception.Keep}})
 	}
-	for _, n := range orphansByContent {
+	for content, n := range orphansByContent {
 		scan.orphans += uint64(n)
+		if content.HasListing() {
+			scan.tiedOrphans[content.Epoch] += uint64(n)
+		}
 	}
 	return scan
 }

@@ -154,6 +154,9 @@ func (k *Keeper) KeyRotationAlarm() error { return k.orphans.alarm() }
 // CountWithoutNewestToken counts the exceptions that will stop working when the older epoch closes.
 // An epoch is the lifetime of a token key, and these exceptions have no token for the newest key.
 // The node cannot compute the missing tokens, because it never sees the identifiers.
+//
+// An exception of an import counts only once its epoch is closed. Until then, its listing keeps the
+// epoch open, and the import that moves the listing moves the exception too.
 func (k *Keeper) CountWithoutNewestToken(older, newest risk.Epoch) uint64 {
 	if older == newest {
 		return 0
@@ -168,7 +171,7 @@ func (k *Keeper) CountWithoutNewestToken(older, newest risk.Epoch) uint64 {
 	for e, count := range tokenCounts {
 		content := contentKey(e, 0)
 		switch {
-		case !e.InForce(now):
+		case !e.InForce(now), e.HasListing():
 		case e.Epoch == older:
 			unmatched[content] += count
 		case e.Epoch == newest:
@@ -179,5 +182,5 @@ func (k *Keeper) CountWithoutNewestToken(older, newest risk.Epoch) uint64 {
 	for _, surplus := range unmatched {
 		total += max(0, surplus)
 	}
-	return uint64(total)
+	return uint64(total) + k.orphans.countTied(older)
 }

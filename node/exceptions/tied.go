@@ -101,3 +101,25 @@ func (k *Keeper) fitToExisting(
 	}
 	return true
 }
+
+// countStillListed counts the imported exceptions of closed epochs whose listing is current or cannot be read.
+// The keys are those of contentKey.
+func (k *Keeper) countStillListed(oldestOpen risk.Epoch, now int64) map[check.Exception]int {
+	counts := map[check.Exception]int{}
+	for token, e := range k.currentSet().All() {
+		if e.Epoch >= oldestOpen || !e.HasListing() || !e.InForce(now) {
+			continue
+		}
+		own := k.readOwnListings(e, []*apiv1.AskedListing{{Token: token[:]}})
+		isListed := own.ledgerSize == 0 || slices.ContainsFunc(own.all, func(l risk.Listing) bool {
+			return !l.StateAt(now).Terminal() && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
+		})
+		content := contentKey(e, e.Epoch)
+		count := counts[content]
+		if isListed {
+			count++
+		}
+		counts[content] = count // zero is stored too
+	}
+	return counts
+}
