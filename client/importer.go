@@ -417,6 +417,7 @@ func (run *importRun) enqueueRecord(row Row, parts []casePart) error {
 	if err := run.chooseTokens(parts); err != nil {
 		return err
 	}
+	run.stageFormerTokens(parts)
 	if !run.next.hasSpaceFor(parts) {
 		if err := run.submitNext(false); err != nil {
 			return err

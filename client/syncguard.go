@@ -20,7 +20,26 @@ type heldRecords struct {
 
 // stagingExporter is a destination that stages the reports, and discards them if the sync is held back. It
 // can export its entries only after it has seen the reports.
-type stagingExporter interface{ StagesReports() }
+type stagingExporter interface {
+	StagesReports()
+	// ReplaceToken says that a reported subject had another token under the same key, as before a merger.
+	ReplaceToken(former, current risk.Token)
+}
+
+// stageFormerTokens lets a staging destination recognize its earlier entries of a record's subjects.
+func (run *importRun) stageFormerTokens(parts []casePart) {
+	staging, isStaging := run.Standing.(stagingExporter)
+	if !isStaging {
+		return
+	}
+	for i := range parts {
+		for _, former := range run.Keys.ring.ReplacedTokens(parts[i].subject) {
+			if former.Epoch == parts[i].token.Epoch {
+				staging.ReplaceToken(former.Token, parts[i].token.Token)
+			}
+		}
+	}
+}
 
 // mustHoldRecords reports whether the size guard has yet to decide if anything may be sent.
 func (run *importRun) mustHoldRecords() bool {

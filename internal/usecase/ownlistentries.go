@@ -1,6 +1,7 @@
 package usecase
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -28,8 +29,9 @@ type ownList struct {
 
 	// The importer compares a listing only with records of the same kind, list, code and origin: its claim.
 	claims         []risk.Item
-	claimOf        map[risk.Token]int32 // of each token of the file; plainSpelling for a subject's second token
-	recordTokens   []risk.Token         // the first token of each record
+	claimOf        map[risk.Token]int32      // of each token of the file; plainSpelling for a subject's second token
+	recordTokens   []risk.Token              // the first token of each record
+	currentTokens  map[risk.Token]risk.Token // by a subject's former token under the same key
 	victims        int
 	hasPlainTokens bool
 	epoch          uint32
@@ -69,11 +71,22 @@ func newOwnList(node *client.Client, source listname.Source, before []*apiv1.Own
 	return &ownList{
 		node: node, source: source, before: before, template: template, epochs: epochs, epoch: slices.Max(epochs),
 		claimOf: map[risk.Token]int32{}, compared: map[string]bool{}, exported: map[risk.Token]bool{},
+		currentTokens: map[risk.Token]risk.Token{},
 	}
 }
 
 // StagesReports tells the importer to run the size guard after the reports, which Export depends on.
 func (l *ownList) StagesReports() {}
+
+// ReplaceToken makes Export show an earlier entry under its subject's current token.
+func (l *ownList) ReplaceToken(former, current risk.Token) { l.currentTokens[former] = current }
+
+func (l *ownList) currentToken(token risk.Token) risk.Token {
+	if _, isInFile := l.claimOf[token]; isInFile {
+		return token
+	}
+	return cmp.Or(l.currentTokens[token], token)
+}
 
 // Do calls each report unchanged, because Export does not show new ones.
 func (l *ownList) Do(_ context.Context, _ risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
@@ -213,7 +226,7 @@ func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing)
 	for i, old := range imports {
 		for _, group := range groups[i] {
 			for chunk := range slices.Chunk(group.Tokens, len(risk.Token{})) {
-				token := risk.Token(chunk)
+				token := l.currentToken(risk.Token(chunk))
 				if l.exported[token] || l.claimOf[token] == plainSpelling {
 					continue
 				}
