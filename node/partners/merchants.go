@@ -89,7 +89,8 @@ func (s *Service) reachableSiblings() ([]*risk.NodeRecord, error) {
 
 // addTokensUnderOtherKeys adds the tokens (keyed hashes) that a merchant has under other token keys. A token
 // cannot be converted from one key to another. However, checks and holds made while two keys were
-// in use contain both tokens, which shows that the tokens belong together.
+// in use contain both tokens, which shows that the tokens belong together. The same is true of the
+// two acquirer codes after a merger.
 func (s *Service) addTokensUnderOtherKeys(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {
 	add := func(tokens []*apiv1.AskedToken) {
 		if partner.SameMerchant(merchant, tokens) {
@@ -99,11 +100,13 @@ func (s *Service) addTokensUnderOtherKeys(ctx context.Context, merchant []*apiv1
 	for _, h := range holds {
 		add(h.MerchantTokens)
 	}
-	if s.Answers == nil || !slices.ContainsFunc(holds, func(h *apiv1.Hold) bool {
-		return len(h.MerchantTokens) > 0 && !partner.HaveCommonEpoch(merchant, h.MerchantTokens)
-	}) {
+	unmatched := slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool {
+		return len(h.MerchantTokens) == 0 || partner.SameMerchant(merchant, h.MerchantTokens)
+	})
+	if s.Answers == nil || len(unmatched) == 0 {
 		return merchant, nil
 	}
+	hasOtherKey := slices.ContainsFunc(unmatched, func(h *apiv1.Hold) bool { return !partner.HaveCommonEpoch(merchant, h.MerchantTokens) })
 	siblings, err := s.reachableSiblings()
 	if err != nil {
 		return nil, err
@@ -111,6 +114,10 @@ func (s *Service) addTokensUnderOtherKeys(ctx context.Context, merchant []*apiv1
 	answers, err := s.Answers.NewestDecisionsAbout(ctx, siblings, &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: merchant})
 	for _, answer := range answers {
 		add(partner.PaidMerchant(answer))
+	}
+	if err != nil && !hasOtherKey { // the unmatched holds are probably for other merchants, and must not delay the rest
+		s.Log.Warn("failed to search the stored answers for a merchant's other acquirer codes", "error", err)
+		return merchant, nil
 	}
 	return merchant, err
 }
