@@ -76,6 +76,8 @@ type Alert struct {
 	Cause Cause      `json:",omitempty"` // for Lifted and PaymentCanGoOn
 	Epoch risk.Epoch `json:",omitempty"`
 	Token risk.Token `json:",omitzero"` // token under which the subject is listed
+	// WasDenied is set if the check kept the payment from going through.
+	WasDenied bool `json:",omitempty"`
 
 	// The following fields are for PaymentCanGoOn.
 	RulesChange  string `json:",omitempty"` // id of the rule change; the same on all nodes

@@ -33,6 +33,9 @@ type PaymentNote struct {
 	// Since is the smallest ledger size at which any of the subjects was looked up. The institution
 	// may be unaware of later changes. Since is set when the note is written, but is not stored.
 	Since uint64
+
+	// Unenforced is set if the institution was told not to act on Advice. Only the log of checks stores it.
+	Unenforced bool
 }
 
 // NoteSubject is one subject of a payment, with the number of its tokens.

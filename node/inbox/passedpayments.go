@@ -28,7 +28,7 @@ type passedPayment struct {
 func (p passedPayment) payee() store.Key { return store.Key{Kind: p.Kind, Token: p.token} }
 
 func isAboutPassedPayment(alert *store.Alert) bool {
-	return alert.What != store.Lifted && alert.What != store.PaymentCanGoOn
+	return alert.What != store.Lifted && alert.What != store.PaymentCanGoOn && !alert.WasDenied
 }
 
 // importPaymentsEntryID returns the id of an import's shared entry. Imports have no id, so all

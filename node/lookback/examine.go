@@ -96,7 +96,8 @@ func (e *noteExaminer) compare(note *store.PaymentNote, now int64) []store.Alert
 func (e *noteExaminer) newAlert(note *store.PaymentNote, change store.Change, listing *store.NotifiedListing, now int64) store.Alert {
 	return store.Alert{At: now, What: change, Kind: note.Subjects[listing.Subject].Kind, Listing: listing.Listing, Code: listing.Code, Level: listing.Level, List: listing.List,
 		Transaction: note.Transaction, CheckedAt: note.At, Amount: note.Amount, Currency: note.Currency,
-		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size}
+		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size,
+		WasDenied: note.Advice == risk.Deny && !note.Unenforced && note.Phase != risk.PhasePost}
 }
 
 // completeAlert adds the listing's token and, for a lifted listing, the cause. The alert is useful

@@ -83,7 +83,7 @@ func decodeNote(note *store.PaymentNote, timeMillis int64, record []byte) bool {
 		return false
 	}
 	note.Transaction, note.Amount, note.Currency = d.Payment.TransactionId, d.Payment.Amount, d.Payment.Currency
-	note.Size = d.Answer.Size
+	note.Size, note.Unenforced = d.Answer.Size, d.Answer.Unenforced
 	// The node has written the names itself. One that it cannot read becomes zero.
 	note.Advice, _ = risk.ParseAdvice(d.Answer.Advice)
 	for _, r := range d.Answer.Reasons {
