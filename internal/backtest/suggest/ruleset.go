@@ -11,6 +11,8 @@ import (
 
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
 )
 
 // setFile is a rule set as its file has it.
@@ -87,10 +89,11 @@ func writeReaderOfCounters(features []*feature) ([]byte, error) {
 func writeSet(h *history.History, found []rule) ([]byte, error) {
 	set := newSetFile()
 	set.UTCOffset = time.Time{}.In(time.FixedZone("", int(h.UTCOffset.Seconds()))).Format("-07:00")
+	currency := onlyCurrency(h)
 	for _, r := range found {
 		var parts i18n.List
 		for _, c := range r {
-			parts = append(parts, c.describe())
+			parts = append(parts, c.describe(currency))
 			if c.own != nil {
 				set.Facts[c.own.name] = c.own.file()
 			}
@@ -129,7 +132,23 @@ func (c condition) value() string {
 
 var signs = map[comparison]string{atLeast: "≥", below: "<", equals: "=", differs: "≠"}
 
-func (c condition) describe() i18n.Text {
+// onlyCurrency returns the currency of all payments, or "" if they have several.
+func onlyCurrency(h *history.History) (currency string) {
+	for i := range h.Payments {
+		next := h.Currency(&h.Payments[i])
+		if i > 0 && next != currency {
+			return ""
+		}
+		currency = next
+	}
+	return currency
+}
+
+// describe writes an amount as money if the currency is known. Otherwise the threshold applies to any currency.
+func (c condition) describe(currency string) i18n.Text {
+	if _, hasDecimals := risk.Decimals(currency); c.isMoney && hasDecimals {
+		return i18n.Textf("{suggested}%s %s %s", c.meaning, signs[c.comparison], partner.Amount(c.thresholds[c.index], currency))
+	}
 	if c.isMoney {
 		return i18n.Textf("{suggested}%s %s %s minor units", c.meaning, signs[c.comparison], i18n.Number(c.thresholds[c.index]))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/backtest/history"
 	"github.com/risknet/risknet/internal/backtest/simulation"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/rules"
 )
@@ -156,6 +157,16 @@ func TestEachKindOfOwnFactCanBeWritten(t *testing.T) {
 	}
 	if program, err := rules.CompileOwn(source); err != nil || len(program.Set().Facts) != 3 {
 		t.Errorf("%v\n%s", err, source)
+	}
+}
+
+func TestAmountsAreDescribedAsMoney(t *testing.T) {
+	amount := &feature{meaning: i18n.Pair("the amount", "金额"), isMoney: true}
+	c := condition{column: &column{feature: amount, thresholds: []int64{90_000}}, comparison: atLeast}
+	for currency, want := range map[string]string{"CNY": "900.00 CNY", "JPY": "90,000 JPY", "": "90,000 minor units"} {
+		if got := c.describe(currency).String(); got != "the amount ≥ "+want {
+			t.Errorf("currency %q: got %q, want %q", currency, got, want)
+		}
 	}
 }
 
