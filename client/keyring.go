@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -278,6 +279,8 @@ type EpochUse struct {
 	Live bool
 	// InForce counts the listings in force by the reporting id that made them.
 	InForce map[string]uint64
+	// Suspended counts the suspended listings of an open epoch.
+	Suspended uint64
 }
 
 // Listings returns the number of all listings in force.
@@ -306,9 +309,11 @@ func (c *Client) EpochUses(ctx context.Context) ([]*EpochUse, error) {
 		use(number).Live = true
 	}
 	now := wallclock.Now()
-	err = c.Export(ctx, false, func(l *apiv1.Listing) error {
+	err = c.Export(ctx, true, func(l *apiv1.Listing) error { // suspended listings come only with the ended ones
 		if InForce(l, now) {
 			use(l.Epoch).InForce[l.Reporter]++
+		} else if decided.Of(l, now) == decided.Suspended && slices.Contains(network.Epochs, l.Epoch) {
+			use(l.Epoch).Suspended++
 		}
 		return nil
 	})

@@ -29,10 +29,14 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 		}
 	}
 	var reasons []Text
-	if len(withOtherKey) > 0 {
+	if len(withOtherKey) > 1 {
+		reasons = append(reasons, i18n.Textf("%s would stop, because their keys of epoch %d differ from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
+	} else if len(withOtherKey) == 1 {
 		reasons = append(reasons, i18n.Textf("%s would stop, because its key of epoch %d differs from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
 	}
-	if len(withoutKey) > 0 {
+	if len(withoutKey) > 1 {
+		reasons = append(reasons, i18n.Textf("%s would stop, because they lack the key of epoch %d", strings.Join(withoutKey, ", "), epoch))
+	} else if len(withoutKey) == 1 {
 		reasons = append(reasons, i18n.Textf("%s would stop, because it lacks the key of epoch %d", strings.Join(withoutKey, ", "), epoch))
 	}
 	if len(reasons) == 0 {

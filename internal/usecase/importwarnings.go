@@ -127,6 +127,10 @@ func (w *Warnings) addSuspended(result *client.ImportResult) {
 	listings := i18n.Count(result.Suspended, "listing")
 	switch {
 	case result.Suspended == 0:
+	case result.Suspended == 1 && result.LacksUndo:
+		w.add(WarnStaySuspended, i18n.Textf("1 listing stays suspended by the hub. If this list is correct, ask the hub to resume the listing"))
+	case result.Suspended == 1:
+		w.add(WarnStaySuspended, i18n.Textf("1 listing stays suspended by the hub. If this list is correct, ask the hub to resume the listing. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import"))
 	case result.LacksUndo:
 		w.add(WarnStaySuspended, i18n.Textf("%s stay suspended by the hub. If this list is correct, ask the hub to resume them", listings))
 	default:

@@ -224,6 +224,7 @@ func newCodeAddCommand() *cobra.Command {
 					if err := change.MoveToSuccessor(*replaces, names[0]); err != nil {
 						return nil, err
 					}
+					cli.Note(cmd, "identifiers with the code %s get new tokens, so their velocity counters start from zero; ask the institutions to repeat risknet inbox watch and to run risknet escrow rekey for these identifiers", *replaces)
 				}
 				institution, err := change.Add(kinds, names...)
 				if err != nil {

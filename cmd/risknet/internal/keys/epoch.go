@@ -153,6 +153,7 @@ start the node again after you have given it the right key.`,
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
 			return err
 		}
+		cli.Note(cmd, "when an import moves a listing to the new key, payers who have passed an identity check for it get step_up once more")
 		err = cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch)
 		if err != nil {
 			return err
@@ -260,6 +261,9 @@ type epochJSON struct {
 	State     string `json:"state"`
 	Listings  uint64 `json:"listings"`
 	Reporters int    `json:"reporters"`
+
+	Suspended   uint64 `json:"suspended,omitempty"`
+	Protections uint64 `json:"protections,omitempty"`
 }
 
 func newEpochListCommand() *cobra.Command {
@@ -270,6 +274,9 @@ func newEpochListCommand() *cobra.Command {
 identifiers. For each epoch, the command shows how many listings in force were made with its key.
 To count them, it reads all listings from the node.
 
+Suspended listings and active protections also keep an epoch from being closed, so the command counts
+them too. It does not count exceptions and own lists; "risknet epoch close" asks the nodes for those.
+
 A closed epoch is shown only if it still has listings in force. Checks do not find those listings.`,
 		Example: "  risknet epoch list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -278,9 +285,14 @@ A closed epoch is shown only if it still has listings in force. Checks do not fi
 				if err != nil {
 					return err
 				}
+				protections, err := countProtections(cmd, c)
+				if err != nil {
+					return err
+				}
 				out, lines := []epochJSON{}, []table.Row{}
 				for _, u := range uses {
 					row := epochJSON{Number: u.Number, State: "closed", Listings: u.Listings(), Reporters: len(u.InForce)}
+					row.Suspended, row.Protections = u.Suspended, protections[u.Number]
 					if u.Live {
 						row.State = "live"
 					}
@@ -290,6 +302,8 @@ A closed epoch is shown only if it still has listings in force. Checks do not fi
 						cli.GlossedEpochStates.InLocale(row.State),
 						cli.FormatCount(row.Listings),
 						row.Reporters,
+						cli.FormatCount(row.Suspended),
+						cli.FormatCount(row.Protections),
 					})
 				}
 				header := table.Row{
@@ -297,10 +311,24 @@ A closed epoch is shown only if it still has listings in force. Checks do not fi
 					cli.Tr("{column}state"),
 					cli.Tr("{epoch column}in force"),
 					cli.Tr("{epoch column}reporters"),
+					cli.Tr("{epoch column}suspended"),
+					cli.Tr("{epoch column}protections"),
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) { cli.PrintTable(w, header, lines) })
 			})
 		}}
+}
+
+// countProtections returns the number of active protections in each epoch.
+func countProtections(cmd *cobra.Command, c *client.Client) (map[uint32]uint64, error) {
+	protections, err := c.Protections(cmd.Context())
+	counts := map[uint32]uint64{}
+	for _, p := range protections {
+		if p.Active {
+			counts[p.Epoch]++
+		}
+	}
+	return counts, err
 }
 
 // verifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions. It

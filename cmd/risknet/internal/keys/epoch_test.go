@@ -35,4 +35,8 @@ func TestEpochNeedsTheSameKeyOnAllNodes(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 		}
 	}
+	err := explain.VerifyNodesHaveKey([]*apiv1.StatusRow{newRow("n1", []uint32{1}), newRow("n2", []uint32{1})}, 2, commitment)
+	if want := "n1, n2 would stop, because they lack the key"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("two nodes: got %v, want %q", err, want)
+	}
 }

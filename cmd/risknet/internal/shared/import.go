@@ -219,7 +219,7 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 			i18n.Count(r.Masked, "record"))
 	}
 	if r.Moved > 0 {
-		cli.Printf(w, "ended %s under the old token key; the identifiers were reported again with the new key\n",
+		cli.Printf(w, "ended %s and reported the identifiers again, with the current token key and institution codes\n",
 			i18n.Count(r.Moved, "listing"))
 	}
 	rejects.Print(w)
