@@ -97,7 +97,8 @@ func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, 
 }
 
 // Sign creates a command with the current time and signs it. It masks personal numbers, such as
-// phone numbers, in the command's free-text fields.
+// phone numbers, in the command's free-text fields. It omits a listing's reference that contains a
+// labelled personal number; an [Importer] masks such a reference instead.
 func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, error) {
 	params = maskParams(params)
 	items, bodies, err := maskBodies(items, bodies)

@@ -114,7 +114,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	case run.To == nil:
 		return run.countDryRun(report, subjects...)
 	default:
-		return run.enqueueRecord(row, parts)
+		return run.enqueueRecord(row, report, parts)
 	}
 	return nil
 }

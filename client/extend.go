@@ -291,6 +291,7 @@ func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until ti
 	if err != nil {
 		return nil, problem.Errorf("listing %s: %w", listing.Id, err)
 	}
+	maskListing(&content) // an older program may have masked less
 	item.Expiry = until.UnixMilli()
 	item.SourceDate = max(now, listing.SourceDateMs+1)
 	if content.Review != 0 && content.Review <= now {

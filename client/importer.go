@@ -179,6 +179,8 @@ type importRun struct {
 	ledgerSizeAfterExtend uint64
 	importID              risk.ID // see [risk.Listings.Import]; zero while the import needs no marks
 	firstChange           uint64  // the first leaf at which this run has changed a listing; zero if there is none
+
+	linesWithoutReference map[int]bool // see omitReferenceIfCleared
 }
 
 // Run reads all records, and waits for their outcomes. The result is valid even if Run returns an error. If To
@@ -331,7 +333,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	case run.To == nil:
 		return run.countDryRun(&report, subject)
 	default:
-		return run.enqueueRecord(row, []casePart{{subject: subject, token: lookup, key: key, item: item, body: body}})
+		return run.enqueueRecord(row, &report, []casePart{{subject: subject, token: lookup, key: key, item: item, body: body}})
 	}
 	return nil
 }
@@ -413,7 +415,12 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 }
 
 // enqueueRecord adds the items of a record to the next command.
-func (run *importRun) enqueueRecord(row Row, parts []casePart) error {
+func (run *importRun) enqueueRecord(row Row, report *Report, parts []casePart) error {
+	if hasLabelledNumber(report.Body.Reference) {
+		if err := run.omitReferenceIfCleared(row, parts); err != nil {
+			return err
+		}
+	}
 	if err := run.chooseTokens(parts); err != nil {
 		return err
 	}

@@ -120,8 +120,7 @@ func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.O
 	var latest *earlierMatch
 	for i := range matches {
 		m := &matches[i]
-		isSameSource := m.origin == origin || m.origin.Kind == risk.OriginOwn && origin.Kind == risk.OriginOwn
-		if m.part == 0 && m.decision == decided.Cleared && isSameSource && (latest == nil || m.isNewerThan(latest)) {
+		if m.part == 0 && m.decision == decided.Cleared && m.hasSource(origin) && (latest == nil || m.isNewerThan(latest)) {
 			latest = m
 		}
 	}
@@ -134,6 +133,11 @@ func findClearing(matches []earlierMatch, reports []earlierReport, origin risk.O
 		}
 	}
 	return []earlierMatch{*latest}
+}
+
+// hasSource reports whether a clearing of the listing applies to reports of this origin.
+func (m *earlierMatch) hasSource(origin risk.Origin) bool {
+	return m.origin == origin || m.origin.Kind == risk.OriginOwn && origin.Kind == risk.OriginOwn
 }
 
 func (m *earlierMatch) isNewerThan(other *earlierMatch) bool { return m.id.Leaf > other.id.Leaf }
@@ -176,17 +180,24 @@ func lookupInEpoch(lookups []risk.TokenLookup, epoch risk.Epoch) risk.TokenLooku
 }
 
 func (p *casePart) setTokens(lookup risk.TokenLookup, plain risk.Token) error {
+	p.token = lookup
+	p.key.token, p.key.origin = lookup.Token, p.item.Origin
+	return p.editBody(func(content *risk.ListingBody) {
+		content.Token, content.PlainToken, content.Epoch = lookup.Token, plain, lookup.Epoch
+	})
+}
+
+func (p *casePart) editBody(edit func(*risk.ListingBody)) error {
 	content, err := risk.DecodeListingBody(p.body.Data)
 	if err != nil {
 		return err
 	}
-	content.Token, content.PlainToken, content.Epoch = lookup.Token, plain, lookup.Epoch
+	edit(content)
 	data, err := content.Encode()
 	if err != nil {
 		return err
 	}
-	p.token, p.body = lookup, risk.NewBody(data)
+	p.body = risk.NewBody(data)
 	p.item.Commitment = p.body.Commit()
-	p.key.token, p.key.origin = lookup.Token, p.item.Origin
 	return nil
 }

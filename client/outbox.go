@@ -321,7 +321,7 @@ func (run *importRun) reject(row Row, reason error) error {
 	if run.Reject == nil {
 		return nil
 	}
-	return run.Reject(newReject(&row, reason))
+	return run.Reject(newReject(&row, run.explainOmittedReference(row, reason)))
 }
 
 func newPendingCommand() *pendingCommand {

@@ -304,5 +304,5 @@ func RefusePersonalOrderNumber(order string) error {
 // MaskRequestText returns a request's text and reference as a node would store them, with personal
 // numbers masked.
 func MaskRequestText(text, reference string) (string, string) {
-	return mask.Text(strings.TrimSpace(text)), mask.IfPersonalNumber(strings.TrimSpace(reference))
+	return mask.Text(strings.TrimSpace(text)), mask.Reference(strings.TrimSpace(reference))
 }

@@ -423,7 +423,7 @@ func maskListing(body *risk.ListingBody) (firstField string) {
 		text *string
 		mask func(string) string
 	}{
-		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.IfPersonalNumber},
+		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.Reference},
 		{"category", &body.Category, mask.Text}, {"channel", &body.Channel, mask.Text}, {"legal_basis", &body.LegalBasis, mask.Text},
 	} {
 		if masked := field.mask(*field.text); masked != *field.text {
@@ -514,9 +514,13 @@ func maskBody(op risk.ItemOp, data []byte) ([]byte, error) {
 	switch op {
 	case risk.ItemPublish, risk.ItemAddIdentifier:
 		body, err := risk.DecodeListingBody(data)
-		if err != nil || maskListing(body) == "" {
+		if err != nil {
 			return data, nil // the network refuses an invalid body
 		}
+		if hasLabelledNumber(body.Reference) {
+			body.Reference = "" // if it were masked, it could pass as new evidence against a cleared subject
+		}
+		maskListing(body)
 		return body.Encode()
 	case risk.ItemProtect:
 		body, err := risk.DecodeProtectionBody(data)

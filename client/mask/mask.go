@@ -21,8 +21,9 @@ type Match struct {
 // Text masks the personal numbers in a text. It replaces their letters and digits with asterisks,
 // except the first two and the last two: 13*******00. A text without such numbers, or whose numbers
 // are already masked, is returned unchanged.
-func Text(text string) string {
-	matches := Find(text)
+func Text(text string) string { return maskMatches(text, Find(text)) }
+
+func maskMatches(text string, matches []Match) string {
 	if len(matches) == 0 {
 		return text
 	}
@@ -37,9 +38,8 @@ func Text(text string) string {
 	return out.String()
 }
 
-// IfPersonalNumber masks text only if the whole text is a single personal number. Use it for references,
-// which may contain digits that merely look like one: the case number 2026/13800138000 is left
-// unchanged.
+// IfPersonalNumber masks text only if the whole text is a single personal number. It leaves digits
+// that merely look like one unchanged, as in the case number 2026/13800138000. See also [Reference].
 func IfPersonalNumber(text string) string {
 	trimmed := strings.TrimSpace(text)
 	if matches := Find(trimmed); len(matches) != 1 || matches[0].From != 0 || matches[0].To != len(trimmed) {

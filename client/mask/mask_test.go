@@ -187,3 +187,27 @@ func BenchmarkText(b *testing.B) {
 		})
 	}
 }
+
+func TestReferenceMasksOnlyLabelledNumbers(t *testing.T) {
+	for text, want := range map[string]string{
+		"卡号6225884278343796":                  "卡号62************96",
+		"卡号：6225 8842 7834 3796 案2026":        "卡号：62** **** **** **96 案2026",
+		"卡号6225884278343796、6225881379663916": "卡号62************96、62************16",
+		"card-6225884278343796":               "card-62************96",
+		"A-17 tel 13800138000":                "A-17 tel 13*******00",
+		"ID 11010519491231002X":               "ID 11**************2X",
+		"13800138000":                         "13*******00",
+		"手机13800138000 案号13900139000":         "手机13*******00 案号13900139000",
+		"case id 13800138000":                 "",
+		"2026/13800138000":                    "",
+		"202601010001/1234567":                "",
+		"订单6225884278343796":                  "",
+	} {
+		if want == "" {
+			want = text
+		}
+		if got := Reference(text); got != want || Reference(got) != got {
+			t.Errorf("%q is masked as %q, then as %q; want %q", text, got, Reference(got), want)
+		}
+	}
+}

@@ -158,8 +158,12 @@ func (s *scanner) findForeignPhones() {
 // labelPattern matches a label, such as "account no.", at the end of the text that precedes a
 // number. A 12-digit bank code followed by a slash also counts as a label. A labelled number is
 // masked even if it cannot be validated.
-var labelPattern = regexp.MustCompile(`(?i)(?:(身份证|证件|护照|passport|\bid card)|(手机|电话|座机|phone|mobile|\btel)|(账号|帐号|账户|帐户|卡号|银行卡|\baccount|\bacct|\ba/c|\bcard no))` +
-	`(?:\s|号码|号|码|为|是|no\b|number|is\b|[.:：#=(（])*$|\b\d{12}/$`)
+var labelPattern = regexp.MustCompile(`(?i)` + labels + `(?:` + labelFiller + `)*$|\b\d{12}/$`)
+
+const (
+	labels      = `(?:(身份证|证件|护照|passport|\bid card)|(手机|电话|座机|phone|mobile|\btel)|(账号|帐号|账户|帐户|卡号|银行卡|\baccount|\bacct|\ba/c|\bcard no))`
+	labelFiller = `\s|号码|号|码|为|是|no\b|number|is\b|[.:：#=(（]`
+)
 
 // amountSuffix matches the decimals or currency that follow an amount. An amount may come after a
 // label too, and must not be masked.

@@ -110,7 +110,7 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 	// refunds the same reference.
 	if req.Change == escrow.Remove || strings.ContainsFunc(req.Reference, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		event.Reference = mask.Text(req.Reference)
-	} else if isPersonal(req.Reference) {
+	} else if isPersonal(req.Reference) || mask.Reference(req.Reference) != mask.IfPersonalNumber(req.Reference) { // as in card:6225…
 		return nil, withStatus(problem.Errorf("reference: the value looks like a phone number or other personal data and cannot be stored; use the tracking number or refund number"))
 	}
 	s.refresh(ctx)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/messages"
@@ -23,7 +24,12 @@ import (
 // isSameRequest reports whether two messages ask for the same hold.
 func isSameRequest(a, b *apiv1.PartnerMessage) bool {
 	return a.From == b.From && a.To == b.To && a.Orders[0] == b.Orders[0] && a.Amount == b.Amount && a.Currency == b.Currency &&
-		a.Code == b.Code && a.Words == b.Words && a.Hours == b.Hours && a.Reference == b.Reference && a.UntilMs == b.UntilMs
+		a.Code == b.Code && a.Words == b.Words && a.Hours == b.Hours && isSameReference(a, b) && a.UntilMs == b.UntilMs
+}
+
+// isSameReference compares masked references, because an older node may have stored one unmasked.
+func isSameReference(a, b *apiv1.PartnerMessage) bool {
+	return mask.Reference(a.Reference) == mask.Reference(b.Reference)
 }
 
 // findSameRequests returns the open requests for the same hold as m. Requests with held money

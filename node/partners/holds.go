@@ -273,7 +273,7 @@ func repeatsLast(list []partner.Message, m *apiv1.PartnerMessage) bool {
 		if previous.From != m.From {
 			continue
 		}
-		return previous.What == m.What && previous.Amount == m.Amount && previous.Reason == m.Reason && previous.Reference == m.Reference && previous.Code == m.Code && previous.PaidBy == m.PaidBy && previous.OrderAmount == m.OrderAmount && (m.Words == "" || previous.Words == m.Words) &&
+		return previous.What == m.What && previous.Amount == m.Amount && previous.Reason == m.Reason && isSameReference(previous.PartnerMessage, m) && previous.Code == m.Code && previous.PaidBy == m.PaidBy && previous.OrderAmount == m.OrderAmount && (m.Words == "" || previous.Words == m.Words) &&
 			(m.What != partner.Extend || previous.UntilMs == m.UntilMs)
 	}
 	return false

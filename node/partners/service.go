@@ -229,7 +229,7 @@ func newThreadID() string {
 
 // maskFreeText masks personal data in free text, such as phone numbers, before the message is signed.
 func maskFreeText(m *apiv1.PartnerMessage) {
-	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.IfPersonalNumber(strings.TrimSpace(m.Reference))
+	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.Reference(strings.TrimSpace(m.Reference))
 }
 
 // validateOrders rejects an order number that is missing, is a placeholder such as "null", or is

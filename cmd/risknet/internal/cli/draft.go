@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -86,7 +87,8 @@ type newDraftJSON struct {
 // saveDraft saves the draft and prints the keys that still need to sign it. A command hands back
 // its draft inside an error. draftErr is that error, and may also be an admissionDraftError.
 func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draftErr error) error {
-	draft.Comment, _ = cmd.Flags().GetString("why")
+	why, _ := cmd.Flags().GetString("why")
+	draft.Comment = mask.Text(why)
 	if IsNodeDraft(file) {
 		c, err := Dial(cmd)
 		if err != nil {
