@@ -93,7 +93,7 @@ func Detail(err error) *errdetails.ErrorInfo {
 	}
 	for i := range parts.Remedies {
 		for key, wording := range wordingsByKey(i, &parts.Remedies[i]) {
-			detail.Metadata[key] = *wording
+			detail.Metadata[key] = Redact(*wording)
 		}
 	}
 	return detail

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
 // errorMessage is the JSON body of a Connect error.
@@ -75,7 +77,7 @@ func (h *Handler) writeCallError(w http.ResponseWriter, st *status.Status) {
 }
 
 func encodeError(st *status.Status) []byte {
-	body := errorMessage{Code: connectCodes[st.Code()].name, Message: st.Message()}
+	body := errorMessage{Code: connectCodes[st.Code()].name, Message: rpcerror.Redact(st.Message())}
 	if body.Code == "" {
 		body.Code = connectCodes[codes.Unknown].name
 	}

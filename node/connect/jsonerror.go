@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
 // badValuePattern matches protojson's error for an invalid field value. It skips the error's
@@ -40,6 +42,7 @@ func explainJSONError(body []byte, message protoreflect.MessageDescriptor, err e
 }
 
 func newFieldError(path, problem string) error {
+	path, problem = rpcerror.Redact(path), rpcerror.Redact(problem)
 	st := status.New(codes.InvalidArgument, path+": "+problem)
 	if detailed, err := st.WithDetails(&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: path, Description: problem}}}); err == nil {
 		st = detailed

@@ -134,7 +134,7 @@ func (s *Service) answerBatch(ctx context.Context, scratch *checkScratch, reques
 			}
 			failure := status.Convert(err)
 			scratch.reply.message.Reset()
-			scratch.reply.message.Error, scratch.reply.message.ErrorCode = failure.Message(), uint32(failure.Code())
+			scratch.reply.message.Error, scratch.reply.message.ErrorCode = rpcerror.Redact(failure.Message()), uint32(failure.Code())
 		} else if shortener != nil {
 			shortener.shorten(&scratch.reply)
 		}

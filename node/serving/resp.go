@@ -13,6 +13,7 @@ import (
 	"github.com/tidwall/redcon"
 
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/rpcerror"
 
 	"github.com/risknet/risknet/risk"
 )
@@ -212,7 +213,7 @@ func (c *respConn) flush() error {
 
 func (c *respConn) appendError(text string) {
 	c.answerCounts[redisError]++
-	c.out = redcon.AppendError(c.out, text)
+	c.out = redcon.AppendError(c.out, rpcerror.Redact(text))
 }
 
 func (c *respConn) appendString(text string) { c.out = redcon.AppendString(c.out, text) }
