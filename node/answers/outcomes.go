@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/decisions"
@@ -44,6 +45,9 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 		o.TransactionId = serving.UsableTransactionID(o.TransactionId)
 		if o.DecisionId != "" && !caller.IsNode { // between nodes, it is the time of the payment's last check
 			o.PaidFromMs = 0
+		}
+		if len(o.Note) <= risk.MaxNameBytes { // a longer note is refused
+			o.Note = mask.Text(o.Note)
 		}
 	}
 	if req, err = s.tokenizeOutcomes(ctx, req); err != nil {
@@ -89,6 +93,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 		if result.Decisions == 0 && result.Error == "" {
 			result.Error = notFoundMessages[i]
 		}
+		result.Error = rpcerror.Redact(result.Error)
 	}
 	return response, nil
 }

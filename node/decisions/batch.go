@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
@@ -183,7 +184,7 @@ func (r *outcomeReport) isNewTo(c *stored.Check) bool {
 	for _, existing := range c.Source.Outcomes {
 		// Earlier releases may have attached an outcome to the wrong payment, so their outcomes do
 		// not count as duplicates. Those outcomes have no payment time (PaidFromMs is zero).
-		if identifiesPaymentExactly && existing.PaidFromMs == 0 || existing.Result != o.Result || existing.Note != o.Note {
+		if identifiesPaymentExactly && existing.PaidFromMs == 0 || existing.Result != o.Result || !isSameNote(existing.Note, o.Note) {
 			continue
 		}
 		if existing.AtMs == o.AtMs || o.AtMs == 0 && r.stillHolds(c) {
@@ -192,6 +193,9 @@ func (r *outcomeReport) isNewTo(c *stored.Check) bool {
 	}
 	return true
 }
+
+// isSameNote allows for a note that an older node has stored unmasked.
+func isSameNote(kept, reported string) bool { return kept == reported || mask.Text(kept) == reported }
 
 // stillHolds reports whether the check has the reported result, and no other check has superseded it.
 func (r *outcomeReport) stillHolds(c *stored.Check) bool {

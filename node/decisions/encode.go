@@ -17,7 +17,10 @@ import (
 // encoder writes an apiv1.Decision in the protobuf wire format. It is hand-written because encoding
 // with the generated code would take longer than checking the payment. The field numbers come from
 // decisions.proto, check.proto and common.proto.
-type encoder struct{ data []byte }
+type encoder struct {
+	data  []byte
+	texts maskCache
+}
 
 // maxTextBytes is the maximum stored length of a caller's string. Longer strings are truncated,
 // because payments are stored for months.
@@ -143,8 +146,8 @@ func (e *encoder) writePayment(p *risk.Payment) {
 	e.writeNumber(3, uint64(p.Amount))
 	e.writeText(4, p.Currency)
 	e.writeText(5, p.MCC)
-	e.writeText(6, truncate(p.Channel))
-	e.writeText(7, truncate(p.Scene))
+	e.writeText(6, truncate(e.texts.mask(p.Channel)))
+	e.writeText(7, truncate(e.texts.mask(p.Scene)))
 	e.writeText(8, p.Country)
 	e.writeText(9, p.PayerCountry)
 	e.writeFlag(13, p.IsRefund)
@@ -152,6 +155,7 @@ func (e *encoder) writePayment(p *risk.Payment) {
 }
 
 func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
+	e.maskInputReasons(answer)
 	id := answer.DecisionId
 	answer.DecisionId = ""
 	size := answer.SizeVT()
@@ -164,6 +168,15 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 	e.data = e.data[:start+size]
 	_, _ = answer.MarshalToSizedBufferVT(e.data[start:]) // the buffer is large enough, so this cannot fail
 	answer.DecisionId = id
+}
+
+// maskInputReasons masks the reasons that quote the caller's input, such as an unknown channel.
+func (e *encoder) maskInputReasons(answer *apiv1.CheckResponse) {
+	for _, reason := range answer.Reasons {
+		if reason.Rule == risk.ReasonInput {
+			reason.Text, reason.TextZh = e.texts.mask(reason.Text), e.texts.mask(reason.TextZh)
+		}
+	}
 }
 
 // writeFacts writes the facts that the rules saw about a payment's subjects. The name argument is

@@ -2,6 +2,7 @@ package exceptions
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -10,8 +11,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/risk"
 )
 
 const maxPersonBytes = 128
@@ -24,11 +27,20 @@ func (k *Keeper) changeByCaller(ctx context.Context) (check.Exception, error) {
 		return check.Exception{}, rpcerror.Errorf(problem.Invalid,
 			"by: is not a person's name; use one line of at most %d bytes", maxPersonBytes)
 	}
-	change := check.Exception{By: k.nodeTiebreaker(), Person: person}
+	change := check.Exception{By: k.nodeTiebreaker(), Person: maskPerson(person)}
 	if k.Caller != nil { // a program that uses this package without a node may have none
 		change.Certificate = k.Caller(ctx).Name
 	}
 	return change, nil
+}
+
+// maskPerson masks the personal numbers in an author's name. An e-mail address is a usual name for staff, and
+// must keep identifying the author.
+func maskPerson(name string) string {
+	if slices.ContainsFunc(mask.Find(name), func(m mask.Match) bool { return m.Kind != risk.KindEmail }) {
+		return mask.Text(name)
+	}
+	return name
 }
 
 // originOf returns nil for an exception of the first release, which has no time.

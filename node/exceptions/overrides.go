@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
@@ -68,12 +69,16 @@ func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.O
 		}
 	}
 	var batchLeaf uint64
+	maskedComments := map[string]string{} // an import repeats one comment
 	for _, override := range overrides {
+		if _, isMasked := maskedComments[override.Comment]; !isMasked {
+			maskedComments[override.Comment] = mask.Text(override.Comment)
+		}
 		batchLeaf = max(batchLeaf, override.ListedAtLeaf)
 	}
 	return k.applyOverrides(ctx, overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
 		e.Advice, _ = risk.ParseAdvice(override.Advice) // checked by validateOverride
-		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, override.Comment
+		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, maskedComments[override.Comment]
 		e.Reporter, _ = parseReporter(override)
 		e.Leaf = override.ListedAtLeaf // the listing's index in the ledger
 		if e.HasListing() && !k.fitToExisting(&e, override.Tokens, set, batchLeaf, now) {

@@ -45,6 +45,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/config"
@@ -314,7 +315,7 @@ func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry,
 
 // findConflict returns a [ColleagueConflictError] if a request would undo a colleague's decision.
 func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) error {
-	isColleague := req.By != "" && req.By != previous.By
+	isColleague := req.By != "" && req.By != previous.By && req.By != mask.Text(previous.By) // older nodes did not mask
 	var colleague any = previous.By
 	if previous.By == "" {
 		colleague = i18n.Textf("somebody else")

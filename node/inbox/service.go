@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
@@ -74,6 +75,7 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	if len(req.By) > risk.MaxNameBytes {
 		return nil, rpcerror.Errorf(problem.Invalid, "by: the name is %d bytes long; the limit is %d", len(req.By), risk.MaxNameBytes)
 	}
+	req.By = mask.Text(req.By)
 	if err := validateResult(req); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/inbox"
@@ -48,15 +49,15 @@ type InboxServer struct {
 func (s InboxServer) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error) {
 	var changes []change
 	if !req.DryRun {
-		detail := req.Result
+		by, detail := mask.Text(req.By), req.Result
 		if result, err := risk.ParseFindingResult(req.Result); err == nil && req.Result != "" {
 			detail = result.String()
 		}
 		if req.State == inbox.StateClaimed { // two colleagues cannot both take an entry
-			detail = req.By
+			detail = by
 		}
 		changes = set("entry "+req.Id, req.State, detail)
-		changes[0].by = req.By
+		changes[0].by = by
 	}
 	return record(ctx, s.Log, changes, s.InboxServer.HandleEntry, req)
 }
