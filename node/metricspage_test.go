@@ -80,6 +80,8 @@ A node serves its metrics for Prometheus at ` + "`/metrics`" + ` of ` + "`listen
 
     curl --noproxy '*' --cacert ca.pem --cert tls.pem --key tls.key https://n1.example:7003/metrics
 
+Other institutions that may read the metrics, such as the hub and auditors, see the volume of checks but not their advice. They get risknet_checks_total and risknet_answers_total without the label advice, and risknet_redis_answers_total without the label answer. They do not get risknet_answers_decided_total, risknet_rule_answers_total, or the metrics that begin with risknet_own_.
+
 ## Alerts
 
 [monitoring/alerts.yml](../../monitoring/alerts.yml) has these rules for Prometheus. See [how to install them](../operate/monitor.md), and [what to do](alarms.md) when one fires.
