@@ -230,6 +230,11 @@ func newThreadID() string {
 // maskFreeText masks personal data in free text, such as phone numbers, before the message is signed.
 func maskFreeText(m *apiv1.PartnerMessage) {
 	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.Reference(strings.TrimSpace(m.Reference))
+	// Only the answers that use these two fields validate them.
+	m.Reason = mask.Text(m.Reason)
+	if m.What != partner.Held {
+		m.PaidBy = mask.Text(m.PaidBy)
+	}
 }
 
 // validateOrders rejects an order number that is missing, is a placeholder such as "null", or is
