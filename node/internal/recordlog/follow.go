@@ -129,6 +129,10 @@ func (f *follower) readSegment(s *segment) error {
 	if s.number < c.Next.segment() {
 		return nil
 	}
+	if s.number > c.Next.segment() && c.Next == f.log.lastRemovedEnd() {
+		// The reader had finished its segment before the removal, so it has missed nothing there.
+		c.Next = min(newPosition(c.Next.segment()+1, segmentHeaderBytes), f.synced.end)
+	}
 	f.skipTo(min(newPosition(s.number, segmentHeaderBytes), f.synced.end), Deleted)
 	if c.Next >= f.synced.end {
 		return nil

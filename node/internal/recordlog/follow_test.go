@@ -158,6 +158,61 @@ func TestFollowNamesTheSpanOfDeletedRecords(t *testing.T) {
 	}
 }
 
+func TestIdleReaderGetsAGapOnlyIfUnreadRecordsWereDeleted(t *testing.T) {
+	for name, restart := range map[string]func(*followed){
+		"no restart": func(*followed) {},
+		"restart": func(f *followed) {
+			f.require(f.Close())
+			f.open(f.opts)
+		},
+		"crash": func(f *followed) {
+			f.require(f.Sync())
+			f.crash(f.lastSync().end)
+			f.open(f.opts)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFollowed(t, t.TempDir(), Options{Retention: time.Hour})
+			defer func() { f.require(f.Close()) }()
+			expireAll := func() {
+				f.now = f.now.Add(2 * time.Hour)
+				f.maintain()
+			}
+			wantGap := func(situation string, want bool) {
+				t.Helper()
+				restart(f)
+				f.gaps = nil
+				f.readAll()
+				if got := slices.ContainsFunc(f.gaps, func(gap Gap) bool { return gap.Cause == Deleted }); got != want {
+					t.Errorf("%s: got the gaps %v", situation, f.gaps)
+				}
+			}
+			f.want(f.add(3))
+			expireAll()
+			wantGap("all records were read", false)
+
+			f.add(1)
+			f.readAll()
+			f.add(1)
+			expireAll()
+			wantGap("the segment has grown", true)
+
+			f.add(1)
+			f.readAll()
+			expireAll()
+			f.add(1)
+			expireAll()
+			wantGap("the next segment is gone too", true)
+
+			f.add(1)
+			f.readAll()
+			expireAll()
+			f.add(1)
+			wantGap("the new record still exists", false)
+		})
+	}
+}
+
 func TestFollowNamesAnUncleanStopOnce(t *testing.T) {
 	f := newFollowed(t, t.TempDir(), Options{})
 	f.want(f.add(3))

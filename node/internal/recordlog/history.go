@@ -60,6 +60,8 @@ func appendGap(gaps []Gap, gap Gap) []Gap {
 // position still means the same, and which gaps its reader has not seen.
 type history struct {
 	Runs []run `json:"runs"`
+	// RemovedEnd is Log.removedEnd at the time of saving.
+	RemovedEnd Position `json:"removed_end,omitempty"`
 }
 
 // run is the time from an Open to the next Close.
@@ -182,7 +184,7 @@ func (l *Log) endRun() error {
 	if l.isDropping {
 		return nil // no record tells of these drops, so the next run must
 	}
-	ended := history{slices.Clone(l.history.Runs)} // a reader may still use l.history
+	ended := history{slices.Clone(l.history.Runs), l.lastRemovedEnd()} // a reader may still use l.history
 	last := &ended.Runs[len(ended.Runs)-1]
 	last.End, last.EndedAt = l.end(), now
 	return ended.save(l.dir)
@@ -225,7 +227,7 @@ func (l *Log) historyAfterRestore(dir string, savedAt int64) (history, error) {
 	if resumedAt > savedAt {
 		backup.Gaps = appendGap(backup.Gaps, Gap{savedAt, resumedAt, SetBack})
 	}
-	merged := history{slices.Concat([]run{backup}, l.history.Runs)}
+	merged := history{Runs: slices.Concat([]run{backup}, l.history.Runs)}
 	for i := range merged.Runs {
 		merged.Runs[i].ID = 0
 	}

@@ -97,9 +97,10 @@ type Log struct {
 
 	history history // does not change after Open
 	loadErr error   // why a segment could not be read in full during Open
-	// syncMu is held during a sync, and is taken before writeMu. It guards the field below.
-	syncMu         sync.Mutex
-	isHistorySaved bool
+	// syncMu is held during a sync, and is taken before writeMu. It guards the fields below.
+	syncMu          sync.Mutex
+	isHistorySaved  bool
+	savedRemovedEnd Position
 
 	reindexMu sync.Mutex // held while a read rebuilds an index
 
@@ -111,6 +112,8 @@ type Log struct {
 	index   index
 	written int64 // see Stats.Written
 	synced  syncPoint
+	// removedEnd is the end of the segment that was removed last, or zero. A follower there has missed none of it.
+	removedEnd Position
 	*segmentFlags
 }
 
@@ -163,6 +166,7 @@ func openFiles(dir string, o Options) (*Log, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	l.debt = l.size
+	l.removedEnd, l.savedRemovedEnd = l.history.RemovedEnd, l.history.RemovedEnd
 	return l, nil
 }
 

@@ -47,11 +47,12 @@ func (l *Log) Sync() error {
 	if err := l.syncWritten(now); err != nil {
 		return err
 	}
-	if l.isHistorySaved {
+	removedEnd := l.lastRemovedEnd()
+	if l.isHistorySaved && l.savedRemovedEnd == removedEnd {
 		return nil
 	}
-	err := l.history.save(l.dir)
-	l.isHistorySaved = err == nil
+	err := history{l.history.Runs, removedEnd}.save(l.dir)
+	l.isHistorySaved, l.savedRemovedEnd = err == nil, removedEnd
 	return err
 }
 
@@ -97,6 +98,12 @@ func (l *Log) lastSync() syncPoint {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.synced
+}
+
+func (l *Log) lastRemovedEnd() Position {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.removedEnd
 }
 
 // end returns the position of the next record that will be written.

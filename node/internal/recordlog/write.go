@@ -302,6 +302,7 @@ func (l *Log) remove(s *segment) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.sealed = slices.DeleteFunc(slices.Clone(l.sealed), func(other *segment) bool { return other == s })
+	l.removedEnd = newPosition(s.number, s.size)
 	return nil
 }
 
