@@ -19,6 +19,9 @@ facts:
   logins: {type: 0..20, default: 0, meaning: {en: m, zh: m}}
   version: {type: ["1.0.2", "2.1.0", "2.0", "2.2", "05", "7", "07"], default: unknown, meaning: {en: m, zh: m}}
   kyc: {type: [none, basic, full], default: unknown, meaning: {en: m, zh: m}}
+  home: {type: [CN, HK, MO, SG, TH], default: unknown, meaning: {en: m, zh: m}}
+  usual: {type: [app, web, pos], default: unknown, meaning: {en: m, zh: m}}
+  visited: {type: [JP, KR, US, GB, TH], required: true, meaning: {en: m, zh: m}}
   first: {type: bool, default: false, meaning: {en: m, zh: m}}
   tries: {type: 0..20, required: true, meaning: {en: m, zh: m}}
   age: {type: 0..40000, default: -1, required: true, meaning: {en: m, zh: m}}
@@ -208,7 +211,15 @@ func TestLintFindsRulesThatMatchAMissingFact(t *testing.T) {
 		`facts.line >= 0 && facts.score < facts.line`:                             "facts.score",
 		`facts.score == -1 && facts.first || facts.score < 7 && payee.listed`:     "facts.score",
 		`payment.amount > (facts.score < 7 ? 100 : 900)`:                          "facts.score",
+		`facts.home != payment.country`:                                           "facts.home",
+		`!(payment.channel == facts.usual)`:                                       "facts.usual",
+		`payment.country == "TH" && payment.country != facts.home`:                "facts.home",
+		`payment.country != "CN" && payment.country != facts.home`:                "facts.home",
+		`!(facts.home in [payment.country, payment.payer_country])`:               "facts.home",
+		`facts.home != facts.visited`:                                             "facts.home",
 
+		`facts.home == payment.country`:                              "",
+		`facts.home != "unknown" && facts.home != payment.country`:   "",
 		`facts.score > 900 || payment.mcc == "7995"`:                 "",
 		`facts.line >= 0 && payment.amount > facts.line`:             "",
 		`facts.line == -1 || payment.amount > facts.line`:            "",

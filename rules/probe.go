@@ -68,14 +68,21 @@ func (v *review) evaluatorOf(g goal) func(values map[string]any) any {
 	}
 }
 
+// allowedValues returns the values that the rule does not exclude.
+func (g goal) allowedValues() *possibleValues {
+	allowed := newPossibleValues()
+	for _, e := range conjuncts(g.root, nil) {
+		allowed.restrict(goal{g.condition, e, true})
+	}
+	return allowed
+}
+
 // probeValues returns at least one value of f. It leaves out the values that the rule excludes,
 // unless f is the fact whose default is probed.
 func (g goal) probeValues(f, probed *fact) (values []any) {
 	allowed := newPossibleValues()
 	if f != probed {
-		for _, e := range conjuncts(g.root, nil) {
-			allowed.restrict(goal{g.condition, e, true})
-		}
+		allowed = g.allowedValues()
 	}
 	switch {
 	case f.flag != nil:
@@ -83,7 +90,7 @@ func (g goal) probeValues(f, probed *fact) (values []any) {
 	case f.num != nil:
 		values = g.probeNumbers(f, allowed)
 	case f.text != nil:
-		values = g.probeTexts(f, allowed)
+		values = g.probeTexts(f, probed, allowed)
 	}
 	if len(values) == 0 {
 		return []any{f.value(&Facts{})}
@@ -112,9 +119,9 @@ func (g goal) probeNumbers(f *fact, allowed *possibleValues) (values []any) {
 	return values
 }
 
-// probeTexts returns the words of the goal and those of the declaration.
-func (g goal) probeTexts(f *fact, allowed *possibleValues) (values []any) {
-	var words []string
+// probeTexts returns the words of the goal, those of the declaration, and those that can make f equal to probed.
+func (g goal) probeTexts(f, probed *fact, allowed *possibleValues) (values []any) {
+	words := g.sharedWords(probed)
 	for _, literal := range literalsIn[types.String](g.e) {
 		words = append(words, string(literal))
 	}
@@ -133,6 +140,29 @@ func (g goal) probeTexts(f *fact, allowed *possibleValues) (values []any) {
 		values = append(values, word)
 	}
 	return values
+}
+
+// sharedWords returns, for each other text fact of the goal, a declared word of probed that this fact can also have.
+// Without such a word, two facts would differ in every probe.
+func (g goal) sharedWords(probed *fact) (words []string) {
+	allowed := g.allowedValues()
+	for _, name := range g.factsIn(g.e) {
+		other := g.table.byName[name]
+		if other == probed || other.text == nil {
+			continue
+		}
+		shared := textSet{words: probed.declared.words}
+		if other.declared != nil {
+			shared = shared.intersect(textSet{words: other.declared.words})
+		}
+		if restriction, isRestricted := allowed.texts[name]; isRestricted {
+			shared = shared.intersect(restriction)
+		}
+		if len(shared.words) > 0 {
+			words = append(words, shared.words[0])
+		}
+	}
+	return words
 }
 
 func literalsIn[T types.Int | types.String](e ast.Expr) (literals []T) {
