@@ -8,7 +8,6 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -23,9 +22,8 @@ import (
 const (
 	placeholder = "{{text}}"
 	// minPause is the least time between two messages.
-	minPause     = time.Minute
-	timeout      = 10 * time.Second
-	maxReplySize = 64 << 10
+	minPause = time.Minute
+	timeout  = 10 * time.Second
 )
 
 // Config is the key webhook of desk.yaml.
@@ -135,19 +133,3 @@ func (p *Poster) post(ctx context.Context, text string) error {
 }
 
 var errNoAnswer = problem.Errorf("webhook: does not answer; check the address in webhook.url_file, and the firewall")
-
-// refusalOf also reads the body, because the usual chats refuse a message with the status 200 and a code.
-func refusalOf(response *http.Response) error {
-	var reply struct {
-		Errcode int64 `json:"errcode"`
-		Code    int64 `json:"code"`
-	}
-	_ = json.NewDecoder(io.LimitReader(response.Body, maxReplySize)).Decode(&reply) // any other body means nothing
-	if reply.Code == http.StatusOK {
-		reply.Code = 0 // a relay may repeat the status
-	}
-	if code := reply.Errcode + reply.Code; response.StatusCode/100 != 2 || code != 0 {
-		return problem.Errorf("webhook: has refused the message with the status %d and the code %d; check webhook.body, and the robot's settings", response.StatusCode, code)
-	}
-	return nil
-}
