@@ -89,7 +89,7 @@ rules:
   - id: far-from-shop
     phase: [pre, in]
     when: |
-      !("vip" in payee.lists) && payment.channel == "qr_dynamic" && facts.ip_km > 500
+      !("vip" in payee.lists) && payment.channel in ["qr_static", "qr_dynamic"] && facts.ip_km > 500
     advice: step_up
     reason: {en: A QR code was paid more than 500 km from the shop., zh: 扫码地点距门店超过 500 公里。}
     public_reason: {en: We needed to confirm that it is you., zh: 需要确认是您本人操作。}

@@ -161,6 +161,11 @@
   payment: {channel: qr_dynamic}
   facts: {ip_km: 501}
   want: {advice: step_up, rules: [far-from-shop]}
+- name: a static code that is paid 501 km away
+  phase: pre
+  payment: {channel: qr_static}
+  facts: {ip_km: 501}
+  want: {advice: step_up, rules: [far-from-shop]}
 - name: a code that is paid 500 km away
   phase: pre
   payment: {channel: qr_dynamic}
