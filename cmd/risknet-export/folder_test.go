@@ -22,8 +22,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/parquet-go/parquet-go"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet-export/internal/export"
+	"github.com/risknet/risknet/cmd/risknet-export/internal/folder"
+	"github.com/risknet/risknet/cmd/risknet-export/internal/rows"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/installed"
 )
@@ -57,6 +61,25 @@ func TestManualsQueriesGiveTheFiguresOfASeparateCount(t *testing.T) {
 				t.Errorf("%s, query %d:\ngot  %q\nwant %q", engine, j+1, got, want[j])
 			}
 		}
+	}
+}
+
+func TestFilesOfV050AndOfTodayAreOneTable(t *testing.T) {
+	python := tool(t, "python/bin/python")
+	n := &network{t: t, dir: t.TempDir()}
+	decision := func(id string, amount int64) []rows.Decision {
+		return []rows.Decision{{ID: id, Time: time.Now(), Amount: amount, Rules: []string{"own/high"}}}
+	}
+	target := must(folder.Open(filepath.Join(n.dir, "warehouse"), filepath.Join(n.dir, "scratch")))
+	n.require(target.Write(t.Context(), rows.Batch{Decisions: decision("new", 20)}))
+	n.require(target.Commit(t.Context()))
+	n.require(parquet.WriteFile(filepath.Join(n.files("warehouse/decisions/*")[0], "old.parquet"), decision("old", 3),
+		parquet.Compression(&parquet.Zstd), parquet.DataPageVersion(1), parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain)))
+	n.writeFile("tokens.csv", "token\n")
+	n.writeFile("chargebacks.csv", "transaction_id\n")
+	results := n.query(python, "duckdb", append(manualsSQL(0)[1], "SELECT count(*), sum(amount) FROM decisions JOIN matches USING (id)"))
+	if got := results[len(results)-1]; !slices.Equal(got, []string{"2 23"}) {
+		t.Errorf("got %q, want both rows", got)
 	}
 }
 

@@ -1,13 +1,16 @@
 package export
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/format"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -34,18 +37,18 @@ const samplePage = `{"node": "n1", "decisions": [{
 
 const sampleRows = `{"Decisions":[
 {"id":"d1","time":"2026-12-31T23:59:59.999Z","node":"n1","program":"pay","transaction_id":"T-1",
-"payment_time":"2026-12-31T23:59:59Z","amount":500,"currency":"CNY","channel":"","scene":"","mcc":"","country":"",
+"payment_time":"2026-12-31T23:59:59.000Z","amount":500,"currency":"CNY","channel":"","scene":"","mcc":"","country":"",
 "payer_country":"","phase":"pre","purpose":"","refund":false,"advice":"deny","network_advice":"limit","settlement":"",
 "enforced":true,"stale":false,"rules_version":0,"own_rule_set":"ab12","rules":["own/high"],"shadow_rules":["own/new"],
 "listing_advice":"limit","risk_codes":[12],"reporters":2,"facts":{"score":"7"},"subjects":[
 {"role":"payer","kind":"email","epoch":2,"token":"02","prefix":0},{"role":"payer","kind":"email","epoch":1,"token":"01","prefix":0},
 {"role":"other","kind":"ip","epoch":2,"token":"04","prefix":32},{"role":"payer","kind":"card","epoch":0,"token":"","prefix":0}],
 "trace_id":""},
-{"id":"d2","time":"2027-01-01T00:00:00Z","node":"","program":"","transaction_id":"","payment_time":null,"amount":0,
+{"id":"d2","time":"2027-01-01T00:00:00.000Z","node":"","program":"","transaction_id":"","payment_time":null,"amount":0,
 "currency":"","channel":"","scene":"","mcc":"","country":"","payer_country":"","phase":"","purpose":"","refund":false,
 "advice":"allow","network_advice":"allow","settlement":"","enforced":false,"stale":false,"rules_version":0,"own_rule_set":"",
 "rules":[],"shadow_rules":[],"listing_advice":"","risk_codes":[],"reporters":0,"facts":{},"subjects":[],"trace_id":""}],
-"Outcomes":[{"id":"o1","recorded_at":"2027-01-01T00:00:00Z","time":"1970-01-01T00:00:01Z","node":"n1","decision_id":"d1",
+"Outcomes":[{"id":"o1","recorded_at":"2027-01-01T00:00:00.000Z","time":"1970-01-01T00:00:01.000Z","node":"n1","decision_id":"d1",
 "transaction_id":"","result":"approved"}]}`
 
 func must[T any](value T, err error) T {
@@ -93,5 +96,34 @@ func TestFolderShowsRowsByDayOnceTheyAreCommitted(t *testing.T) {
 	}
 	if left := must(os.ReadDir(filepath.Join(dir, "_scratch"))); len(left) > 0 {
 		t.Errorf("%v is left", left)
+	}
+}
+
+// .ci/hive runs Hive's own reader.
+func TestFilesHaveNothingThatHiveRejects(t *testing.T) {
+	dir := t.TempDir()
+	target := must(folder.Open(dir, filepath.Join(dir, "_scratch")))
+	if err := errors.Join(target.Write(t.Context(), sampleBatch(t)), target.Commit(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	paths := must(filepath.Glob(filepath.Join(dir, "*/day=*/*.parquet")))
+	if len(paths) != 5 {
+		t.Fatalf("got %v, want two empty files and three with rows", paths)
+	}
+	for _, path := range paths {
+		content := must(os.ReadFile(path))
+		footer := must(parquet.OpenFile(bytes.NewReader(content), int64(len(content)))).Metadata()
+		for _, column := range footer.Schema {
+			if column.TypeLength.Valid {
+				t.Errorf("%s: %s has a type_length", path, column.Name)
+			}
+		}
+		for _, group := range footer.RowGroups {
+			for _, column := range group.Columns {
+				if column.MetaData.Codec != format.Gzip {
+					t.Errorf("%s: %v is compressed with %v", path, column.MetaData.PathInSchema, column.MetaData.Codec)
+				}
+			}
+		}
 	}
 }

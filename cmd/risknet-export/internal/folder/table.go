@@ -24,9 +24,9 @@ const (
 	oneDay       = 24 * time.Hour
 )
 
-// writerOptions choose the oldest forms of Parquet, which Hive and Spark 2 can read too.
+// writerOptions choose the oldest forms of Parquet, because Hive 2 and Spark 2 lack the newer ones, such as zstd.
 var writerOptions = []parquet.WriterOption{
-	parquet.Compression(&parquet.Zstd),
+	parquet.Compression(&parquet.Gzip),
 	parquet.DataPageVersion(1),
 	parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain),
 	parquet.MaxRowsPerRowGroup(rowGroupRows),
@@ -107,7 +107,7 @@ func (t *table[Row]) fileOf(day time.Time) (*partFile[Row], error) {
 		}
 	}
 	name := time.Now().UTC().Format("20060102T150405") + "-" + strings.ToLower(rand.Text()[:12])
-	file, err := os.OpenFile(filepath.Join(t.scratch, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY, fileMode)
+	file, err := os.OpenFile(filepath.Join(t.scratch, name), os.O_CREATE|os.O_EXCL|os.O_RDWR, fileMode)
 	if err != nil {
 		return nil, err
 	}
@@ -128,6 +128,9 @@ func (t *table[Row]) completeAll() error {
 func (t *table[Row]) complete(day time.Time) error {
 	part := t.open[day]
 	if err := part.writer.Close(); err != nil {
+		return err
+	}
+	if err := removeTypeLengths(part.file); err != nil {
 		return err
 	}
 	if err := part.file.Sync(); err != nil {
