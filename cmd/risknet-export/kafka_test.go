@@ -5,9 +5,12 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"crypto/rand"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"os/exec"
@@ -23,6 +26,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet-export/internal/export"
+	"github.com/risknet/risknet/cmd/risknet-export/internal/kafka"
+	"github.com/risknet/risknet/cmd/risknet-export/internal/rows"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/installed"
 )
@@ -44,12 +49,13 @@ broker.session.timeout.ms=3000
 broker.heartbeat.interval.ms=500
 ssl.keystore.type=PEM
 ssl.keystore.location=broker.pem
-sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:ANONYMOUS
+sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512,PLAIN
+listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_risknet="open sesame";
 listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 `
-
-var topics = []string{"risknet.decisions", "risknet.outcomes"}
 
 const partitions = 3
 
@@ -59,6 +65,7 @@ type broker struct {
 	secure, plain string // addresses
 	admin         *kgo.Client
 	process       process
+	topics        []string // the pair that messages and consume read
 }
 
 func (b *broker) java(class string, args ...string) *exec.Cmd {
@@ -88,15 +95,39 @@ func startBroker(n *network, libraries string) *broker {
 	b.admin = must(kgo.NewClient(kgo.SeedBrokers(b.plain)))
 	n.t.Cleanup(b.admin.Close)
 	b.start()
-	request := kmsg.NewPtrCreateTopicsRequest()
+	b.allowWriting("missing")
+	b.useNewTopics(1<<20, "risknet.decisions", "risknet.outcomes")
+	return b
+}
+
+// allowWriting grants the only permission that the manual asks for.
+func (b *broker) allowWriting(topic string) {
+	request := kmsg.NewPtrCreateACLsRequest()
+	request.Creations = []kmsg.CreateACLsRequestCreation{{
+		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: topic, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+		Principal: "User:risknet", Host: "*", Operation: kmsg.ACLOperationWrite, PermissionType: kmsg.ACLPermissionTypeAllow,
+	}}
+	await.Condition(b.t, "the permission", func() bool {
+		response, err := request.RequestWith(b.t.Context(), b.admin)
+		return err == nil && response.Results[0].ErrorCode == 0
+	})
+}
+
+// useNewTopics creates topics with a size limit for batches.
+func (b *broker) useNewTopics(maxBytes int, topics ...string) {
+	b.topics = topics
+	create := kmsg.NewPtrCreateTopicsRequest()
 	for _, topic := range topics {
-		request.Topics = append(request.Topics, kmsg.CreateTopicsRequestTopic{Topic: topic, NumPartitions: partitions, ReplicationFactor: 1})
+		b.allowWriting(topic) // the broker applies changes in order, so this is in force once the topic exists
+		create.Topics = append(create.Topics, kmsg.CreateTopicsRequestTopic{
+			Topic: topic, NumPartitions: partitions, ReplicationFactor: 1,
+			Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "max.message.bytes", Value: new(fmt.Sprint(maxBytes))}},
+		})
 	}
-	await.Condition(n.t, "the topics", func() bool {
-		_, _ = request.RequestWith(n.t.Context(), b.admin) // the offsets tell whether it has worked
+	await.Condition(b.t, "the topics", func() bool {
+		_, _ = create.RequestWith(b.t.Context(), b.admin) // the offsets tell whether it has worked
 		return b.messages() == 0
 	})
-	return b
 }
 
 func (b *broker) start() { b.process = start(b.t, b.java("kafka.Kafka", "broker.properties")) }
@@ -104,7 +135,7 @@ func (b *broker) start() { b.process = start(b.t, b.java("kafka.Kafka", "broker.
 // messages returns the number of messages in both topics, or -1.
 func (b *broker) messages() (count int64) {
 	request := kmsg.NewPtrListOffsetsRequest()
-	for _, name := range topics {
+	for _, name := range b.topics {
 		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
 		for i := range int32(partitions) {
 			topic.Partitions = append(topic.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: i, CurrentLeaderEpoch: -1, Timestamp: -1})
@@ -136,7 +167,7 @@ func (b *broker) flags(more ...string) []string {
 func (b *broker) consume() map[string]bool {
 	var stderr bytes.Buffer
 	count := b.messages()
-	cmd := b.java("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", b.plain, "--include", `risknet\..*`,
+	cmd := b.java("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", b.plain, "--include", strings.Join(b.topics, "|"),
 		"--from-beginning", "--max-messages", fmt.Sprint(count), "--formatter-property", "print.key=true")
 	cmd.Stderr = &stderr
 	lines := bufio.NewScanner(must(cmd.StdoutPipe()))
@@ -235,12 +266,88 @@ func TestKafkaGetsEveryRecordThoughEachPartIsKilled(t *testing.T) {
 	n.exportUntilNow(exitDone, b.flags("--kafka-mechanism", "scram-sha-256")...)
 	n.writeFile("wrong", "guess")
 	for want, flags := range map[string][]string{
-		"kafka-user: SASL_AUTHENTICATION_FAILED":      {"--kafka-password-file", "wrong"},
-		"kafka-ca: ":                                  {"--kafka-ca", "net/ca.pem"},
-		"create other.decisions and other.outcomes\n": {"--kafka-topics", "other"},
+		"kafka-user: SASL_AUTHENTICATION_FAILED": {"--kafka-password-file", "wrong"},
+		"kafka-ca: ":                             {"--kafka-ca", "net/ca.pem"},
+		"kafka-ca: tls: ":                        {"--kafka-ca", "net/ca.pem", "--kafka-ca-only"},
+		"allow this user to write other.decisions and other.outcomes\n": {"--kafka-topics", "other"},
+		"create missing and risknet.outcomes\n":                         {"--kafka-topics", "missing,risknet.outcomes"},
 	} {
 		if _, out := n.exportUntilNow(exitFailed, b.flags(flags...)...); !strings.Contains(out, want) {
 			t.Errorf("%v: got %q, want %q", flags, out, want)
 		}
+	}
+
+	// These share the broker, which takes long to start.
+	b.testManagedService(len(want))
+	b.testRowLargerThanABatch()
+}
+
+// fetch returns all messages of the topics. It is quicker than consume, because it starts no JVM.
+func (b *broker) fetch() (messages []*kgo.Record) {
+	consumer := must(kgo.NewClient(kgo.SeedBrokers(b.plain), kgo.ConsumeTopics(b.topics...)))
+	defer consumer.Close()
+	ctx := await.Context(b.t)
+	for count := b.messages(); int64(len(messages)) < count; {
+		fetches := consumer.PollFetches(ctx)
+		b.require(fetches.Err())
+		messages = append(messages, fetches.Records()...)
+	}
+	return messages
+}
+
+// testManagedService sends a backlog under the restrictions of a cloud service.
+func (b *broker) testManagedService(wantRows int) {
+	b.useNewTopics(64_000, "risk_decisions", "risk_outcomes")
+	otherName := strings.Replace(b.secure, "127.0.0.1", "localhost", 1) // not in the certificate
+	flags := []string{"--dir", "position", "--kafka", otherName, "--kafka-ca", "kafka-ca.pem", "--kafka-topics", "risk_decisions,risk_outcomes",
+		"--kafka-mechanism", "plain", "--kafka-user", "risknet", "--kafka-password-file", "password"}
+	if _, out := b.exportUntilNow(exitFailed, flags...); !strings.Contains(out, "--kafka-ca-only") {
+		b.t.Errorf("got %q for a wrong host name", out)
+	}
+	b.exportUntilNow(exitGaps, append(flags, "--kafka-ca-only")...) // n3 was killed
+	ids := map[string]bool{}
+	for _, message := range b.fetch() {
+		var row struct{ ID, Time, Result string }
+		b.require(json.Unmarshal(message.Value, &row))
+		must(time.Parse("2006-01-02T15:04:05.000Z", row.Time))
+		if isOutcome := row.Result != ""; isOutcome != (message.Topic == "risk_outcomes") {
+			b.t.Fatalf("got %s in %s", message.Value, message.Topic)
+		}
+		if message.ProducerID != -1 {
+			b.t.Fatal("got an idempotent write, for which Kafka 2.7 needs a further permission")
+		}
+		ids[row.ID] = true
+	}
+	if len(ids) != wantRows {
+		b.t.Errorf("got %d different rows, want %d", len(ids), wantRows)
+	}
+}
+
+// testRowLargerThanABatch sends a decision that thousands of rules have matched, between two others.
+func (b *broker) testRowLargerThanABatch() {
+	batch := rows.Batch{Decisions: []rows.Decision{{ID: "1", TransactionID: "T"}, {ID: "2", TransactionID: "T"}, {ID: "3", TransactionID: "T"}}}
+	for range 4000 {
+		batch.Decisions[1].Rules = append(batch.Decisions[1].Rules, rand.Text())
+	}
+	send := func() error {
+		config := &kafka.Config{Brokers: []string{b.plain}, IsPlaintext: true, Topics: kafka.Topics{Decisions: b.topics[0], Outcomes: b.topics[1]}}
+		ctx := await.Context(b.t)
+		producer := must(kafka.Open(ctx, config, slog.New(slog.DiscardHandler)))
+		defer producer.Close()
+		return errors.Join(producer.Write(ctx, batch), producer.Commit(ctx))
+	}
+	if err := send(); err == nil || !strings.Contains(err.Error(), "raise the topic's max.message.bytes") {
+		b.t.Errorf("got %v from a topic limited to 64 KB", err)
+	}
+	b.useNewTopics(1<<20, "large_decisions", "large_outcomes")
+	b.require(send())
+	var ids []string
+	for _, message := range b.fetch() {
+		var row struct{ ID string }
+		b.require(json.Unmarshal(message.Value, &row))
+		ids = append(ids, row.ID)
+	}
+	if !slices.Equal(ids, []string{"1", "2", "3"}) {
+		b.t.Errorf("got the rows %v, want all three in order", ids)
 	}
 }

@@ -138,7 +138,7 @@ func lockDir(dir string) (*os.File, error) {
 // positionsPath differs by target, so that a new target gets all records.
 func (o *options) positionsPath() string {
 	if o.usesKafka() {
-		return filepath.Join(o.dir, ownDir, "kafka-"+o.kafka.Topics+".json")
+		return filepath.Join(o.dir, ownDir, "kafka-"+o.kafka.Topics.String()+".json")
 	}
 	return filepath.Join(o.dir, ownDir, "folder.json")
 }

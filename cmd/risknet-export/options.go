@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +41,7 @@ type options struct {
 	every                 time.Duration
 	untilNow              bool
 	wantsVersion          bool
+	topics                string // parsed into kafka.Topics
 	kafka                 kafka.Config
 }
 
@@ -56,12 +58,13 @@ func (o *options) flags() *pflag.FlagSet {
 	flags.DurationVar(&o.every, "every", 0, "how often to complete the files and save the position (default 5m; with --kafka 1s)")
 	flags.StringVar(&o.metrics, "metrics", "", "serve /metrics for Prometheus at this `address`, such as 127.0.0.1:7010")
 	flags.StringSliceVar(&o.kafka.Brokers, "kafka", nil, "send JSON to these `brokers`, in place of files")
-	flags.StringVar(&o.kafka.Topics, "kafka-topics", "risknet", "write the topics `NAME`.decisions and NAME.outcomes")
+	flags.StringVar(&o.topics, "kafka-topics", "risknet", "write the topics `NAME`.decisions and NAME.outcomes; or two whole names, as DECISIONS,OUTCOMES")
 	flags.StringVar(&o.kafka.CA, "kafka-ca", "", "PEM `file` of the brokers' CA (default: the system's CAs)")
+	flags.BoolVar(&o.kafka.IsCAOnly, "kafka-ca-only", false, "accept any certificate signed by --kafka-ca, even if its host name does not match")
 	flags.BoolVar(&o.kafka.IsPlaintext, "kafka-plaintext", false, "connect without TLS")
 	flags.StringVar(&o.kafka.User, "kafka-user", "", "sign in with this `name`, by SASL")
 	flags.StringVar(&o.kafka.PasswordFile, "kafka-password-file", "", "the `file` with that user's password")
-	flags.StringVar(&o.kafka.Mechanism, "kafka-mechanism", kafka.ScramSHA512, "`name` of the SASL mechanism; or "+kafka.ScramSHA256)
+	flags.StringVar(&o.kafka.Mechanism, "kafka-mechanism", kafka.ScramSHA512, "`name` of the SASL mechanism; or "+kafka.ScramSHA256+", or "+kafka.Plain+" over TLS")
 	flags.BoolVar(&o.wantsVersion, "version", false, "print the version")
 	return flags
 }
@@ -99,7 +102,7 @@ func parseOptions(args []string) (*options, error) {
 	return o, o.validateKafka(flags)
 }
 
-func (o *options) validateKafka(flags *pflag.FlagSet) error {
+func (o *options) validateKafka(flags *pflag.FlagSet) (err error) {
 	var hasKafkaFlag bool
 	flags.Visit(func(f *pflag.Flag) { hasKafkaFlag = hasKafkaFlag || strings.HasPrefix(f.Name, "kafka") })
 	k := &o.kafka
@@ -109,14 +112,15 @@ func (o *options) validateKafka(flags *pflag.FlagSet) error {
 		return errors.New("kafka: is missing; name the brokers as HOST:PORT,HOST:PORT")
 	case k.IsPlaintext && k.CA != "":
 		return errors.New("kafka-ca: it has no effect with --kafka-plaintext; leave out one of the two")
+	case k.IsCAOnly && k.CA == "":
+		return errors.New("kafka-ca-only: requires --kafka-ca, because a public CA signs certificates for anyone; name the brokers' own CA")
+	case k.IsPlaintext && k.Mechanism == kafka.Plain:
+		return errors.New("kafka-mechanism: PLAIN would send the password unencrypted; remove --kafka-plaintext, or use SCRAM")
 	case (k.User == "") != (k.PasswordFile == ""):
 		return errors.New("kafka-user: it needs --kafka-password-file, and the reverse; give both or neither")
-	case k.Mechanism != kafka.ScramSHA256 && k.Mechanism != kafka.ScramSHA512:
-		return fmt.Errorf("kafka-mechanism: %q is not known; use %s or %s", k.Mechanism, kafka.ScramSHA512, kafka.ScramSHA256)
-	case strings.Trim(k.Topics, topicCharacters) != "" || k.Topics == "":
-		return fmt.Errorf("kafka-topics: %q cannot begin the name of a topic; use letters, digits, dots, hyphens and underscores", k.Topics)
+	case !slices.Contains([]string{kafka.ScramSHA512, kafka.ScramSHA256, kafka.Plain}, k.Mechanism):
+		return fmt.Errorf("kafka-mechanism: %q is not supported; use %s, %s or %s", k.Mechanism, kafka.ScramSHA512, kafka.ScramSHA256, kafka.Plain)
 	}
-	return nil
+	k.Topics, err = kafka.ParseTopics(o.topics)
+	return err
 }
-
-const topicCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"

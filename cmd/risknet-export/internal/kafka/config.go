@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
@@ -21,14 +22,17 @@ import (
 const (
 	ScramSHA256 = "SCRAM-SHA-256"
 	ScramSHA512 = "SCRAM-SHA-512"
+	Plain       = "PLAIN"
 )
 
 // Config says how to reach Kafka.
 type Config struct {
 	Brokers []string
-	Topics  string // stands before ".decisions" and ".outcomes"
+	Topics  Topics
 	// CA is a PEM file. Without it, the system's CAs verify the brokers.
-	CA          string
+	CA string
+	// IsCAOnly accepts any certificate that CA has signed, whatever host it names.
+	IsCAOnly    bool
 	IsPlaintext bool
 	// Without a User, there is no SASL.
 	User, PasswordFile, Mechanism string
@@ -40,6 +44,10 @@ func (c *Config) clientOptions(log *slog.Logger) ([]kgo.Opt, error) {
 		kgo.ClientID("risknet-export"),
 		kgo.WithLogger(&warningLogger{log: log}),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
+		// Idempotent writes need a cluster permission on older brokers, and some cloud services lack them. Without
+		// them, a retry can repeat rows, and only a single request in flight keeps the rows in order.
+		kgo.DisableIdempotentWrite(),
+		kgo.MaxProduceRequestsInflightPerBroker(1),
 		kgo.DisableClientMetrics(),
 	}
 	if !c.IsPlaintext {
@@ -47,7 +55,12 @@ func (c *Config) clientOptions(log *slog.Logger) ([]kgo.Opt, error) {
 		if err != nil {
 			return nil, err
 		}
-		options = append(options, kgo.DialTLSConfig(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}))
+		config := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
+		if c.IsCAOnly {
+			config.InsecureSkipVerify = true // VerifyConnection replaces the standard verification
+			config.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state.PeerCertificates, roots) }
+		}
+		options = append(options, kgo.DialTLSConfig(config))
 	}
 	if c.User != "" {
 		mechanism, err := c.readPassword()
@@ -57,6 +70,18 @@ func (c *Config) clientOptions(log *slog.Logger) ([]kgo.Opt, error) {
 		options = append(options, kgo.SASL(mechanism))
 	}
 	return options, nil
+}
+
+// verifyChain verifies a broker's certificate as crypto/tls does, except for the host name. The chain is never empty.
+func verifyChain(chain []*x509.Certificate, roots *x509.CertPool) error {
+	intermediates := x509.NewCertPool()
+	for _, certificate := range chain[1:] {
+		intermediates.AddCert(certificate)
+	}
+	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates}); err != nil {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	return nil
 }
 
 // readCA returns nil for the system's CAs.
@@ -85,7 +110,10 @@ func (c *Config) readPassword() (sasl.Mechanism, error) {
 	if auth.Pass == "" {
 		return nil, fmt.Errorf("kafka-password-file: %s is empty; write the password into it", c.PasswordFile)
 	}
-	if c.Mechanism == ScramSHA256 {
+	switch c.Mechanism {
+	case Plain:
+		return plain.Auth{User: auth.User, Pass: auth.Pass}.AsMechanism(), nil
+	case ScramSHA256:
 		return auth.AsSha256Mechanism(), nil
 	}
 	return auth.AsSha512Mechanism(), nil
@@ -93,9 +121,12 @@ func (c *Config) readPassword() (sasl.Mechanism, error) {
 
 func explainConnection(err error) error {
 	_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+	_, isOtherHost := errors.AsType[x509.HostnameError](err)
 	switch {
+	case isOtherHost:
+		return fmt.Errorf("kafka: %w; use the host names in the brokers' certificates, or --kafka-ca with --kafka-ca-only", err)
 	case isUnverified:
-		return fmt.Errorf("kafka-ca: %w; name the brokers' CA, and the brokers as their certificates do", err)
+		return fmt.Errorf("kafka-ca: %w; name the PEM file of the CA that signed the brokers' certificates", err)
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return fmt.Errorf("kafka-user: %w; correct the user, the password or --kafka-mechanism", err)
 	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):

@@ -4,6 +4,7 @@ package kafka
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync/atomic"
@@ -17,12 +18,20 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// connectTimeout is how long Open waits for a broker.
-const connectTimeout = 20 * time.Second
+const (
+	// connectTimeout is how long Open waits for a broker.
+	connectTimeout = 20 * time.Second
+	// maxBatchBytes fits a topic that is limited to 64 KB, even without compression.
+	maxBatchBytes = 60_000
+	// headerBytes is more than the headers of a batch with one record.
+	headerBytes = 1000
+)
 
 // Producer is a target of the export. It is not safe for concurrent use.
 type Producer struct {
-	client              *kgo.Client
+	client *kgo.Client
+	// largeRowClient sends the rare row that does not fit into a batch of client. It connects on first use.
+	largeRowClient      *kgo.Client
 	decisions, outcomes string // topics
 	firstErr            atomic.Pointer[error]
 }
@@ -33,14 +42,16 @@ func Open(ctx context.Context, c *Config, log *slog.Logger) (*Producer, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(options...)
-	if err != nil {
+	p := &Producer{decisions: c.Topics.Decisions, outcomes: c.Topics.Outcomes}
+	if p.client, err = kgo.NewClient(append(options, kgo.ProducerBatchMaxBytes(maxBatchBytes))...); err != nil {
 		return nil, fmt.Errorf("kafka: %w; write the brokers as HOST:PORT,HOST:PORT", err)
 	}
-	p := &Producer{client: client, decisions: c.Topics + "." + rows.DecisionsTable, outcomes: c.Topics + "." + rows.OutcomesTable}
+	if p.largeRowClient, err = kgo.NewClient(options...); err != nil {
+		p.client.Close()
+		return nil, fmt.Errorf("kafka: %w", err)
+	}
 	if err := p.verifyTopics(ctx); err != nil {
-		client.Close()
-		return nil, err
+		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
 }
@@ -94,16 +105,35 @@ func paymentKey(transactionID, decisionID string) []byte {
 	return []byte(transactionID)
 }
 
-func (p *Producer) send(ctx context.Context, topic string, key []byte, row any) error {
-	value, err := json.Marshal(row)
+func (p *Producer) send(ctx context.Context, topic string, key []byte, row json.Marshaler) error {
+	value, err := row.MarshalJSON()
 	if err != nil {
 		return err
 	}
-	p.client.Produce(ctx, &kgo.Record{Topic: topic, Key: key, Value: value}, p.noteResult)
+	record := &kgo.Record{Topic: topic, Key: key, Value: value}
+	if batchBytes(record) > maxBatchBytes {
+		return p.sendLargeRow(ctx, record)
+	}
+	p.client.Produce(ctx, record, p.noteResult)
+	return p.failure()
+}
+
+// batchBytes returns an upper bound for the size of a batch with only this record.
+func batchBytes(record *kgo.Record) int { return headerBytes + len(record.Key) + len(record.Value) }
+
+// sendLargeRow waits for the queued rows and then for this one, so that the rows stay in order.
+func (p *Producer) sendLargeRow(ctx context.Context, record *kgo.Record) error {
+	if err := p.Commit(ctx); err != nil {
+		return err
+	}
+	p.noteResult(record, p.largeRowClient.ProduceSync(ctx, record).FirstErr())
 	return p.failure()
 }
 
 func (p *Producer) noteResult(record *kgo.Record, err error) {
+	if errors.Is(err, kerr.MessageTooLarge) {
+		err = fmt.Errorf("%w; raise the topic's max.message.bytes to at least %d", err, max(maxBatchBytes, batchBytes(record)))
+	}
 	if err != nil {
 		err = fmt.Errorf("kafka: a row has not reached the topic %s: %w", record.Topic, err)
 		p.firstErr.CompareAndSwap(nil, &err)
@@ -128,5 +158,6 @@ func (p *Producer) Commit(ctx context.Context) error {
 // Close drops the queued rows.
 func (p *Producer) Close() error {
 	p.client.Close()
+	p.largeRowClient.Close()
 	return nil
 }
