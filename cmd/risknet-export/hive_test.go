@@ -73,9 +73,7 @@ func readWithHive(t *testing.T, classPath, statement string, files []string) (li
 		t.Fatalf("%v\n%s", err, &stderr)
 	}
 	for line := range bytes.Lines(out) {
-		if bytes.HasPrefix(line, []byte("{")) { // Hive 2's Parquet library also logs to standard output
-			list = append(list, decodeRow(t, line))
-		}
+		list = append(list, decodeRow(t, line))
 	}
 	return list
 }

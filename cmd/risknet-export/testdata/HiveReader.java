@@ -1,3 +1,4 @@
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.util.List;
@@ -23,6 +24,8 @@ import org.apache.hadoop.mapred.Reporter;
  */
 public class HiveReader {
   public static void main(String[] args) throws Exception {
+    PrintStream out = System.out;
+    System.setOut(System.err); // Hive 2's Parquet library logs to System.out
     new ParseDriver().parse(args[0]);
     String names = args[1];
     String types = args[2];
@@ -44,7 +47,7 @@ public class HiveReader {
       RecordReader<NullWritable, ArrayWritable> reader = new MapredParquetInputFormat().getRecordReader(split, job, Reporter.NULL);
       ArrayWritable row = reader.createValue();
       while (reader.next(NullWritable.get(), row)) {
-        System.out.println(SerDeUtils.getJSONString(serde.deserialize(row), serde.getObjectInspector()));
+        out.println(SerDeUtils.getJSONString(serde.deserialize(row), serde.getObjectInspector()));
       }
       reader.close();
     }
