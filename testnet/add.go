@@ -36,6 +36,28 @@ const inviteTTL = time.Minute
 // invitation, and the new node joins with the invitation's token and starts. After an error,
 // calling Add again resumes the work.
 func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
+	var added *Added
+	// Concurrent calls would choose the same name. They take turns under a lock of their own, because
+	// a join waits for a quorum, which may need the restart of a node.
+	err := withLock(p.ProfileDir(), func() (err error) {
+		added, err = p.joinAndStart(ctx, voter)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	n := &p.Nodes[len(p.Nodes)-1]
+	if err := p.awaitReady(ctx, n); err != nil {
+		return nil, problem.Errorf("%s has joined the network, but its startup did not complete: %w", n.Name, err)
+	}
+	return added, nil
+}
+
+// joinAndStart appends a node to p.Nodes, and starts it.
+func (p *Processes) joinAndStart(ctx context.Context, voter bool) (*Added, error) {
+	if err := p.reload(); err != nil {
+		return nil, err
+	}
 	plan := p.plan()
 	adder := &nodeAdder{plan: plan, voter: voter, baseConfig: p.Nodes[0].Config}
 	added, err := adder.prepare(ctx)
@@ -46,20 +68,15 @@ func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Profiles = plan.Profiles
-	p.Nodes = append(p.Nodes, ProcessNode{Name: added.Node.Name, Institution: added.Node.Institution, API: added.Node.API, Raft: added.Node.Raft,
-		HTTP: added.Node.HTTP, Resp: added.Node.Redis, Data: filepath.Join(added.Node.Dir, "data"), Config: added.Node.Config})
-	n := &p.Nodes[len(p.Nodes)-1]
-	if err := p.setClockOfNewNode(n); err != nil {
-		return nil, err
-	}
-	if err := p.start(n); err != nil {
-		return nil, err
-	}
-	if err := p.awaitReady(ctx, n); err != nil {
-		return nil, problem.Errorf("%s has joined the network, but its startup did not complete: %w", n.Name, err)
-	}
-	return added, nil
+	return added, p.update(func() error {
+		p.Profiles = plan.Profiles
+		p.Nodes = append(p.Nodes, newProcessNode(added.Node))
+		n := &p.Nodes[len(p.Nodes)-1]
+		if err := p.setClockOfNewNode(n); err != nil {
+			return err
+		}
+		return p.start(n)
+	})
 }
 
 // plan returns a Plan with only the fields that a nodeAdder needs.

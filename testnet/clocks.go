@@ -15,14 +15,28 @@ import (
 // clocks, and restarts the nodes that were running. It also advances the clock of any client that
 // uses a profile in [Processes.ProfileDir].
 func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) error {
+	var restarted []*ProcessNode
+	err := p.update(func() (err error) {
+		restarted, err = p.restartWithLaterClocks(duration)
+		return err
+	})
+	errs := []error{err}
+	for _, n := range restarted {
+		errs = append(errs, p.awaitReady(ctx, n))
+	}
+	return errors.Join(errs...)
+}
+
+// restartWithLaterClocks returns the nodes that were running, also after an error in their restart.
+func (p *Processes) restartWithLaterClocks(duration time.Duration) ([]*ProcessNode, error) {
 	var runningNodes []*ProcessNode
 	for i := range p.Nodes {
 		if n := &p.Nodes[i]; n.isRunning() {
 			runningNodes = append(runningNodes, n)
 		}
 	}
-	if err := p.Down(); err != nil {
-		return err
+	if err := p.terminateAll(); err != nil {
+		return nil, err
 	}
 	errs := []error{wallclock.Advance(p.ProfileDir(), duration)}
 	for i := range p.Nodes {
@@ -33,10 +47,7 @@ func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) e
 	for _, n := range runningNodes {
 		errs = append(errs, p.start(n))
 	}
-	for _, n := range runningNodes {
-		errs = append(errs, p.awaitReady(ctx, n))
-	}
-	return errors.Join(errs...)
+	return runningNodes, errors.Join(errs...)
 }
 
 // ProfileDir returns the directory that contains the network's client profiles.

@@ -57,16 +57,24 @@ func Up(ctx context.Context, o Options) (*Processes, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	plan, err := NewPlan(o)
-	if err != nil {
+	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return nil, err
 	}
-	p := &Processes{Dir: plan.Dir, Network: plan.Network, Profiles: plan.Profiles, Prepare: o.Prepare}
-	for _, n := range plan.Nodes {
-		p.Nodes = append(p.Nodes, ProcessNode{Name: n.Name, Institution: n.Institution, API: n.API,
-			HTTP: n.HTTP, Resp: n.Redis, Raft: n.Raft, Data: filepath.Join(n.Dir, "data"), Config: n.Config})
+	var p *Processes
+	err := withLock(o.Dir, func() error {
+		plan, err := NewPlan(o) // fails if a concurrent Up came first
+		if err != nil {
+			return err
+		}
+		p = newProcesses(plan, o.Prepare)
+		return p.startAll()
+	})
+	if p == nil {
+		return nil, err
 	}
-	err = p.startAll(ctx, o.Voters)
+	if err == nil {
+		err = p.awaitAll(ctx, o.Voters)
+	}
 	if err != nil {
 		if notReady, ok := errors.AsType[*notReadyError](err); ok {
 			err = problem.Errorf("%s is not ready: %w; all nodes were stopped; see %s for details, then either remove %s or start the nodes with `risknet testnet restart --dir %s`",
@@ -77,12 +85,30 @@ func Up(ctx context.Context, o Options) (*Processes, error) {
 	return p, nil
 }
 
-func (p *Processes) startAll(ctx context.Context, voters int) error {
+func newProcesses(plan *Plan, prepare func(node string, cmd *exec.Cmd)) *Processes {
+	p := &Processes{Dir: plan.Dir, Network: plan.Network, Profiles: plan.Profiles, Prepare: prepare}
+	for _, n := range plan.Nodes {
+		p.Nodes = append(p.Nodes, newProcessNode(n))
+	}
+	return p
+}
+
+func newProcessNode(n PlannedNode) ProcessNode {
+	return ProcessNode{Name: n.Name, Institution: n.Institution, API: n.API,
+		HTTP: n.HTTP, Resp: n.Redis, Raft: n.Raft, Data: filepath.Join(n.Dir, "data"), Config: n.Config}
+}
+
+func (p *Processes) startAll() error {
 	for i := range p.Nodes {
 		if err := p.start(&p.Nodes[i]); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// awaitAll waits until all nodes are ready, and the network has the given number of voters.
+func (p *Processes) awaitAll(ctx context.Context, voters int) error {
 	for i := range p.Nodes {
 		if err := p.awaitReady(ctx, &p.Nodes[i]); err != nil {
 			return err
@@ -158,7 +184,8 @@ func (p *Processes) Node(name string) (*ProcessNode, error) {
 }
 
 // start runs `risknet node run` in a new session, so that the node outlives this process and its
-// terminal. The node's output goes to node.log, next to its configuration file.
+// terminal. The node's output goes to node.log, next to its configuration file. The caller must hold the
+// network's lock; see [Processes.update].
 func (p *Processes) start(n *ProcessNode) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -233,7 +260,7 @@ func (p *Processes) awaitReady(ctx context.Context, n *ProcessNode) error {
 		if _, isOtherCA := errors.AsType[x509.UnknownAuthorityError](err); isOtherCA {
 			return problem.Errorf("%s has a certificate that was not issued by this network's CA, so the other nodes reject it; restore its original certificate and key at the paths set in %s, then run: risknet testnet restart --dir %s --node %s", n.Name, n.Config, p.Dir, n.Name)
 		}
-		if !isAlive(n.PID) {
+		if p.hasExited(n) {
 			return problem.Errorf("%s exited: %s; the full log is in %s", n.Name, lastLine(n.logFile()), n.logFile())
 		}
 		select {
@@ -302,7 +329,9 @@ func (n *ProcessNode) isRunning() bool {
 }
 
 // Down stops all nodes with SIGTERM. A node that does not exit in time gets SIGKILL.
-func (p *Processes) Down() error {
+func (p *Processes) Down() error { return p.update(p.terminateAll) }
+
+func (p *Processes) terminateAll() error {
 	var errs []error
 	for i := range p.Nodes {
 		errs = append(errs, p.terminate(&p.Nodes[i], 15*time.Second))
@@ -370,14 +399,12 @@ func (p *Processes) signal(name string, s syscall.Signal) (*ProcessNode, error) 
 
 // Start starts a stopped node. It does not wait until the node is ready.
 func (p *Processes) Start(name string) error {
-	n, err := p.Node(name)
-	if err != nil {
-		return err
-	}
-	if n.isRunning() {
-		return problem.Errorf("%s is already running as process %d", name, n.PID)
-	}
-	return p.start(n)
+	return p.updateNode(name, func(n *ProcessNode) error {
+		if n.isRunning() {
+			return problem.Errorf("%s is already running as process %d", name, n.PID)
+		}
+		return p.start(n)
+	})
 }
 
 // Stop shuts a node down cleanly.
@@ -402,25 +429,32 @@ func (p *Processes) notRunningError(name string) error {
 // Restart stops a node if it is running, starts it, and returns when it is ready, or when only a person
 // can make it ready; see [Processes.Status].
 func (p *Processes) Restart(ctx context.Context, name string) error {
-	n, err := p.Node(name)
+	var restarted *ProcessNode
+	err := p.updateNode(name, func(n *ProcessNode) error {
+		if err := p.terminate(n, 15*time.Second); err != nil {
+			return err
+		}
+		restarted = n
+		return p.start(n)
+	})
 	if err != nil {
 		return err
 	}
-	if err := p.terminate(n, 15*time.Second); err != nil {
-		return err
-	}
-	if err := p.start(n); err != nil {
-		return err
-	}
-	return p.awaitReady(ctx, n)
+	return p.awaitReady(ctx, restarted)
 }
 
 // RestartAll restarts every node, and returns when all are ready. It also works after Down.
 func (p *Processes) RestartAll(ctx context.Context) error {
-	if err := p.Down(); err != nil {
+	err := p.update(func() error {
+		if err := p.terminateAll(); err != nil {
+			return err
+		}
+		return p.startAll()
+	})
+	if err != nil {
 		return err
 	}
-	return p.startAll(ctx, 1)
+	return p.awaitAll(ctx, 1)
 }
 
 // Cut disconnects a node from the other nodes. Clients can still reach it.
