@@ -299,6 +299,9 @@ type OwnExceptions struct {
 	Advice risk.Advice
 	// To stores the exceptions on a node. It is usually [Client.PutOverrides].
 	To func(context.Context, []*apiv1.Override) (changed int, err error)
+	// IncludesVictim is called for each listing of a victim, possibly concurrently, and reports whether
+	// it gets an exception too. If IncludesVictim is nil, none does.
+	IncludesVictim func(kind risk.Kind, code uint16) bool
 }
 
 // setOwnExceptions creates an exception for each accepted listing of a command. run.Own holds the
@@ -317,7 +320,8 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		if err != nil {
 			return err
 		}
-		if content.Part == risk.CaseRoleVictim { // also set for the risk types of victims
+		isVictim := content.Part == risk.CaseRoleVictim // also set for the risk types of victims
+		if isVictim && (run.Own.IncludesVictim == nil || !run.Own.IncludesVictim(item.Kind, item.Code)) {
 			continue // the listing is about a victim, and already warns the payer
 		}
 		override := &apiv1.Override{

@@ -63,6 +63,7 @@ type ImportPlan struct {
 
 	request Import
 	node    ImportNode
+	victims victimFilter
 }
 
 // Plan reads the input, and changes nothing. node may be nil if the request is offline.
@@ -208,6 +209,7 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 		return ImportResult{}, err
 	}
 	result, err := p.run(ctx, importer)
+	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
 	p.recordComparison(ctx, &result)
 	return result, suggestOnlyHere(err)
 }
@@ -219,7 +221,8 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 		Reject: watcher.Reject, Progress: watcher.Progress, Stage: watcher.Stage, HasRead: watcher.HasRead,
 	}
 	if r.Here != nil {
-		importer.Own = &client.OwnExceptions{Advice: *r.Here}
+		p.victims.includesStolenCards = r.Input.Open == nil && !r.OnlyHere
+		importer.Own = &client.OwnExceptions{Advice: *r.Here, IncludesVictim: p.victims.includes}
 	}
 	if r.NamedList != "" {
 		importer.Own = &client.OwnExceptions{Advice: risk.Observe} // only its tokens are used

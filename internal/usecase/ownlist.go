@@ -11,7 +11,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listname"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -22,9 +21,6 @@ type OwnListResult struct {
 	*apiv1.OwnList
 	LaggingNodes []string
 }
-
-// WarnVictims says that an own list has left out the records of victims.
-const WarnVictims WarningKind = "victims"
 
 // applyOnlyHere runs the importer against a stand-in for the network. So an own list is read, validated and
 // guarded as a shared one is. If the size guard holds a sync back, nothing changes. With the other guards, the
@@ -104,10 +100,7 @@ func (l *ownList) resultOf(read *ImportResult) ImportResult {
 	result.Read, result.Rejected, result.Ended, result.Own = read.Read, read.Rejected, read.Ended, read.Own
 	result.Accepted, result.Unchanged = len(l.recordTokens), read.Unchanged-len(l.recordTokens)
 	result.AmbiguousCodes = read.AmbiguousCodes
-	if l.victims > 0 {
-		result.Warnings.add(WarnVictims, i18n.Textf("left out (%s): %s", i18n.Number(l.victims),
-			i18n.Textf("victims, whose payments an own list must not stop")))
-	}
+	result.Warnings.addSkippedVictims(l.victims)
 	return result
 }
 

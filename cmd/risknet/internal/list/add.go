@@ -24,8 +24,14 @@ If only one institution has listed an identifier, the strictest advice for its p
 (verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
 Your nodes then deny them until the listing expires or is lifted.
 
+Victims are only warned, so --here skips them. It does apply to a counterfeit, stolen or undelivered
+card (code 1003, 1004 or 1005), because the thief has the card.
+
+The command then prints when the listing expires, and what a check at your node now advises.
+
 JSON: the same as for "risknet list import".`,
 		Example: "  risknet list add --kind merchant 0102/4711 --code 12\n" +
+			"  risknet list add --kind card 4111111111111111 --code 1004 --here deny\n" +
 			"  risknet list add --kind ip 203.0.113.9 --expires 7d --here deny",
 		Args: cobra.ExactArgs(1),
 	}
@@ -58,7 +64,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		return err
 	}
 	o.request.Input.Value = value
-	return shared.WithImportPlan(cmd, o.request, func(plan *usecase.ImportPlan, _ *client.Client, author *client.Author) error {
+	return shared.WithImportPlan(cmd, o.request, func(plan *usecase.ImportPlan, c *client.Client, author *client.Author) error {
 		if err := o.confirm(cmd, plan); err != nil {
 			return err
 		}
@@ -77,6 +83,12 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		if rejectErr != nil {
 			return rejectErr
 		}
-		return o.emit(cmd, plan, &result, &shared.RejectsFile{}, time.Since(start))
+		if err := o.emit(cmd, plan, &result, &shared.RejectsFile{}, time.Since(start)); err != nil {
+			return err
+		}
+		if !o.request.DryRun {
+			printAddEffect(cmd, c, &o.request, result.Size)
+		}
+		return nil
 	})
 }
