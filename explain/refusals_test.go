@@ -9,7 +9,7 @@ import (
 )
 
 // Institutions withhold small counts for privacy. Count.Few says how many counts were withheld.
-// The text "400+few" means 400 payments plus a withheld count.
+// The text "at least 400" means 400 payments plus a withheld count.
 func TestRefusalsDescribeOnlyKnownOutcomes(t *testing.T) {
 	count := func(payments uint64, few uint32) *apiv1.Count { return &apiv1.Count{Payments: payments, Few: few} }
 	for want, r := range map[string]*apiv1.Refusals{
@@ -17,7 +17,7 @@ func TestRefusalsDescribeOnlyKnownOutcomes(t *testing.T) {
 		"9,800 refusals like this; the outcome is known for 3, which is too few to estimate the share of fraud": {Payments: count(9800, 0), Fraud: count(3, 0)},
 		"9,800 refusals like this; no outcome is known":                                                         {Payments: count(9800, 0)},
 		"1 refusal like this; no outcome is known":                                                              {Payments: count(1, 0)},
-		"400+few refusals like this; the outcome is known for 300; 98 to 100% of them were fraud":               {Payments: count(400, 1), Fraud: count(300, 0), Good: count(0, 0)},
+		"at least 400 refusals like this; the outcome is known for 300; 98 to 100% of them were fraud":          {Payments: count(400, 1), Fraud: count(300, 0), Good: count(0, 0)},
 	} {
 		text := explain.Refusals(r)
 		if text.String() != want {

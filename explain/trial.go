@@ -7,17 +7,17 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 )
 
-// Payments formats a payment count. To protect privacy, institutions report a small count only as
-// "few". c.Few is the number of such reports.
+// Payments formats a payment count. c.Few is the number of institutions that withheld their counts
+// for privacy. A withheld count may be zero or large, so the sum of the others is a lower bound.
 func Payments(c *apiv1.Count) Text {
 	total := FormatNumber(c.GetPayments())
 	switch {
 	case c.GetFew() == 0:
 		return i18n.Textf("%s", total)
 	case c.GetPayments() == 0:
-		return i18n.Textf("few")
+		return i18n.Textf("{withheld count}unknown")
 	}
-	return i18n.Textf("%s+few", total)
+	return i18n.Textf("{withheld count}at least %s", total)
 }
 
 // TrialCoverage describes the data that a trial covered: the number of payments, the
@@ -88,13 +88,40 @@ func missingReason(m *apiv1.Missing) Text { return i18n.Pair(oneLine(m.Why), one
 
 // PaymentOutcomes describes how many payments proved fraudulent and how many proved good.
 func PaymentOutcomes(t *apiv1.Tally) Text {
-	return i18n.Textf("%s proved fraudulent, %s good", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
+	fraud, good := t.GetConfirmedFraud(), t.GetConfirmedGood()
+	if isUnknown(fraud) || isUnknown(good) {
+		return i18n.Textf("confirmed fraud %s, confirmed good %s", Payments(fraud), Payments(good))
+	}
+	return i18n.Textf("%s proved fraudulent, %s good", Payments(fraud), Payments(good))
 }
 
-// ExplanationOfFew explains the word "few". A member says "few" for fewer than 20 payments, including none,
-// or for fewer than 5 payees. Even a large count is reported as "few" if it would expose a single
-// merchant.
-var ExplanationOfFew = i18n.Textf("few: a member had under 20 payments (possibly none) or under 5 payees, or one payee received more than half of the payments")
+// isUnknown reports whether a count has no lower bound, because it consists of withheld counts.
+func isUnknown(c *apiv1.Count) bool { return c.GetPayments() == 0 && c.GetFew() > 0 }
+
+// ExplanationOfFew explains why a count is unknown or a lower bound. Even a large count is withheld if
+// it would expose a single merchant.
+var ExplanationOfFew = i18n.Textf("unknown, at least: a member withholds a count of under 20 payments or under 5 payees, or if one payee received more than half of the payments")
+
+// WithheldWarning warns that a trial may understate how many payments would be stopped. It is empty
+// if no member withheld that count.
+func WithheldWarning(result *apiv1.TrialResult) Text {
+	withheld := int(stoppedCount(result).Few)
+	if withheld == 0 {
+		return Text{}
+	}
+	warning := i18n.Textf("the number stopped at %s is withheld for privacy, so it is unknown: may be zero or large", i18n.Count(withheld, "institution"))
+	if result.GetUnknown() != nil { // a policy cannot run in shadow mode
+		return warning
+	}
+	return i18n.Textf("%s; run the rules in shadow mode first, and ask the members what they match", warning)
+}
+
+// stoppedCount returns the number of newly stopped payments. A quiet member withheld all its counts,
+// as one with a single large merchant does.
+func stoppedCount(result *apiv1.TrialResult) *apiv1.Count {
+	count := result.GetStopped().GetAll().GetAll()
+	return &apiv1.Count{Payments: count.GetPayments(), Few: count.GetFew() + result.GetReach().GetQuiet()}
+}
 
 // currentlyAllowed returns the number of payments that the current rules allow, capped at the total
 // number of payments. It could otherwise exceed the total, because members add noise to their
@@ -114,26 +141,38 @@ func NewlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result, 
 func RoughlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result, true) }
 
 func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
-	passing, stopped := currentlyAllowed(result), result.GetStopped().GetAll()
-	share := Text{}
-	if passing.GetPayments() == 0 && passing.GetFew()+result.GetReach().GetQuiet() > 0 {
-		return i18n.Textf("too few payments to say what it would stop")
+	passing, count := currentlyAllowed(result), stoppedCount(result)
+	total := passing.GetPayments()
+	switch {
+	case total == 0 && passing.GetFew()+count.Few > 0:
+		return i18n.Textf("would stop an unknown number of payments")
+	case isUnknown(count):
+		return i18n.Textf("would stop an unknown number of %s payments that pass today", Payments(passing))
 	}
-	count := stopped.GetAll()
-	if total := passing.GetPayments(); total > 0 && count.GetPayments() > 0 {
-		count = &apiv1.Count{Payments: min(count.Payments, total), Few: count.Few} // noise can make it larger
+	share := Text{}
+	if total > 0 && count.Payments > 0 {
+		count.Payments = min(count.Payments, total) // noise can make it larger
 		percent := 100 * float64(count.Payments) / float64(total)
-		share = i18n.Textf(" (%.1f%%)", percent)
-		if hasNoise {
+		switch {
+		case passing.GetFew() > 0: // a share of an unknown total would be no bound
+		case count.Few > 0:
+			share = i18n.Textf(" (%.1f%% or more)", percent)
+		case hasNoise:
 			share = i18n.Textf(" (about %.1f%%)", percent)
+		default:
+			share = i18n.Textf(" (%.1f%%)", percent)
 		}
 	}
-	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(count), share, Payments(passing), PaymentOutcomes(stopped))
+	outcomes := PaymentOutcomes(result.GetStopped().GetAll())
+	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(count), share, Payments(passing), outcomes)
 }
 
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.
 func NewlyAllowed(result *apiv1.TrialResult) Text {
 	released := result.GetReleased().GetAll()
+	if isUnknown(released.GetAll()) {
+		return i18n.Textf("would let an unknown number through that are stopped today")
+	}
 	return i18n.Textf("would let %s through that are stopped today: %s", Payments(released.GetAll()), PaymentOutcomes(released))
 }
 
@@ -152,14 +191,15 @@ func Trial(result *apiv1.TrialResult) Text {
 	if unknown := UnknownPayments(result); unknown.String() != "" {
 		remarks = i18n.Textf("; %s", unknown)
 	}
-	if result.GetStopped().GetAll().GetAll().GetFew() > 0 {
-		remarks = i18n.Textf("%s; %s", remarks, ExplanationOfFew)
+	if warning := WithheldWarning(result); warning.String() != "" {
+		remarks = i18n.Textf("%s; %s", remarks, warning)
 	}
 	if result.GetReach().GetWithoutBrake() > 0 {
 		remarks = i18n.Textf("%s; %s", remarks, MissingBrakes(result.GetReach()))
 	}
-	released := i18n.Textf("would let %s through that are stopped today", Payments(result.GetReleased().GetAll().GetAll()))
-	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
+	releasedCount := result.GetReleased().GetAll().GetAll()
+	released := i18n.Textf("would let %s through that are stopped today", Payments(releasedCount))
+	if isUnknown(releasedCount) || result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}
 	// The result reads "would stop ...; would let ... through. Of 1,000 payments at 3 institutions, ...".

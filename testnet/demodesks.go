@@ -160,8 +160,9 @@ func (sim *simulation) connectHub(ctx context.Context) (*client.Client, *client.
 	return c, author, err
 }
 
-// limitReplacer lowers the amount limit in one of the built-in rules.
-var limitReplacer = strings.NewReplacer("payment.amount > 50000", "payment.amount > 20000", "More than 500 yuan on a printed code", "More than 200 yuan on a printed code", "静态条码支付超过 500 元", "静态条码支付超过 200 元")
+// limitReplacer lowers the amount limit in one of the built-in rules. The new limit stops enough
+// payments a day that no member withholds its count from a trial.
+var limitReplacer = strings.NewReplacer("payment.amount > 50000", "payment.amount > 10000", "More than 500 yuan on a printed code", "More than 100 yuan on a printed code", "静态条码支付超过 500 元", "静态条码支付超过 100 元")
 
 // proposeRules publishes a rule set and leaves its activation as a draft, signed with the hub's
 // second key. The demo user, who holds the first key, can then add the missing signature.

@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules/industry"
 )
 
 // demoFixture is a demo with simulated history and open tasks for the web console.
@@ -89,9 +90,21 @@ func TestDemoCreatesTasksForEachRole(t *testing.T) {
 		t.Errorf("the ledger has %d entries, want at least 130", size)
 	}
 	demo.wantRulesToSign(c)
+	demo.wantTrialWithNumbers(c)
 	demo.wantReportOfLastMonth()
 	demo.wantRuleStatsAfterOutage(c)
 	demo.wantPaymentsDuringOutage()
+}
+
+// wantTrialWithNumbers verifies that no member withholds its count when the hub tries the proposed rules.
+func (demo *demoFixture) wantTrialWithNumbers(hub *client.Client) {
+	result, err := hub.AskTrial(demo.ctx, &apiv1.TryRulesRequest{
+		Source: []byte(limitReplacer.Replace(string(industry.Complete))), FromMs: time.Now().Add(-24 * time.Hour).UnixMilli(), Seconds: 60,
+	})
+	demo.must(err)
+	if stopped := result.GetStopped().GetAll().GetAll(); stopped.GetPayments() == 0 || stopped.GetFew() > 0 {
+		demo.Errorf("the trial of the proposed rules stops %v, want a number from each member", stopped)
+	}
 }
 
 // wantReportOfLastMonth verifies, as the auditor, that both members submitted each day's totals on

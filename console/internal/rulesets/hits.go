@@ -21,7 +21,7 @@ type hitsView struct {
 	TaskNumber      string
 	Coverage        string
 	Caveats         []string
-	SuppressionNote string // explains why small counts are shown as "few"
+	SuppressionNote string // explains why counts are unknown or lower bounds
 	LacksMembers    bool   // some members or nodes did not answer
 	Rows            []tallyRow
 	// Refusals summarizes the outcomes of payments that members refused, by reason.

@@ -37,7 +37,7 @@ type trialView struct {
 	HasNoise        bool // members have added noise to the figures for privacy
 	Summary         []string
 	Caveats         []string
-	SuppressionNote string // explains why small counts are shown as "few"
+	SuppressionNote string // explains why counts are unknown or lower bounds
 	Charts          *trialCharts
 	Tallies         []tallyRow
 	Examples        []exampleRow
@@ -153,6 +153,9 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 			"Left out: %s from before a fact was declared or a rule read a named list. To collect both, run the rule in shadow first.",
 			i18n.Count(int(leftOut), "payment")))
 	}
+	if warning := explain.WithheldWarning(r.TrialResult); warning.String() != "" {
+		view.Caveats = append(view.Caveats, pc.Format(warning))
+	}
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}
@@ -173,7 +176,7 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	view.Tallies = append(changeRows(pc.Locale, pc.Translate("would stop"), r.Stopped),
 		changeRows(pc.Locale, pc.Translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
-		view.SuppressionNote = pc.Format(explain.ExplanationOfFew) // explains why small counts are shown as "few"
+		view.SuppressionNote = pc.Format(explain.ExplanationOfFew)
 	}
 	for _, e := range r.Examples {
 		view.Examples = append(view.Examples, exampleRow{

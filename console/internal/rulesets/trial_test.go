@@ -10,7 +10,7 @@ import (
 )
 
 // Institutions withhold small counts for privacy. Count.Few says how many counts were withheld.
-// The page shows a withheld count as "few".
+// The page shows a withheld count as "unknown".
 func TestTrialChartsShowOutcomes(t *testing.T) {
 	count := func(n uint64) *apiv1.Count { return &apiv1.Count{Payments: n} }
 	stopped := &apiv1.Change{All: &apiv1.Tally{All: count(100), ConfirmedFraud: count(20), ChargedBack: count(5), ConfirmedGood: &apiv1.Count{Few: 1}},
@@ -31,7 +31,7 @@ func TestTrialChartsShowOutcomes(t *testing.T) {
 	for _, rect := range bar.Rects {
 		widths += rect.Class + " " + rect.X + " " + rect.Width + "|"
 	}
-	if widths != "stop 0% 25%|all 25% 75%|" || charts.Legend[2].Text != "good customers: few" {
+	if widths != "stop 0% 25%|all 25% 75%|" || charts.Legend[2].Text != "good customers: unknown" {
 		t.Errorf("unexpected bar %s or legend %v", widths, charts.Legend)
 	}
 	var rows []string

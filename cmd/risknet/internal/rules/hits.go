@@ -63,7 +63,7 @@ payment counts once, under the reason with the strictest advice. In a tie, the f
 At the hub, this section shows totals for all members. The hub collects these totals once a day.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
-counts, with random noise added. A count is replaced by "few" if it is below 20, or if the payments
+counts, with random noise added. A count is withheld ("few" in JSON) if it is below 20, or if the payments
 went to fewer than 5 payees or mostly to one payee. Members can see the hub's request with
 "risknet rules asked".
 
@@ -154,7 +154,7 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 		cli.PrintTable(w, append(tallyHeader(cli.Tr("{column}rule")), cli.Columns("advised")...), rows)
 	}
 	if len(rulesWithFewHits) > 0 {
-		cli.Printf(w, "matched few payments or none: %s\n", strings.Join(rulesWithFewHits, ", "))
+		cli.Printf(w, "matches unknown, may be zero or large: %s\n", strings.Join(rulesWithFewHits, ", "))
 	}
 	if len(rulesWithoutHits) > 0 {
 		cli.Printf(w, "matched no payments: %s\n", strings.Join(rulesWithoutHits, ", "))

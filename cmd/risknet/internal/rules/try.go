@@ -37,7 +37,7 @@ If FILE contains only a rule or a list of rules, the trial adds them to the set 
 "risknet rules add" would. Pass - to read standard input.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
-counts, with random noise added. A count is replaced by "few" if it is below 20, or if the payments
+counts, with random noise added. A count is withheld ("few" in JSON) if it is below 20, or if the payments
 went to fewer than 5 payees or mostly to one payee. Members can see the hub's request with
 "risknet rules asked".
 
@@ -187,6 +187,9 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 			i18n.Pair(cli.OneLine(node.Why), cli.OneLine(node.WhyInChinese)))
 	default:
 		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
+	}
+	if err == nil && trial.Payments.Payments == 0 && trial.result.GetReach().GetQuiet() > 0 {
+		text = i18n.Textf("%s; %s", text, explain.WithheldWarning(trial.result))
 	}
 	if err == nil && trial.Payments.Payments == 0 && trial.WithoutBrake > 0 { // or else explain.Trial says it
 		text = i18n.Textf("%s; %s", text, explain.MissingBrakes(trial.result.Reach))

@@ -133,6 +133,9 @@ func (t *trialJSON) print(w io.Writer) {
 	if t.BeforeFacts > 0 {
 		cli.Printf(w, "%s\n", t.describeBeforeFacts())
 	}
+	if warning := explain.WithheldWarning(t.result); warning.String() != "" {
+		cli.Printf(w, "%s\n", warning)
+	}
 	if t.Institutions == 0 {
 		return
 	}
@@ -151,7 +154,7 @@ func (t *trialJSON) print(w io.Writer) {
 	}
 	t.Stopped.printBreakdown(w, cli.Tr("{column}would stop"))
 	t.NewlyAllowed.printBreakdown(w, cli.Tr("{column}would let through"))
-	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.NewlyAllowed.Few > 0 {
+	if t.Stopped.Few+t.Stopped.ConfirmedFraud.Few+t.Stopped.ConfirmedGood.Few+t.NewlyAllowed.Few > 0 {
 		cli.Printf(w, "%s\n", explain.ExplanationOfFew)
 	}
 	if len(t.Examples) == 0 {
@@ -179,7 +182,7 @@ func printCountingLimits(w io.Writer) {
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
-// count is zero or known only as "few".
+// count is zero or unknown.
 func (c *changedPaymentsJSON) printBreakdown(w io.Writer, title string) {
 	var rows []table.Row
 	addRows := func(tallies []tallyJSON, label func(name string) string) {
