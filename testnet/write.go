@@ -138,6 +138,10 @@ func (w *planWriter) writeProfile(name string, inst *institution) error {
 	if err := writePrivateFile(filepath.Join(dir, "tls.key"), key); err != nil {
 		return err
 	}
+	// With this copy, the folder is all that a program needs to connect.
+	if err := writePrivateFile(filepath.Join(dir, "ca.pem"), w.ca.CertificatePEM()); err != nil {
+		return err
+	}
 	home := w.homeNode(name)
 	profile := map[string]any{
 		"endpoint": home.API, "http": home.HTTP, "ca": "../ca.pem",

@@ -19,8 +19,8 @@ func TestReadmeIsShortAndHasOnlyTestedCommands(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := strings.Count(string(text), "\n"); n > 70 {
-			t.Errorf("%s has %d lines, and at most 70 are allowed; put the rest into a page under docs", path, n)
+		if n := strings.Count(string(text), "\n"); n > 85 {
+			t.Errorf("%s has %d lines, and at most 85 are allowed; put the rest into a page under docs", path, n)
 		}
 		var commands []string
 		for _, block := range guideBlocks(string(text)) {

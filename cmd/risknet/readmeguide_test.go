@@ -10,53 +10,148 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
-// TestReadmeGuide runs the first command of the README, waits for the links to the console, and
-// interrupts the command as Ctrl-C does. If RISKNET_CLEAN_ROOT is set, the command runs in that
+// The card of the printed commands, and the one that a reader puts in its place.
+const printedCard, readersCard = "4111111111111111", "6200000000000005"
+
+// TestReadmeGuide follows the README's quick start: it runs the demo, pastes the two commands that the
+// demo prints, and interrupts the demo as Ctrl-C does. risknet is not on the PATH, and the demo's files
+// are in a folder with a space in its name. If RISKNET_CLEAN_ROOT is set, all commands run in that
 // chroot; see [TestIntegratingGuide].
 func TestReadmeGuide(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
-	command := exec.CommandContext(ctx, "bash", "-c", "cd ../..\n"+readmeCommands[0])
-	if root := os.Getenv("RISKNET_CLEAN_ROOT"); root != "" {
-		command = newChrootCommand(ctx, root, readmeCommands[0])
-	}
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }
+	newShell := newReadersShell(ctx, t)
+	demo := newShell(readmeCommands[0])
+	demo.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	demo.Cancel = func() error { return syscall.Kill(-demo.Process.Pid, syscall.SIGKILL) }
 	var stderr bytes.Buffer
-	command.Stderr = &stderr
-	out, err := command.StdoutPipe()
+	demo.Stderr = &stderr
+	out, err := demo.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	start := time.Now()
-	if err := command.Start(); err != nil {
+	if err := demo.Start(); err != nil {
 		t.Fatal(err)
 	}
-	output, linkCount := "", 0
+	output, commands := "", []string(nil)
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		output += lines.Text() + "\n"
-		if !strings.Contains(lines.Text(), ": http://127.0.0.1:") {
+		if len(commands) == 2 {
 			continue
 		}
-		if linkCount++; linkCount == 4 {
+		if commands = printedCommands(output); len(commands) == 2 {
 			fmt.Printf("the demo of the README was up after %s\n", time.Since(start).Round(time.Second))
-			if err := syscall.Kill(-command.Process.Pid, syscall.SIGINT); err != nil {
+			pasteQuickStart(t, newShell, commands)
+			if err := syscall.Kill(-demo.Process.Pid, syscall.SIGINT); err != nil {
 				t.Error(err)
 			}
 		}
 	}
 	// `go run` always fails after Ctrl-C. If the program itself also failed, its exit status
 	// appears on standard error.
-	err = command.Wait()
-	if linkCount != 4 || strings.Contains(stderr.String(), "exit status") {
+	err = demo.Wait()
+	linkCount := strings.Count(output, ": http://127.0.0.1:")
+	if linkCount != 4 || len(commands) != 2 || strings.Contains(stderr.String(), "exit status") {
 		t.Errorf("the demo ended with %v and %d links, and printed\n%s%s", err, linkCount, output, stderr.String())
+	}
+}
+
+// newReadersShell returns a function that prepares a script to run at the top of the clone.
+func newReadersShell(ctx context.Context, t *testing.T) func(script string) *exec.Cmd {
+	t.Helper()
+	const makeTempDir = "export TMPDIR='%s/my files'\nmkdir -p \"$TMPDIR\"\n"
+	if root := os.Getenv("RISKNET_CLEAN_ROOT"); root != "" {
+		return func(script string) *exec.Cmd {
+			return newChrootCommand(ctx, root, fmt.Sprintf(makeTempDir, "/tmp")+script)
+		}
+	}
+	installed.Require(t, "curl")
+	setup := fmt.Sprintf(makeTempDir, t.TempDir()) + "cd ../..\n"
+	return func(script string) *exec.Cmd {
+		cmd := exec.CommandContext(ctx, "bash", "-c", setup+script)
+		cmd.Env = append(cmd.Environ(), "PATH="+pathWithoutRisknet())
+		return cmd
+	}
+}
+
+func pathWithoutRisknet() string {
+	dirs := slices.DeleteFunc(filepath.SplitList(os.Getenv("PATH")), func(dir string) bool {
+		_, err := os.Stat(filepath.Join(dir, "risknet"))
+		return err == nil
+	})
+	return strings.Join(dirs, string(filepath.ListSeparator))
+}
+
+// printedCommand matches an indented command of several lines.
+var printedCommand = regexp.MustCompile(`(?m)^(?:  .*\\\n)+  .*[^\\\n]\n`)
+
+func printedCommands(output string) []string { return printedCommand.FindAllString(output, -1) }
+
+// pasteQuickStart runs the demo's two commands with the reader's card, and compares them and the response
+// with the README.
+func pasteQuickStart(t *testing.T, newShell func(string) *exec.Cmd, commands []string) {
+	t.Helper()
+	unquoted := strings.ReplaceAll(commands[0], "'", "") + commands[1] // the README's paths need no quotes
+	if !matchesOutput(readmeBlock(t, "console"), unquoted) {
+		t.Errorf("the README does not show the demo's commands:\n%s", strings.Join(commands, ""))
+	}
+	paste := func(command string) string {
+		cmd := newShell(strings.ReplaceAll(command, printedCard, readersCard))
+		var stderr bytes.Buffer
+		cmd.Stderr = &stderr
+		out, err := cmd.Output()
+		if err != nil {
+			t.Errorf("%s%v\n%s", command, err, stderr.String())
+		}
+		return string(out)
+	}
+	if response := paste(commands[1]); !strings.HasPrefix(response, `{"advice":"allow"`) {
+		t.Errorf("before the card is blocked, the response is %s", response)
+	}
+	paste(commands[0])
+	if response := paste(commands[1]); !matchesOutput(readmeBlock(t, "json"), response) {
+		t.Errorf("the README does not show the response %s", response)
+	}
+}
+
+// The program is put where "go run" builds it, and is deleted as "go run" does when it exits.
+func TestCommandsOfTestnetUpWorkAfterGoRun(t *testing.T) {
+	t.Parallel()
+	installed.Require(t, "curl")
+	for _, nodes := range []string{"1", "2"} {
+		t.Run(nodes, func(t *testing.T) {
+			t.Parallel()
+			clone := filepath.Join(t.TempDir(), "Li's files")
+			if err := os.MkdirAll(filepath.Join(clone, "go-build1", "b001", "exe"), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			stopNetworkAtEnd(t, clone)
+			out, err := runGuide(await.Context(t), clone, `set -e
+cp "$(command -v risknet)" go-build1/b001/exe
+go-build1/b001/exe/risknet testnet up --dir try/net --voters 1 --nodes `+nodes+`
+rm -r go-build1
+`)
+			commands := printedCommands(out)
+			if err != nil || len(commands) != 2 {
+				t.Fatalf("%v:\n%s", err, out)
+			}
+			script := fmt.Sprintf("set -e\nPATH=%q\n%s%s", pathWithoutRisknet(), commands[0], commands[1])
+			if out, err = runGuide(await.Context(t), t.TempDir(), script); err != nil || !strings.Contains(out, `{"advice":"deny"`) {
+				t.Errorf("%s%v:\n%s", script, err, out)
+			}
+		})
 	}
 }
 
@@ -100,7 +195,7 @@ mkdir try && cd try
 risknet testnet up --dir net --institutions hub,member-1 --nodes 2 --voters 1
 export RISKNET_PROFILE=net/profiles/member-1.yaml
 echo 0102/4711 | risknet list import --kind merchant --code 12 -
-mkdir tls && cp net/ca.pem net/profiles/member-1/tls.* tls
+ln -s net/profiles/member-1 tls
 node=$(sed -n 's/^http: //p' $RISKNET_PROFILE)
 `
 	program := strings.ReplaceAll(readmeBlock(t, "python"), "node-1:7003", "$node")

@@ -29,6 +29,9 @@ payees, and lets a node fail and recover.
 The demo prints links to the web consoles of an acquirer, the hub and the auditor, and to a
 desk for a team. Open them in your browser.
 
+It ends with two commands to paste into another terminal: one blocks a card, and the other checks a
+payment with curl.
+
 The demo's files are temporary, and are removed when it exits. With 3 nodes, they use less than
 500 MB of disk space.`,
 		Example: "  risknet demo\n  risknet demo --exit",
@@ -48,7 +51,7 @@ The demo's files are temporary, and are removed when it exits. With 3 nodes, the
 				Chinese: cli.IsChineseLocale(),
 				Stay:    !exit,
 				Open: func(ctx context.Context, profiles map[string]string) error {
-					return openConsoles(ctx, cmd.OutOrStdout(), profiles)
+					return openConsoles(ctx, cmd.OutOrStdout(), profiles, nodes)
 				},
 			}
 			err := demo.Run(ctx)

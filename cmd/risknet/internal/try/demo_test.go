@@ -31,14 +31,14 @@ func TestDemoPrintsAConsoleLinkForEachInstitution(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	output, done := make(channelWriter), make(chan error, 1)
-	go func() { done <- openConsoles(ctx, output, network.Plan.Profiles) }()
+	go func() { done <- openConsoles(ctx, output, network.Plan.Profiles, 1) }()
 	text := ""
 	select {
 	case text = <-output:
 	case err := <-done:
 		t.Fatal(err)
 	}
-	links := regexp.MustCompile(`(?m)^   (See what the network did for the acquirer|hub|auditor): (http://127\.0\.0\.1:\S+)$`).FindAllStringSubmatch(text, -1)
+	links := regexp.MustCompile(`(?m)^ *(See what the network did for the acquirer|hub|auditor): (http://127\.0\.0\.1:\S+)$`).FindAllStringSubmatch(text, -1)
 	if len(links) != 3 {
 		t.Fatalf("want 3 console links, got:\n%s", text)
 	}

@@ -19,8 +19,8 @@ import (
 const acquirerProfile = "member-1"
 
 // openConsoles starts a console each for the acquirer, the hub and the auditor, and the acquirer's
-// desk. It prints their links, and serves them until ctx is done.
-func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string) error {
+// desk. It prints their links and the first commands to try, and serves them until ctx is done.
+func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string, nodes int) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx)
@@ -42,12 +42,24 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 		return err
 	}
 	group.Go(serveDesk)
-	fmt.Fprintf(out, "\n   %s: %s\n\n   %s\n   %s: %s\n   %s: %s\n   %s: %s\n",
-		cli.Tr("See what the network did for the acquirer"), links[acquirerProfile],
+	owner := acquirerProfile
+	if nodes == 1 { // only an institution with a node of its own can block a card there
+		owner = "hub"
+	}
+	program, err := os.Executable() // even the temporary program of "go run" lasts as long as the demo
+	if err != nil {
+		return err
+	}
+	commands, err := firstCommands(program, profiles[owner])
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "\n   %s\n   %s: %s\n   %s: %s\n   %s: %s\n\n%s: %s\n\n%s",
 		cli.Tr("Other roles, for later; the link to a console works in one browser only"),
 		cli.Tr("{demo console}hub"), links["hub"],
 		cli.Tr("{demo console}auditor"), links["auditor"],
-		cli.Tr("the acquirer's desk, for a team"), deskAddress)
+		cli.Tr("the acquirer's desk, for a team"), deskAddress,
+		cli.Tr("See what the network did for the acquirer"), links[acquirerProfile], commands)
 	return group.Wait()
 }
 

@@ -95,9 +95,12 @@ func newTestnetUpCommand() *cobra.Command {
 			}
 			if len(p.Nodes) == 1 {
 				cli.Note(cmd, "1 node is ready; profiles are in %s/profiles", p.Dir)
-				return nil
+			} else {
+				cli.Note(cmd, "%s are ready; profiles are in %s/profiles", i18n.Count(len(p.Nodes), "node"), p.Dir)
 			}
-			cli.Note(cmd, "%s are ready; profiles are in %s/profiles", i18n.Count(len(p.Nodes), "node"), p.Dir)
+			if o.Protocol >= risk.ProtocolOfPersonTypes { // earlier protocols have no code for a stolen card
+				noteFirstCommands(cmd, p)
+			}
 			return nil
 		},
 	}
