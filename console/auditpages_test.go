@@ -155,7 +155,7 @@ func TestVerificationReportsFaultyNodes(t *testing.T) {
 		err    error
 		want   []string
 	}{
-		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them were verified before", "n2 (Acme Bank) at"}},
+		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them verified earlier", "n2 (Acme Bank) at"}},
 		// Wrong means that the node's records contradict the ledger.
 		{"a node lacks a record", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
 			[]string{"Something is wrong", "n2 (Acme Bank): the records of the node differ from the ledger", "record 07 is missing"}},
@@ -207,7 +207,7 @@ func TestVerificationPageCountsNewEntries(t *testing.T) {
 	web.post(200, "verify")
 	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong.</strong>", "Everything was checked")
 	ledger.lines = append([]*audit.Line{newLedgerLine(2, "listings", audit.Phrase{}), newLedgerLine(1, "listings", audit.Phrase{})}, ledger.lines...)
-	wantTexts(t, web.get(200, "ledger"), "Not verified on this machine yet: 2.")
+	wantTexts(t, web.get(200, "ledger"), "Entries not yet verified on this machine: 2.")
 	page := web.get(200, "verify")
 	wantTexts(t, page, "Nothing is wrong. Newer entries, not verified yet: 2.")
 	wantTexts(t, web.get(200, "verify?lang=zh-CN"), "另有新增记录 2 条，尚未核验")
@@ -237,7 +237,7 @@ func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {
 	wantTexts(t, web.get(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "found the network: testnet", "Entries: 3 (numbers 0 to 2).")
 	wantTexts(t, web.get(200, "ledger?lang=zh-CN"), "变更机构准入阶段：Acme Bank 转入阶段：正式上线", "拒绝：无权执行", "报送或解除名单记录", "新增 2")
 	web.get(200, "ledger?lang=en")
-	wantTexts(t, web.get(200, "ledger/1"), "ledger?listing=1.0", "refused: bad field", "ledger/1.json", "proof-of-entry-1.json", "Acme Bank, with the key <code>17000000")
+	wantTexts(t, web.get(200, "ledger/1"), "ledger?listing=1.0", "refused: bad field", "ledger/1.json", "proof-of-entry-1.json", "Acme Bank, with key <code>17000000")
 	wantTexts(t, web.get(200, "ledger/1.csv"), "0,created,'1.0")
 	wantTexts(t, web.get(200, "ledger?from=2026-01-31T12:00&to=&kind=found"), `ledger?from=2026-01-31T12%3A00%3A00`)
 	wantTexts(t, web.get(400, "ledger?from=x&institution=y&listing=z"), "“From”: ", "“Institution”: ", "“Listing”: ")
@@ -255,7 +255,7 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 	for i, size := range []string{"12", "12", "13"} {
 		web.post(200, "then", "size", size, "kind", "ip", "value", "203.0.113.9")
 		page := web.waitForPage("then/" + string(rune('0'+i)))
-		wantTexts(t, page, "Answer when the ledger had "+size+" entries", "deny", "203.0.113.9", "then?size="+size)
+		wantTexts(t, page, "Decision when the ledger had "+size+" entries", "deny", "203.0.113.9", "then?size="+size)
 	}
 	if len(ledger.rebuiltHeads) != 2 {
 		t.Errorf("got rebuilt states %v, want 2", ledger.rebuiltHeads)
@@ -285,7 +285,7 @@ func TestPastAnswerPageExplainsUnknownAnswer(t *testing.T) {
 		web.get(200, "then?lang=en")
 		web.post(200, "then", "size", "12", "kind", "ip", "value", "203.0.113.9")
 		page := "then/" + string(rune('0'+i))
-		wantTexts(t, web.waitForPage(page), "Not known any more", tc.english, "Answer from the listings whose contents are still kept")
+		wantTexts(t, web.waitForPage(page), "Can no longer be determined", tc.english, "Decision based only on listings whose content is still retained")
 		wantTexts(t, web.waitForPage(page+"?lang=zh-CN"), "当时的应答已无法确定", tc.chinese)
 	}
 }

@@ -81,7 +81,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	web.post(200, "verify")
 	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "since the network was founded", "as the ledger says", "member-1")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "of them were verified before")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "of them verified earlier")
 
 	page := web.get(200, "ledger?kind=listings")
 	wantTexts(t, page, "report or end listings", "created 1", `<td class="p2">institution A</td>`)
@@ -93,7 +93,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	wantTexts(t, web.get(200, "listings/"+entry+".0"), "What was reported")
 	wantTexts(t, web.get(400, "listings/"+entry+".9"), "has no listing with this number")
 	page, _ = web.searchFor("91200")
-	wantTexts(t, page, "Nothing was found for", "The last entry of the ledger is ")
+	wantTexts(t, page, "No results for", "The latest ledger entry is ")
 	key, err := tree.ParseVerifier(auditor.Profile().LogKey)
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	// be reconstructed.
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
 	withdrawAsFalseReport(t, network, entry+".0")
-	wantTexts(t, web.checkPastState("size", size), "Not known any more", "listing "+entry+".0 was ended as an error on ")
+	wantTexts(t, web.checkPastState("size", size), "Can no longer be determined", "listing "+entry+".0 was ended as an error on ")
 	wantTexts(t, web.checkPastState("size", entry), "Nothing was found", "allow")
 
 	institution := corruptListing(t, network)

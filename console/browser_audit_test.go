@@ -29,7 +29,7 @@ func (chrome *testBrowser) checkPrintView(texts ...string) {
 func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
 	cases := []struct{ language, notVerifiedText, passedText, entryText, proofText, pastFormText, answerText string }{
-		{"en", "Nothing was verified", "Nothing is wrong", "report or end listings", "Save a proof", "Time of the answer", "Answer when the ledger had 8"},
+		{"en", "Nothing was verified", "Nothing is wrong", "report or end listings", "Save a proof", "Point in time", "Decision when the ledger had 8"},
 		{"zh-CN", "未进行过核验", "未发现问题", "报送或解除名单记录", "保存本条记录的证明", "查询时点", "账本有 8 条记录时的应答"},
 	}
 	for _, tc := range cases {

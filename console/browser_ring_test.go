@@ -39,7 +39,7 @@ func TestOfficerFindsARingAndHandsItOver(t *testing.T) {
 	press("#q", desktest.FraudOrder, kb.Enter)
 	chrome.wantShown("found", `main a[href*="/decisions/"].first`)
 	press(`main a[href*="/decisions/"].first`, kb.Enter)
-	visit("payment", "#result", "Other payments of this payer")
+	visit("payment", "#result", "Other payments by this payer")
 	press(`dd > a[href*="subject=merchant"]`, kb.Enter)
 	visit("merchant", "#others", desktest.SecondName, desktest.ThirdName, "1 of its 12 payments proved fraud")
 	press("#tasks small a", kb.Enter)

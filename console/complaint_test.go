@@ -60,7 +60,7 @@ func TestUnsentObjectionKeepsItsReceipt(t *testing.T) {
 	node := &fakeNode{}
 	node.hubError = errors.New("no node of the hub could be reached")
 	web := openConsole(t, node, "")
-	wantTexts(t, web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "cured"), "Send it to the hub")
+	wantTexts(t, web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "listing", "41.7", "ground", "cured"), "Send to hub")
 	if page := web.post(400, "complaints/objected/0"); strings.Contains(page, `class="receipt"`) || !strings.Contains(page, "could be reached") {
 		t.Errorf("want an error and no receipt for an unsent objection, got: %s", page)
 	}

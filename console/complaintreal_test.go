@@ -133,7 +133,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, acquirer.get(200, "complaints/new?decision="+decision), "High-risk merchant")
 	wantTexts(t, acquirer.postWithDocument(400, "complaints/papers", "", "", "do", "object", "decision", decision, "note", "not so"), "“What is wrong” is missing", "not so")
 	page := acquirer.postWithDocument(200, "complaints/papers", `C:\papers\lease.pdf`, "a lease", "do", "object", "decision", decision, "ground", "wrong_facts", "note", "The terminal changed hands.")
-	wantTexts(t, page, "It did not happen as reported", "The terminal changed hands.", ">lease.pdf<", "Send it to the hub")
+	wantTexts(t, page, "The reported facts are wrong", "The terminal changed hands.", ">lease.pdf<", "Send to hub")
 	wantTexts(t, acquirer.post(200, "complaints/objected/1"), "The hub has received the objection", `class="receipt"`)
 	page = acquirer.post(200, "complaints/objected/1") // simulates a double click
 	receipt := textBetween(t, page, `class="receipt">`, "<")
@@ -148,7 +148,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	page = reporter.get(200, "complaints")
 	wantTexts(t, page, "Waiting for you: 1", "<strong>you</strong>", "6 days left")
 	complaint := firstComplaint(t, page)
-	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not answer by", "Accept the objection: the listing ends")
+	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not respond by", "Accept the objection and lift the listing")
 	page = reporter.post(200, "complaints/listing/"+complaint)
 	for strings.Contains(page, `id="live"`) {
 		page = reporter.get(200, "complaints/listing/0")
@@ -156,7 +156,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, page, "High-risk merchant", "Take back")
 	page = reporter.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "confirm facts_checked", "note", "Two victims.")
 	wantTexts(t, page, "The hub decides within 14 days", "Two victims.")
-	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "confirm facts_checked", "note", "Two victims."), "The reporter stands by the listing", "the facts were checked")
+	wantTexts(t, reporter.post(200, "complaints/"+complaint, "act", "confirm facts_checked", "note", "Two victims."), "Reporter upheld the listing", "the facts were verified")
 
 	wantTexts(t, hub.get(200, "complaints"), "Waiting for you: 1")
 	wantTexts(t, hub.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.")
@@ -164,15 +164,15 @@ func TestObjectionWorkflow(t *testing.T) {
 	auditor := openLink(t, network.startConsole("auditor"), "")
 	auditor.post(200, "complaints/key")
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "only other institutions can read it", "Only the hub can share the sealed texts")
-	wantTexts(t, hub.post(400, "complaints/share/"+complaint), "“Let another institution read this” is missing")
+	wantTexts(t, hub.post(400, "complaints/share/"+complaint), "“Share with another institution” is missing")
 	hub.post(200, "complaints/share/"+complaint, "reader", textBetween(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
-	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "More institutions can read the text")
+	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "Text shared with more institutions")
 
 	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "ends at once, at all institutions", "against the reporter: 3.")
 	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "overturn"), "the hub has ended the listing")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")
 
-	wantTexts(t, acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " "))), "Ended: the hub has ended the listing")
+	wantTexts(t, acquirer.post(200, "complaints", "receipt", strings.ToUpper(strings.ReplaceAll(receipt, "-", " "))), "Closed: listing lifted by the hub")
 	wantTexts(t, reporter.get(200, "complaints.csv?view=ended"), complaint)
 	text, err := os.ReadFile(network.network.Plan.Profiles["member-1"])
 	if err != nil || !strings.Contains(string(text), "sealing_keys: ['member-1.seal']") {
@@ -203,6 +203,6 @@ func TestAuditorCosignsDecisionOnHubListing(t *testing.T) {
 	wantTexts(t, hub.postFile(200, "drafts", "signed.draft", []byte(signed)), "nobody: it can be sent")
 	page = hub.get(200, "drafts/"+draft)
 	wantTexts(t, hub.post(200, "drafts/"+draft, "do", "send", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
-	wantTexts(t, hub.get(200, "complaints/"+complaint), "Ended: the listing stays, with milder advice")
+	wantTexts(t, hub.get(200, "complaints/"+complaint), "Closed: listing upheld with milder advice")
 	wantTexts(t, auditor.postFile(400, "complaints/sign", "own.draft", []byte("{}")), "is not a draft")
 }

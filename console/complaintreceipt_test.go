@@ -37,7 +37,7 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	}
 
 	c.State = risk.AwaitingDocuments.String() // waiting for supporting documents, called papers
-	wantTexts(t, web.get(200, "complaints/"+c.Id), `value="send_papers receipt"`, "The 32 digits of the receipt")
+	wantTexts(t, web.get(200, "complaints/"+c.Id), `value="send_papers receipt"`, "Receipt (32 digits)")
 	fields := []string{"do", "answer", "id", c.Id, "act", "send_papers receipt"}
 	otherReceipt, _ := client.NewComplaintReceipt()
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")

@@ -188,7 +188,7 @@ func wantTexts(t *testing.T, page string, texts ...string) {
 
 func TestConsoleLinkOpensTargetPage(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "ask")
-	wantTexts(t, web.get(200, "ask"), "Subjects of the payment")
+	wantTexts(t, web.get(200, "ask"), "Payment subjects")
 }
 
 func TestLanguageFollowsBrowserUntilUserChooses(t *testing.T) {

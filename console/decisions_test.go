@@ -82,7 +82,7 @@ func TestOutcomeIsRecordedOnlyForChosenPayment(t *testing.T) {
 }
 
 func TestPayerVerificationIsRecorded(t *testing.T) {
-	const button = "The person was verified"
+	const button = "Mark as verified"
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	web, page, decision := openConsole(t, node, ""), "decisions/"+decisionID, node.pastDecisions.Decisions[0]
 	decision.Subjects = []*apiv1.Subject{{Kind: "phone", Role: "payer"}, {Kind: "device", Role: "other"}}

@@ -17,7 +17,7 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 	}
 	web := openConsole(t, node, "inbox")
 	for path, texts := range map[string][]string{
-		"inbox?all=no&lang=en":    {"Decide about 3 orders in an escrow", "on the escrow&#39;s page", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
+		"inbox?all=no&lang=en":    {"Decide about 3 orders in escrow", "on the escrow&#39;s page", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
 		"inbox?all=no&lang=zh-CN": {"3 笔监管订单待决定", "可对一个被报送的商户启动资金监管", "经申诉", "新订单请照常结算"},
 	} {
 		page := web.get(200, path)

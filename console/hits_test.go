@@ -18,7 +18,7 @@ func TestHitsShowOneRowPerRuleAndMode(t *testing.T) {
 		{Rule: "frequent", Mode: "on", Live: exactTally(900), Shadow: suppressedTally},
 	}}
 	page := openConsole(t, node, "").post(200, "rules/hits")
-	wantInOrder(t, page, "hundreds of payments to one merchant", "missing: bank", "Ask the members again",
+	wantInOrder(t, page, "hundreds of payments to one merchant", "missing: bank", "Query members again",
 		"<td>frequent<", "in force", "<td>promoted<", "in force", "<td>promoted<", "in shadow", "<td>rare<", "in force", "<td>tried<", "in shadow")
 	if rows := strings.Count(page, "<tr><td>"); rows != 5 {
 		t.Errorf("the table has %d rows, want 5", rows)

@@ -19,7 +19,7 @@ func TestGroupOfHoldsIsAnsweredWithOneClick(t *testing.T) {
 	node.holds = append(node.holds, second)
 	node.inbox = []*apiv1.InboxEntry{{Id: "1", What: "hold_asked", State: "new", Partner: "wallet", Group: group, GroupSize: 2, Count: 2, Amount: 250_000, Currency: "CNY", Outcome: "asked", DueMs: second.AnswerByMs}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox?all=no"), "Hold the money of 2 orders", "2,500.00 CNY", "answer by", "holds?group="+group)
+	wantTexts(t, web.get(200, "inbox?all=no"), "Hold the funds for 2 orders", "2,500.00 CNY", "answer by", "holds?group="+group)
 	wantTexts(t, web.get(200, "holds?state=all&group="+group), "Allow all 2", "up to 2,500.00 CNY for 24 hours", `name="amount" value="250000"`, "A-4")
 	wantTexts(t, web.post(400, "holds/group", "group", group, "act", "refused", "count", "2", "amount", "250000"), "“The reason” is missing", "Refuse all 2")
 	web.post(200, "holds/group", "group", group, "act", "allow", "count", "2", "amount", "250000")
@@ -36,7 +36,7 @@ func TestHoldEndEntriesAreTranslated(t *testing.T) {
 		node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: kind, What: kind, State: "new", Complaint: "5a", Outcome: "conceded", Count: 3})
 	}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox?all=yes"), "A hold ends soon", "held until", "your node has withdrawn 3 holds", "your node has not withdrawn any", "holds?complaint=5a")
+	wantTexts(t, web.get(200, "inbox?all=yes"), "A hold expires soon", "held until", "your node has withdrawn 3 holds", "your node has not withdrawn any", "holds?complaint=5a")
 	chinese := web.get(200, "inbox?all=yes&lang=zh-CN")
 	if wantTexts(t, chinese, "止付即将到期", "节点已撤回针对其订单的 3 笔止付请求", "均未撤回"); strings.Contains(chinese, "your node") {
 		t.Error("the Chinese page has English sentences")

@@ -51,7 +51,7 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 	node := acquirerNode()
 	web := openConsole(t, node, "holds")
 	page := web.get(200, "holds")
-	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether to hold the money", "The partner does not have this yet", "the merchant has no balance")
+	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether to hold the funds", "Not yet delivered to the partner", "the merchant has no balance")
 	if first, second := strings.Index(page, "A-2"), strings.Index(page, "A-3"); first > second || second > strings.Index(page, "A-1") {
 		t.Error("wrong order of holds; want A-2, A-3, A-1")
 	}
@@ -126,7 +126,7 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 	web := openConsole(t, node, "")
 	fields := []string{"partner", "wallet", "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12", "note", "a scam", "hours", "24"}
 	page := web.post(200, "holds/ask", fields...)
-	wantTexts(t, page, "wallet is asked to hold 12.50 CNY of order W-9", "24 hours at most", "a scam", "Send the request")
+	wantTexts(t, page, "wallet to hold 12.50 CNY of order W-9", "24 hours at most", "a scam", "Send the request")
 	if len(node.requests) != 0 {
 		t.Fatal("the request was sent before it was confirmed")
 	}
@@ -136,7 +136,7 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 		t.Errorf("unexpected requests %v", node.requests)
 	}
 	wantTexts(t, web.post(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Reference of police or court” is missing", `value="2027-01-31"`)
-	wantTexts(t, web.post(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours, 72 at most”: 73 must be from 1 to 72")
+	wantTexts(t, web.post(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours (up to 72)”: 73 must be from 1 to 72")
 
 	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“End date in the document” is missing or has passed", `value="No. 7"`)
 
@@ -157,7 +157,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 	node := acquirerNode()
 	web, warningPage := openConsole(t, node, "warnings"), "warnings/"+warningID
 	wantTexts(t, web.get(200, "warnings"), "wait for your answer: 1", "B-1", "B-2")
-	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner that we are looking into it")
+	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner we are investigating")
 	if len(node.requests) != 0 {
 		t.Error("merely viewing the warning sent an answer")
 	}
@@ -170,7 +170,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 			t.Errorf("got request %v, want %v", node.requests[i], want)
 		}
 	}
-	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one per line, 10 at most”: no order number was entered")
+	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders (one per line, up to 10)”: no order number was entered")
 	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
 	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
 		t.Errorf("unexpected requests %v", node.requests[3])
@@ -211,7 +211,7 @@ func TestInboxLinksToHoldsWarningsAndPartners(t *testing.T) {
 		{Id: "3", What: "holds_not_theirs", State: "new", Partner: "wallet", Count: 4},
 		{Id: "4", What: "warning_answered", State: "new", Partner: "wallet", Warning: warningID, Order: "B-1", Outcome: "not_confirmed"}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox?all=yes"), "A partner asks for a hold: decide", "wallet, order A-2", "1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
+	wantTexts(t, web.get(200, "inbox?all=yes"), "Hold request from a partner: decision needed", "wallet, order A-2", "1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
 	wantTexts(t, web.get(200, "inbox?all=yes&lang=zh-CN"), "收到止付请求，请决定", "本机构的风险交易通知已获答复")
 	wantTexts(t, web.get(200, "inbox.csv"), "1250.00,CNY,"+holdID)
 }
@@ -224,7 +224,7 @@ func TestApprovedHoldIsShownAsPending(t *testing.T) {
 	web := openConsole(t, node, "")
 	for _, page := range []string{"inbox?all=no", "holds/" + holdID} {
 		text := web.get(200, page)
-		wantTexts(t, text, "Allowed, not held yet")
+		wantTexts(t, text, "Approved, not yet held")
 		if strings.Contains(text, "held until") || strings.Contains(text, "Awaiting an answer") {
 			t.Errorf("%s shows the hold as held or unanswered, want approved:\n%s", page, text)
 		}
@@ -239,7 +239,7 @@ func TestTodayPageRedirectsOtherRolesToTheirStartPage(t *testing.T) {
 		page := web.get(200, "today")
 		wantTexts(t, page, start)
 		for _, page := range []string{page, web.get(200, "today?since="+time.Now().Format(time.DateOnly))} {
-			if strings.Contains(page, "Take in an institution") || strings.Contains(page, "Write a rule") || strings.Contains(page, "Count the hits") {
+			if strings.Contains(page, "Onboard an institution") || strings.Contains(page, "Write a rule") || strings.Contains(page, "Count the hits") {
 				t.Errorf("the %s sees tasks of the hub:\n%s", role, page)
 			}
 		}

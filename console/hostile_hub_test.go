@@ -150,10 +150,10 @@ func TestHostileTextsOfLedgerAreEscaped(t *testing.T) {
 	c.UseLeaves((&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: time.Now().UnixMilli()}).Encode()) // a ledger with this one entry
 	web := openLink(t, c, "today")
 	page := web.get(200, "today")
-	wantTexts(t, page, "Rule =cmd()|&lt;script&gt;alert(1)&lt;/script&gt;\\u202e was turned on again.")
+	wantTexts(t, page, "Rule =cmd()|&lt;script&gt;alert(1)&lt;/script&gt;\\u202e was turned back on.")
 	wantNoControlChars(t, page)
 	table := web.get(200, "today.csv")
-	wantTexts(t, table, "was turned on again.")
+	wantTexts(t, table, "was turned back on.")
 	wantNoControlChars(t, table)
 }
 
@@ -170,7 +170,7 @@ func TestChangedDraftIsNotSigned(t *testing.T) {
 	if signers, _ := draft.Signers(); len(signers) != 1 || len(node.sentCommands) != 0 {
 		t.Fatalf("got signers %v and %d commands; want 1 signer and no command", signers, len(node.sentCommands))
 	}
-	wantTexts(t, web.post(200, "drafts/"+draft.ID().String(), "do", "both", "read", commandsHash), "Sent: it is in the ledger (size 41).", "Nothing waits for a signature.")
+	wantTexts(t, web.post(200, "drafts/"+draft.ID().String(), "do", "both", "read", commandsHash), "Sent and recorded in the ledger (size 41).", "Nothing is awaiting a signature.")
 	if len(node.sentCommands) != 1 || bytes.Equal(node.sentCommands[0].Signatures[1], make([]byte, 64)) {
 		t.Errorf("got %d commands, want 1 that is cosigned", len(node.sentCommands))
 	}
@@ -200,7 +200,7 @@ func TestErrorsInRuleSetShowTheirLine(t *testing.T) {
 	}
 	rule := "id: new-one\nphase: [pre]\nwhen: payment.amount > 200000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
 	wantTexts(t, web.postFile(200, "rules/edit", "", nil, "do", "check", "source", strings.ReplaceAll(rule, "\n", "\r\n")),
-		"These rules were added to the set in force:", "1 rule is new: new-one", "No errors.")
+		"These rules were added to the set in force:", "1 rule added: new-one", "No errors.")
 }
 
 func TestMembersAreAskedForRuleHitsOnlyOnRequest(t *testing.T) {
@@ -229,7 +229,7 @@ func TestInstitutionListIsPaginated(t *testing.T) {
 	web := openConsole(t, node, "institutions")
 	wantTexts(t, web.get(200, "institutions"), "Page 1 of 3", "Weight of its reports", "Reports 9 · Lifted as an error 0", "98.7%", "Next page")
 	wantTexts(t, web.get(200, "institutions?stage=live&page=3"), "Page 3 of 3")
-	wantTexts(t, web.get(400, "institutions?page=4"), "page: there are pages 1 to 3")
+	wantTexts(t, web.get(400, "institutions?page=4"), "page: must be from 1 to 3")
 	if rows := strings.Count(web.get(200, "institutions.csv"), "98.7%"); rows != 120 {
 		t.Errorf("got %d CSV rows, want 120", rows)
 	}

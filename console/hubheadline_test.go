@@ -44,16 +44,16 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
 	}
-	waitForTextsInOrder("today", "The last 24 hours were normal; ", "all nodes are answering now</a>, ", "/rules", "the rules changed 1 time</a>.")
+	waitForTextsInOrder("today", "The last 24 hours were normal; ", "all nodes are responding now</a>, ", "/rules", "the rules changed 1 time</a>.")
 	waitForTextsInOrder("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")
-	waitForTextsInOrder("today?lang=en", "Unusual events in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
+	waitForTextsInOrder("today?lang=en", "Unusual events in the last 24 hours</strong>: ", "/network", "n2 (bank) is not responding</a>. Other news: ", "the rules changed")
 
 	setStatus("voter")
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
-	waitForTextsInOrder("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
+	waitForTextsInOrder("today", "n2 (bank) did not respond at", ", ", "1 hint that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
 		"What has happened", "was undone")
 }
 
@@ -65,7 +65,7 @@ func TestHubStartPageHasNoFiguresBeforeLedgerIsRead(t *testing.T) {
 	release := c.BlockLedger()
 	defer release()
 	page := openLink(t, c, "today").get(200, "today")
-	wantInOrder(t, page, "New listings</dt><dd>–</dd>", "the ledger is being read", "Refused commands</dt><dd>–</dd>", "The ledger is being read.")
+	wantInOrder(t, page, "New listings</dt><dd>–</dd>", "reading the ledger", "Refused commands</dt><dd>–</dd>", "Reading the ledger.")
 	if strings.Contains(page, "Nothing was reported") || strings.Contains(page, "no command was refused") {
 		t.Errorf("page claims that nothing happened: %s", page)
 	}
@@ -79,9 +79,9 @@ func TestHubStartPageShowsComplaintDecisions(t *testing.T) {
 		encodeLeaf(t, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{2}, Act: risk.Concede}}}, risk.Accepted))
 	web := openLink(t, c, "today")
 	page := web.getWhenLoaded("today")
-	wantInOrder(t, page, "What has happened", "Complaint: The hub decides: the listing ends")
-	if strings.Contains(page, "The reporter accepts the objection") {
+	wantInOrder(t, page, "What has happened", "Complaint: Hub decision: listing lifted")
+	if strings.Contains(page, "Reporter accepted the objection") {
 		t.Error("the page shows an answer of the reporter as a decision of the hub")
 	}
-	wantTexts(t, web.get(200, "today.csv"), "The hub decides: the listing ends")
+	wantTexts(t, web.get(200, "today.csv"), "Hub decision: listing lifted")
 }

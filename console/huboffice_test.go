@@ -60,7 +60,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	page := ann.postFile(200, "rules/edit", "rule.yaml", []byte(ruleSource), "do", "publish")
 	wantTexts(t, page, `aria-current="true">1. In shadow`)
 	page = ann.get(200, "rules/change?do=activate&version=2&stage=everywhere")
-	wantTexts(t, page, "puts rule set 2", "1 rule is new: large-today", "A second person has to sign this", "nobody has run one")
+	wantTexts(t, page, "puts rule set 2", "1 rule added: large-today", "A second person has to sign this", "not run yet")
 	wantTexts(t, ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "case 2026-17"), "Still to sign", "case 2026-17")
 
 	page = bea.get(200, "drafts")
@@ -72,7 +72,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	// shown.
 	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 	wantTexts(t, ann.get(200, "rules"), "Rule set 2, in force", "large-today")
-	wantTexts(t, ann.get(200, "rules/compare"), "1 rule is new: large-today")
+	wantTexts(t, ann.get(200, "rules/compare"), "1 rule added: large-today")
 	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "restores rule set 1", "large-today</td><td>ends")
 
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
@@ -86,8 +86,8 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 		page = ann.get(200, "today")
 		return !strings.Contains(page, "is still being read")
 	})
-	wantTexts(t, page, "Rule set 2 was put in force.", "Rule large-today was turned off for up to 2 hours.", "Rule set 1 was brought back in place of 2.", "member-1 was taken in.")
-	wantTexts(t, ann.get(200, "today.csv"), "Rule set 2 was put in force.")
+	wantTexts(t, page, "Rule set 2 was activated.", "Rule large-today was turned off for up to 2 hours.", "Rule set 1 from 2.", "member-1 was taken in.")
+	wantTexts(t, ann.get(200, "today.csv"), "Rule set 2 was activated.")
 }
 
 // textBetween returns the text between the first occurrence of before and the next occurrence of

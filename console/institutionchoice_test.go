@@ -23,7 +23,7 @@ func TestPartnerIsChosenByPartOfName(t *testing.T) {
 		}
 	}
 	for _, input := range []string{bankName(7), string([]rune(bankName(7))[:2]), "4807", " rural bank 7 ", "ＲＵＲＡＬ　ＢＡＮＫ　７"} {
-		wantTexts(t, web.post(200, "holds/ask", append(holdRequestFields, "partner", input)...), bankName(7)+" is asked to hold")
+		wantTexts(t, web.post(200, "holds/ask", append(holdRequestFields, "partner", input)...), bankName(7)+" to hold")
 	}
 	for _, tc := range []struct{ input, english, chinese string }{
 		{"nobody", "“Partner”: no institution has &#34;nobody&#34; in its name; type another part", "没有名称包含“nobody”的机构"},

@@ -31,12 +31,12 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	}
 
 	web.post(200, "verify")
-	wantInOrder(t, web.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
+	wantInOrder(t, web.waitForPage("verify"), "Nothing needs your action.", "Nothing is wrong.", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
 
 	refused := newEntryAt(2, "activate_rules", time.Minute)
 	refused.Refusal = "not_found"
 	ledger.lines = append([]*audit.Line{newEntryAt(3, "listings", time.Minute), refused}, ledger.lines...)
-	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new entries in the ledger", "last verification: just now", "no deadline",
+	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new ledger entries", "last verification: just now", "no deadline",
 		"Ledger activity was unusual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
 	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待您处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒命令 1 条", "其他记录 1 条")
 }

@@ -21,7 +21,7 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 		row               *apiv1.StatusRow
 	}{
 		{"no problem", "live", "All nodes answer", healthyNode},
-		{"a node that is down", "live", "n2 (acme) does not answer", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "down"}},
+		{"a node that is down", "live", "n2 (acme) is not responding", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "down"}},
 		{"a node with old data", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 31_000}},
 		{"a node that was never up to date", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 1<<63 - 1}},
 		{"an expiring certificate", "live", "The certificate of n2 (acme) ends at", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", CertificateExpiresAtMs: inThreeDays}},
@@ -51,9 +51,9 @@ func TestDownNodeShowsItsLastStatus(t *testing.T) {
 	web := openConsole(t, node, "network")
 	wantInOrder(t, web.get(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)") // the heading of the upcoming expiries
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "acme", Role: "down"}}}
-	wantInOrder(t, web.get(200, "network"), "n2 (acme) does not answer, since ", "values of its last answer", "abcd", "Certificate of n2 (acme)")
+	wantInOrder(t, web.get(200, "network"), "n2 (acme) has not responded since ", "values from its last response", "abcd", "Certificate of n2 (acme)")
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}
-	wantInOrder(t, web.get(200, "network"), "All nodes answer", "Nodes that did not answer earlier", "n2 (acme) did not answer from ", " to ")
+	wantInOrder(t, web.get(200, "network"), "All nodes answer", "Recent outages", "n2 (acme) did not respond from ", " to ")
 }
 
 func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
@@ -67,7 +67,7 @@ func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
 	web := openLink(t, c, "today")
 	for _, page := range []string{web.getWhenLoaded("today"), web.get(200, "network")} {
 		wantTexts(t, page, "All nodes answer", until.Format("15:04")+`. <a href="`)
-		if strings.Count(page, "The hub has turned rule large off until") != 1 || strings.Contains(page, "risknet rules off") {
+		if strings.Count(page, "The hub has turned off rule large off until") != 1 || strings.Contains(page, "risknet rules off") {
 			t.Errorf("want the rule mentioned once and no shell command, got: %s", page)
 		}
 	}

@@ -138,7 +138,7 @@ func TestPermitEndDateField(t *testing.T) {
 	node.permits.Permits[0].UntilMs = time.Date(until.Year(), until.Month(), until.Day()+1, 0, 0, 0, 0, time.Local).UnixMilli()
 	web, day := openConsole(t, node, ""), until.Format(time.DateOnly)
 	page := web.get(200, "permits/change?act=grant&product=app&acquirer=0102")
-	wantTexts(t, page, "Change the last day", `value="`+day+`"`)
+	wantTexts(t, page, "Change the expiry date", `value="`+day+`"`)
 	if strings.Contains(page, "Sign and send") {
 		t.Error("page offers to sign an unchanged last day")
 	}

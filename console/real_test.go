@@ -75,7 +75,7 @@ func TestRefundIsShownAsARefundAndTakesNoOutcome(t *testing.T) {
 	web := openConsole(t, member, "")
 	refund := checkPayment(t, member, "payee.merchant", badMerchant, "transaction_id", "T-1", "amount_decimal", "5.00", "currency", "CNY", "is_refund", "true")
 	wantTexts(t, web.get(200, "decisions?transaction=T-1"), "refund of 5.00 CNY")
-	if page := web.get(200, refund); !strings.Contains(page, "This is a refund") || strings.Contains(page, "How the payment ended") {
+	if page := web.get(200, refund); !strings.Contains(page, "This is a refund") || strings.Contains(page, "Payment outcome") {
 		t.Errorf("want the record of a refund without outcomes, got: %s", page)
 	}
 	wantTexts(t, web.post(400, refund, "result", "confirmed_fraud"), "takes no outcome")
@@ -90,7 +90,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	wantTexts(t, page, "merchant is on the black list", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent origins: 1")
 
 	lookUp := web.find(page, `decisions/[0-9a-f]{32}`)
-	if record := web.get(200, lookUp); !strings.Contains(record, "This is a look-up") || strings.Contains(record, "How the payment ended") {
+	if record := web.get(200, lookUp); !strings.Contains(record, "This is a look-up") || strings.Contains(record, "Payment outcome") {
 		t.Errorf("want the record of a look-up without outcomes, got: %s", record)
 	}
 	wantTexts(t, web.post(400, lookUp, "result", "confirmed_good"), "is no payment")

@@ -13,7 +13,7 @@ func TestEntryCanBeClaimedOnLinkedPage(t *testing.T) {
 	node := acquirerNode()
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "new", DueMs: time.Now().Add(time.Hour).UnixMilli()}}
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
-	wantInOrder(t, web.get(200, holdPage), `/inbox/e1"`, "Hold the money of an order", "Nobody has taken it yet.", `name="by"`, "Take it")
+	wantInOrder(t, web.get(200, holdPage), `/inbox/e1"`, "Hold the funds for an order", "Unassigned.", `name="by"`, "Take it")
 	wantTexts(t, web.post(200, "inbox/e1", "stay", "yes", "state", "taken", "by", "Chen Jie"), "<bdi>A-2</bdi>")
 	node.inbox[0].State, node.inbox[0].By = "taken", node.handledEntries[0].By
 	wantInOrder(t, web.get(200, holdPage), "<bdi>A-2</bdi>", "You have it.", "Give it back")

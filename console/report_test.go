@@ -69,7 +69,7 @@ func TestReportStartsWithDryRun(t *testing.T) {
 	node := &fakeNode{}
 	web := openConsole(t, node, "")
 	page := web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
-	wantTexts(t, page, "Would be listed</dt><dd>2", "Left out because of errors</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
+	wantTexts(t, page, "Would be listed</dt><dd>2", "Skipped because of errors</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the dry run sent a command")
 	}
@@ -105,9 +105,9 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 		{"no file and no identifier", "", "", ": no file was selected; choose a file", nil},
 		{"a file and an identifier", "a.csv", "x", "“One identifier”: both an identifier and a file were provided", []string{"value", "13800138000"}},
 		{"an invalid level", "a.txt", "13800138000", "“Risk level”: ", []string{"kind", "phone", "level", "9"}},
-		{"an expiry in the past", "a.txt", "13800138000", "“Listed until the end of”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
+		{"an expiry in the past", "a.txt", "13800138000", "“Listed through”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
 		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind” is missing; choose it under", []string{"kind", ""}},
-		{"an authority without a name", "a.txt", "13800138000", "“Name of that authority or list”: no source was entered", []string{"kind", "phone", "origin", "authority"}},
+		{"an authority without a name", "a.txt", "13800138000", "“Name of the authority or list”: no source was entered", []string{"kind", "phone", "origin", "authority"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			wantTexts(t, web.postReport(400, tc.file, tc.text, append(tc.fields, "reference", "case 17")...), tc.wantErr, `value="case 17"`)
@@ -141,7 +141,7 @@ func TestOnlyReportFormAcceptsLargeBody(t *testing.T) {
 	for strings.Contains(page, `id="live"`) {
 		page = web.get(200, "report/0")
 	}
-	wantTexts(t, page, "Named more than once</dt><dd>1999")
+	wantTexts(t, page, "Duplicates</dt><dd>1999")
 	wantTexts(t, web.post(400, "ask", "kind", "phone", "value", large), "form: cannot be read")
 }
 

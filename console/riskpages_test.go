@@ -49,7 +49,7 @@ func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
 	}
 	wantTexts(t, web.get(200, "alerts.csv"), ",suspended,T-1,")
 	node.listings = []*apiv1.Listing{{Id: "41.7", Kind: "phone", State: "lifted_error"}} // the hub's later decision
-	wantTexts(t, web.get(200, "alerts"), "Not listed any more", "lifted error")
+	wantTexts(t, web.get(200, "alerts"), "No longer listed", "lifted error")
 }
 
 // The hub turned a rule off, which releases the payments that the rule refused. Payment T-3 has
@@ -63,7 +63,7 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "payments-rules-7-ab", What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "inbox"), "3 payments stopped by rules can now proceed", "alerts/rules-7-ab")
-	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned a rule off", "Payments: 2", "<strong>199.00 CNY</strong>")
+	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned off a rule", "Payments: 2", "<strong>199.00 CNY</strong>")
 	page := web.get(200, "alerts/rules-7-ab")
 	wantTexts(t, page, "refuse-all", "T-1", "T-2", `<span class="advice observe">`)
 	if strings.Contains(page, "T-3") || strings.Contains(page, "Tell the network") {
@@ -87,7 +87,7 @@ func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
 	wantTexts(t, web.post(400, "alerts/41.7", "result", "", "transaction", "T-1"), "select at least one payment and an outcome")
-	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“What your institution did on this listing” is missing")
+	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“Action your institution took on this listing” is missing")
 }
 
 // Two payments share the transaction id T-2, and the alert concerns only one of them.
@@ -203,7 +203,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	subjectQuery := "?subject=" + testSubject
 	wantTexts(t, web.get(200, "listings/41.7"+subjectQuery), "/extend?subject=", "/lift?subject=")
 	wantTexts(t, web.get(200, "listings/41.7/extend"+subjectQuery), "it stays in force at all institutions")
-	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "it ends at all institutions", `name="reason" value="error">Take it back: it was a mistake`)
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "it ends at all institutions", `name="reason" value="error">Lift: reported in error`)
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was sent before it was confirmed")
 	}
@@ -279,7 +279,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	subjectQuery := "?subject=" + testSubject
 	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "use the listings for this subject again")
 	node.overrides[0].ExpiresAtMs = time.Now().UnixMilli()
-	wantTexts(t, web.post(400, "exceptions/extend"+subjectQuery, "until", "2099-01-31"), "Until the end of", "more than 180 days away")
+	wantTexts(t, web.post(400, "exceptions/extend"+subjectQuery, "until", "2099-01-31"), "Valid through", "more than 180 days away")
 	web.post(200, "exceptions/extend"+subjectQuery, "until", dateInAMonth())
 	web.post(200, "exceptions/end"+subjectQuery)
 	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < time.Now().AddDate(0, 0, 20).UnixMilli() || len(node.endedOverrides) != 1 {

@@ -29,9 +29,9 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 		page = web.get(200, "search/0")
 	}
 	wantTexts(t, web.get(200, "listings?view=all"), "<bdi>13800138001</bdi>")
-	for number, reason := range map[string]string{"912.7": "The last entry of the ledger is ", "0.7": "Entry 0 of the ledger has no listing with this number."} {
+	for number, reason := range map[string]string{"912.7": "The latest ledger entry is ", "0.7": "Entry 0 has no listing with this number."} {
 		page, _ = web.searchFor(number)
-		if wantTexts(t, page, "Nothing was found for", reason); strings.Contains(page, "Payments that passed") || strings.Contains(page, "half a year after its end") {
+		if wantTexts(t, page, "No results for", reason); strings.Contains(page, "Payments that passed") || strings.Contains(page, "half a year after its end") {
 			t.Errorf("result for an unknown listing mentions payments or a deletion: %s", page)
 		}
 	}

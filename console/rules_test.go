@@ -13,7 +13,7 @@ func TestRulesPageShowsHitsAndRulesThatAreOff(t *testing.T) {
 	wantTexts(t, web.get(200, "rules"), "Rule set 2, in force", "off until 2026-", "payee-black-grave", "rules?version=1")
 	wantTexts(t, web.getWhenLoaded("rules?hits=24h"), "<td class=\"n\">7,341</td>", "n3")
 	wantTexts(t, web.get(200, "rules?version=1"), "Rule set 1, not in force")
-	wantTexts(t, web.get(200, "rules?version=3"), "Rule set 3, was in force earlier")
+	wantTexts(t, web.get(200, "rules?version=3"), "Rule set 3, previously in force")
 	wantTexts(t, web.get(200, "rules.csv?hits=24h"), "night-large,step_up,", ",off,0", ",7341")
 	wantTexts(t, web.get(400, "rules?version=x"), "version: invalid rule set number")
 	node.sets = &apiv1.RuleSetsResponse{}
@@ -26,7 +26,7 @@ func TestRulesPageShowsStageOfRuleSet(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1, Running: 2, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}, {Version: 2, State: "published"}},
 		Staged: &apiv1.StagedRules{Version: 2, Stage: "some", Institutions: []string{"bank", "wallet"}}}}}
 	web := openConsole(t, node, "rules")
-	wantTexts(t, web.get(200, "rules"), "in force at bank, wallet, in shadow elsewhere", "Rule set 2 is in force at your institution first. The other institutions still run rule set 1.")
+	wantTexts(t, web.get(200, "rules"), "in force at bank, wallet, in shadow mode elsewhere", "Rule set 2 is being rolled out to your institution first. The other institutions still run rule set 1.")
 	node.sets.Running, node.sets.Staged = 1, &apiv1.StagedRules{Version: 2, Stage: "shadow"}
 	wantTexts(t, web.get(200, "rules"), "<small>in shadow</small>")
 }

@@ -25,13 +25,13 @@ func TestLedgerEntryIsFoundByNumber(t *testing.T) {
 		t.Errorf("got page %s, want ledger/1:\n%s", address, page)
 	}
 	page, _ := web.searchFor("0999999")
-	wantTexts(t, page, "The last entry of the ledger is ")
+	wantTexts(t, page, "The latest ledger entry is ")
 }
 
 func TestSearchForUnknownListingIsNotAnError(t *testing.T) {
 	member, _ := startRealNodes(t)
 	page, _ := openConsole(t, member, "").searchFor("9999.0")
-	wantTexts(t, page, "Nothing was found for")
+	wantTexts(t, page, "No results for")
 	if strings.Contains(page, "cannot be searched") {
 		t.Errorf("unknown listing is reported as a search error: %s", page)
 	}

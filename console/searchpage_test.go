@@ -49,7 +49,7 @@ func TestOrderIsFoundByItsNumber(t *testing.T) {
 func TestPhoneNumberIsNotSearchedAsOrder(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	page, location := web.searchFor("138 0013 8000")
-	wantTexts(t, page, "Or is it the number of an order?", "Phone", "about?subject=phone~3.abab")
+	wantTexts(t, page, "Is this an order number?", "Phone", "about?subject=phone~3.abab")
 	if strings.Contains(location, "8000") || node.decisionFilter.GetTransactionId() != "" {
 		t.Errorf("got URL %s and filter %v; want the identifier in neither", location, node.decisionFilter)
 	}
@@ -97,7 +97,7 @@ func TestAuditorSearchSkipsPayments(t *testing.T) {
 	node = withRole(t, node, "auditor")
 	web := openConsole(t, node, "")
 	page, _ := web.searchFor("T-9")
-	wantTexts(t, page, "Nothing was found for", "Searched: listings, institutions, rules, pages.")
+	wantTexts(t, page, "No results for", "Searched: listings, institutions, rules, pages.")
 	if strings.Contains(page, "order") || strings.Contains(page, "payments") || node.decisionFilter != nil {
 		t.Errorf("want no payments for an auditor, got page %s\nand filter %v", page, node.decisionFilter)
 	}
@@ -107,7 +107,7 @@ func TestSearchWithoutResults(t *testing.T) {
 	node, web := nodeWithPayment(t)
 	node.pastDecisions = &apiv1.ListDecisionsResponse{}
 	page, _ := web.searchFor("T-404")
-	wantTexts(t, page, "Nothing was found for", "Searched: payments, hold requests, warnings, listings, institutions, rules, pages.", "Ask about a payment")
+	wantTexts(t, page, "No results for", "Searched: payments, hold requests, warnings, listings, institutions, rules, pages.", "Payment check")
 	page, _ = web.searchFor("T-404\nT-405")
 	wantTexts(t, page, "T-405")
 	wantTexts(t, web.post(400, "search", "q", " "), "“Find everything about”: the search is empty")
@@ -170,7 +170,7 @@ func TestSlowSearchesShowTheirProgress(t *testing.T) {
 	web := openConsole(t, slow, "")
 	wantTexts(t, web.post(200, "search", "q", "T-1"), "Searching.", `id="live"`)
 	subjectPage := "about?subject=merchant~3." + strings.Repeat("ab", 16)
-	wantTexts(t, web.get(200, subjectPage), "It is not listed.", "Its payments are being counted.", `id="live"`)
+	wantTexts(t, web.get(200, subjectPage), "Not listed.", "Counting payments.", `id="live"`)
 	close(slow.release)
 	wantTexts(t, web.waitForPage("search/0"), "T-1", "99.50")
 	wantTexts(t, web.waitForPage(subjectPage), "Payments at your institution", "T-1")
@@ -193,9 +193,9 @@ func TestListingIsFoundByItsID(t *testing.T) {
 		}
 		wantTexts(t, page, "One institution has reported it", badMerchant, listings[0].Id)
 		page, _ = web.searchFor("9999.0")
-		wantTexts(t, page, "Nothing was found for")
+		wantTexts(t, page, "No results for")
 		page, _ = web.searchFor("0193f0e2a1b2deadbeef000000000007")
-		wantTexts(t, page, "Nothing was found for")
+		wantTexts(t, page, "No results for")
 	}
 }
 

@@ -68,7 +68,7 @@ func (web *webClient) getWhenLoaded(page string) string {
 func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox")
 	page := web.getWhenLoaded("inbox")
-	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 4 open", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
+	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 4 open", "Hold the funds for an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
 		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer",
 		"Unusual activity at ", " checks were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Checks since ", "Checks stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
 		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600649", "not noted yet")
@@ -93,7 +93,7 @@ func TestThousandsOfEntriesAreGroupedIntoFewRows(t *testing.T) {
 	if rows := strings.Count(textBetween(t, page, `class="todo"`, "</ol>"), `class="button small"`); rows > 8 {
 		t.Errorf("the page has %d rows, want at most 8", rows)
 	}
-	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,004 open", "38 min", "Li", "Others: Hold the money of 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
+	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,004 open", "38 min", "Li", "Others: Hold the funds for 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
 }
 
 func TestFirstWeekHasNoComparison(t *testing.T) {
@@ -102,7 +102,7 @@ func TestFirstWeekHasNoComparison(t *testing.T) {
 	node.inbox, node.counts.Hours = nil, node.counts.Hours[len(node.counts.Hours)-30:]
 	node.counts.SinceMs = node.counts.Hours[0].AtMs
 	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
-	wantTexts(t, page, "Nothing waits for you.", "Starting on "+time.UnixMilli(node.counts.SinceMs).AddDate(0, 0, 7).Format("Monday, 2 January,")+" this page")
+	wantTexts(t, page, "Nothing needs your action.", "Starting on "+time.UnixMilli(node.counts.SinceMs).AddDate(0, 0, 7).Format("Monday, 2 January,")+" this page")
 	if strings.Contains(page, "usual:") {
 		t.Error("page shows a baseline during the first week")
 	}
@@ -116,7 +116,7 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "complaint_moved", State: "new", Complaint: "5a"}, {Id: "b", What: "complaint_passed", State: "new", Complaint: "5b"}}
 	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
-	wantInOrder(t, page, "Waiting for you", "Nothing waits for you.", "Newest refusals", "Good to know", "Nothing has to be done.", "A complaint has a new step", "/complaints/5a")
+	wantInOrder(t, page, "Waiting for you", "Nothing needs your action.", "Newest refusals", "Good to know", "No action needed.", "A complaint was updated", "/complaints/5a")
 	if strings.Contains(page, `class="count"`) {
 		t.Error("the menu counts notices as tasks")
 	}

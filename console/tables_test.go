@@ -31,12 +31,12 @@ var tableInputs = func() map[string]*tableField {
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
 	return map[string]*tableField{
 		"report.html file": {merchants, func(web *webClient, text string) string {
-			return previewCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "Left out because of errors</dt><dd>0")
+			return previewCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "Skipped because of errors</dt><dd>0")
 		}},
 		"inspections.html file": {[]string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格," + dateInAMonth() + ",王", "0102/7102,合格,,李"}, func(web *webClient, text string) string {
 			web.postFile(200, "inspections", "i.csv", []byte(text))
 			// The second upload changes nothing, so its result is the same for every format.
-			return previewCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "On the watch list now: 0. Changed: 0. Ended: 0. Rejected: 0.")
+			return previewCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "Added to the watch list: 0. Changed: 0. Ended: 0. Rejected: 0.")
 		}},
 		"inbox.html values": {merchants, func(web *webClient, text string) string {
 			if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
@@ -93,7 +93,7 @@ func TestTableInputsListIsComplete(t *testing.T) {
 func previewCells(web *webClient, page string, requiredTexts ...string) string {
 	web.t.Helper()
 	wantTexts(web.t, page, requiredTexts...)
-	cells := regexp.MustCompile(`(?:line \d+: |[,;.] ?)+`).Split(textBetween(web.t, page, "The first rows are understood as: ", "</p>"), -1)
+	cells := regexp.MustCompile(`(?:line \d+: |[,;.] ?)+`).Split(textBetween(web.t, page, "The first rows were read as: ", "</p>"), -1)
 	slices.Sort(cells)
 	return strings.Join(cells, ", ")
 }

@@ -38,7 +38,7 @@ func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {
 	}
 	node.alerts[10].TransactionId, node.alerts[10].AdviceThen = "", "step_up" // AdviceThen: the original advice
 	web := openConsole(t, node, "")
-	wantInOrder(t, web.get(200, "alerts"), "about?subject="+testSubject, "Payments: 11", "without an order number", ">T-9<", "even if its payer had to be verified")
+	wantInOrder(t, web.get(200, "alerts"), "about?subject="+testSubject, "Payments: 11", "with no order number", ">T-9<", "even if its payer had to be verified")
 	for _, address := range []string{"alerts?lang=zh-CN", "alerts/41.7"} {
 		page := web.get(200, address)
 		if wantTexts(t, page, "无订单号", "已通过"); strings.Contains(page, "已放行") {

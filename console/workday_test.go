@@ -212,7 +212,7 @@ func TestADayIsClosedAndCorrected(t *testing.T) {
 	wantTexts(t, send(400, "much"), "line 2")
 	wantTexts(t, web.confirm(200, send(200, "12345.00")), "The totals are sent")
 	plan := send(200, "54321.00")
-	wantInOrder(t, plan, "54,321", "This corrects the day", "12,345", "Replace the earlier totals")
+	wantInOrder(t, plan, "54,321", "This corrects the day", "12,345", "Replace previous totals")
 	web.confirm(200, plan)
 	wantTexts(t, send(200, "54321.00"), "already closed with these totals")
 
@@ -312,7 +312,7 @@ func TestARequestIsReadAndApproved(t *testing.T) {
 		return day.hub.postFile(status, "institutions/request", "r.txt", request.Text(), "fingerprint", string(fingerprint), "vetted", vetted)
 	}
 	unsigned := request.Fingerprint()
-	wantTexts(t, send(200, unsigned, ""), "To join the network", "risknet ca sign")
+	wantTexts(t, send(200, unsigned, ""), "Network membership", "risknet ca sign")
 
 	certificate, err := os.ReadFile(filepath.Join(day.Plan.Dir, "ca.pem"))
 	must(err)

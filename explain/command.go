@@ -168,7 +168,7 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 		explainImportMarks(&effect, p)
 		err = e.explainItems(ctx, &effect, command.Items, bodies)
 	default:
-		err = problem.Errorf("has a %s command, which is never signed as a draft; do not sign it", effect.Kind)
+		err = problem.Errorf("contains a %s command, which is never signed as a draft; do not sign it", effect.Kind)
 	}
 	return effect, err
 }
@@ -215,14 +215,14 @@ func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 		if p.At != 0 {
 			end = i18n.Textf("at %s", formatUTC(p.At))
 		}
-		effect.addEffect("retires key %s of %s %s: later signatures with this key are refused", p.Key, e.NameInstitution(p.Reporter), end)
+		effect.addEffect("retires key %s of %s %s: later signatures with this key are rejected", p.Key, e.NameInstitution(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
 		effect.addEffect("gives the hub %d new keys and retires its %d current keys, with the consent of %d nodes", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
 			effect.addEffect("new key %s", key.ID())
 		}
 	case *risk.Admit:
-		effect.addEffect("admits %s as %s, live immediately, with the reporting id %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
+		effect.addEffect("onboards %s as %s, live immediately, with reporting id %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
 			effect.addEffect("key %s signs for this institution", key.ID())
 		}
@@ -250,13 +250,13 @@ func (e *Explainer) explainInstitutionStage(effect *Effect, p *risk.ChangeStage)
 	effect.addEffect("moves %s from %s to %s", e.NameInstitution(p.Reporter), stage, Keyword(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
-		effect.addEffect("its reports take effect, and its systems act on the results of checks")
+		effect.addEffect("its reports take effect, and its systems act on decisions")
 	case risk.StageSuspended:
 		effect.addEffect("it can no longer submit anything; with protocol 4 or later, the suspension can be undone within a day")
 		effect.addEffect(
 			"it can read listings at other nodes until you revoke its certificates and remove its nodes")
 	case risk.StageExited:
-		effect.addEffect("an institution that has left cannot come back")
+		effect.addEffect("an institution that has left cannot rejoin")
 	}
 	if p.Purposes != 0 {
 		effect.addEffect("it may use shared data for %s", i18n.Pair("%[1]s", "%[2]s", p.Purposes, purposeList(p.Purposes)))

@@ -37,10 +37,10 @@ func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, param
 	case *risk.Undo:
 		effect.addEffect("undoes the changes that %[1]s made to listings in leaves %[2]d to %[3]d of the ledger: new listings end, and changed listings revert to their previous version; listings in this command: %[4]d", e.NameInstitution(p.Reporter), p.From, p.To-1, len(p.Listings))
 		if p.IsAbuse {
-			effect.addEffect("marks these reports as abuse: each one counts as an error, and is refused if it is sent again")
+			effect.addEffect("marks these reports as abuse: each one counts as an error, and is rejected if resubmitted")
 		}
 	case *risk.AnswerComplaints:
-		effect.addEffect("answers complaints: %d", len(p.Answers))
+		effect.addEffect("responds to complaints: %d", len(p.Answers))
 		for i, a := range p.Answers {
 			if err := e.explainAnswer(ctx, effect, a); err != nil {
 				return err
@@ -88,7 +88,7 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 	}
 	content, err := e.ReaderProfile.DecryptContent(sealed)
 	if err != nil {
-		effect.Warnings = append(effect.Warnings, i18n.Textf("the answer contains text that your profile's keys cannot decrypt"))
+		effect.Warnings = append(effect.Warnings, i18n.Textf("the response contains text that your profile's keys cannot decrypt"))
 		return
 	}
 	if content.Text != "" {

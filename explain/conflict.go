@@ -8,7 +8,7 @@ import (
 
 // explainConflict explains an inbox entry about steps that were acknowledged at different nodes.
 func explainConflict(e *apiv1.InboxEntry) []Text {
-	texts := []Text{i18n.Textf("two of your nodes have acknowledged steps that cannot both count")}
+	texts := []Text{i18n.Textf("two of your nodes accepted conflicting actions")}
 	for _, step := range e.Steps {
 		text := i18n.Textf("at %[1]s, %[2]s", formatUTC(step.AtMs), step.What)
 		if step.By != "" {
@@ -23,7 +23,7 @@ func explainConflict(e *apiv1.InboxEntry) []Text {
 		return texts
 	}
 	if e.Hold != "" || e.Escrow != "" {
-		return append(texts, i18n.Textf("check in your settlement system whether the money has moved twice"))
+		return append(texts, i18n.Textf("check your settlement system for a duplicate transfer"))
 	}
-	return append(texts, i18n.Textf("check the present state, and repeat the right step if it was dropped"))
+	return append(texts, i18n.Textf("check the current state, and repeat the correct action if it was dropped"))
 }

@@ -10,7 +10,7 @@ import (
 // explainDataLoss explains an inbox entry about a node that has lost or restored its own data.
 func explainDataLoss(e *apiv1.InboxEntry) []Text {
 	loss, isRestored := e.Loss, e.What == "data_restored"
-	first := i18n.Textf("node %[1]s has started without its own data", loss.Node)
+	first := i18n.Textf("node %[1]s started without its own data", loss.Node)
 	if isRestored {
 		first = i18n.Textf("node %[1]s was restored from a backup of %[2]s",
 			loss.Node, formatUTC(e.SinceMs))
@@ -18,27 +18,26 @@ func explainDataLoss(e *apiv1.InboxEntry) []Text {
 	texts, kinds := []Text{first}, ownkinds.Text(loss.Kinds...)
 	switch {
 	case len(loss.Kinds) == 0:
-		texts = append(texts, i18n.Textf("your other nodes gave everything back"))
+		texts = append(texts, i18n.Textf("all data was recovered from your other nodes"))
 	case isRestored:
-		texts = append(texts, i18n.Textf("no other node of yours gave back the later changes of these kinds (%[1]s)", kinds))
+		texts = append(texts, i18n.Textf("later changes to this data could not be recovered from your other nodes (%[1]s)", kinds))
 	default:
-		texts = append(texts, i18n.Textf("no other node of yours gave back these kinds (%[1]s)", kinds))
+		texts = append(texts, i18n.Textf("this data could not be recovered from your other nodes (%[1]s)", kinds))
 	}
 	if loss.CopiedUntilMs != 0 {
-		texts = append(texts, i18n.Textf("the other kinds may lack changes after %[1]s", formatUTC(loss.CopiedUntilMs)))
+		texts = append(texts, i18n.Textf("other data may be missing changes made after %[1]s", formatUTC(loss.CopiedUntilMs)))
 	}
 	if e.State == "done" {
 		return texts
 	}
 	if loss.LacksControls {
-		texts = append(texts, i18n.Textf("without your own rules, lists and exceptions, the node is not ready and its answers are stale"))
+		texts = append(texts, i18n.Textf("without your own rules, lists and exceptions, the node is not ready and its decisions are marked stale"))
 	}
 	switch {
 	case loss.PausesEscrows:
-		return append(texts, i18n.Textf("orders in escrow have no to_do: record what your settlement system has paid "+
-			"since the backup, then close this entry"))
+		return append(texts, i18n.Textf("orders in escrow have no to_do: record what your settlement system has paid since the backup, then close this task"))
 	case isRestored:
-		return append(texts, i18n.Textf("close this entry to acknowledge the restore"))
+		return append(texts, i18n.Textf("close this task to acknowledge the restore"))
 	}
-	return append(texts, i18n.Textf("restore a backup, or close this entry to accept the loss"))
+	return append(texts, i18n.Textf("restore a backup, or close this task to accept the loss"))
 }

@@ -11,7 +11,7 @@ import (
 // "suspended" or "exited".
 func DepartureWarning(partner, stage string) Text {
 	if stage == risk.StageExited.String() {
-		return i18n.Textf("%s has left the network, and might not answer holds and warnings; phone that institution or the hub", partner)
+		return i18n.Textf("%s has left the network and might not respond to holds and warnings; call that institution or the hub", partner)
 	}
-	return i18n.Textf("the hub has suspended %s, which might not answer holds and warnings; phone that institution or the hub", partner)
+	return i18n.Textf("the hub has suspended %s, which might not respond to holds and warnings; call that institution or the hub", partner)
 }

@@ -13,37 +13,37 @@ func explainEnding(e *apiv1.InboxEntry) []Text {
 	first, last := formatUTC(e.DueMs), formatUTC(e.Ending.LastEndMs)
 	switch {
 	case e.Ending.IsObsolete:
-		return []Text{i18n.Textf("%[1]s: this entry is settled, because of a renewal, a removal or a newer entry", control)}
+		return []Text{i18n.Textf("%[1]s: no action needed, because of a renewal, a removal or a newer task", control)}
 	case e.Ending.Control == "named_list":
 		return []Text{describeNamedListEnd(e, control), renewal}
 	case e.What == "own_control_ended":
-		return []Text{i18n.Textf("%[1]s ended by %[2]s, so such payments are no longer stopped", control, last), renewal}
+		return []Text{i18n.Textf("%[1]s expired on or before %[2]s, so matching payments are no longer stopped", control, last), renewal}
 	case first == last:
-		return []Text{i18n.Textf("%[1]s will stop no payment after %[2]s", control, last), renewal}
+		return []Text{i18n.Textf("%[1]s will no longer stop payments after %[2]s", control, last), renewal}
 	default:
-		return []Text{i18n.Textf("%[1]s will end between %[2]s and %[3]s, and then stop no payment", control, first, last), renewal}
+		return []Text{i18n.Textf("%[1]s will expire between %[2]s and %[3]s, and will then no longer stop payments", control, first, last), renewal}
 	}
 }
 
 // describeNamedListEnd does not say that payments pass, because a rule may also exempt the subjects on a list.
 func describeNamedListEnd(e *apiv1.InboxEntry, control Text) Text {
 	if e.What == "own_control_ended" {
-		return i18n.Textf("%[1]s ended by %[2]s, so your own rules no longer find them on the list", control, formatUTC(e.Ending.LastEndMs))
+		return i18n.Textf("%[1]s expired on or before %[2]s, so your own rules no longer find them on the list", control, formatUTC(e.Ending.LastEndMs))
 	}
-	return i18n.Textf("%[1]s will end from %[2]s on, and your own rules will then not find them on the list", control, formatUTC(e.DueMs))
+	return i18n.Textf("%[1]s will start to expire on %[2]s, and your own rules will then no longer find them on the list", control, formatUTC(e.DueMs))
 }
 
 func describeControl(e *apiv1.InboxEntry) (control, renewal Text) {
 	count, day := int(e.Count), time.UnixMilli(e.Ending.MadeAtMs).UTC().Format(time.DateOnly)
 	switch e.Ending.Control {
 	case "own_list", "named_list":
-		return i18n.Textf("%[1]s of your own list %[2]q", i18n.Count(count, "identifier"), e.Ending.Name),
-			i18n.Textf("to renew, repeat its risknet list import with the same file name and flags, and add --sync")
+		return i18n.Textf("%[1]s on your own list %[2]q", i18n.Count(count, "identifier"), e.Ending.Name),
+			i18n.Textf("to renew, rerun risknet list import with the same file name and flags, and add --sync")
 	case "here":
 		return i18n.Textf("%[1]s that you imported with --here on %[2]s", i18n.Count(count, "identifier"), day),
 			i18n.Textf("to renew, import the file again with risknet list import --here ADVICE")
 	default:
-		return i18n.Textf("%[1]s that you made on %[2]s (%[3]q)", i18n.Count(count, "strict exception"), day, e.Ending.Name),
-			i18n.Textf("to renew, use risknet override put, or the console's page Exceptions")
+		return i18n.Textf("%[1]s that you added on %[2]s (%[3]q)", i18n.Count(count, "strict exception"), day, e.Ending.Name),
+			i18n.Textf("to renew, use risknet override put or the console's Exceptions page")
 	}
 }

@@ -94,10 +94,10 @@ func (r *remainingListings) describe(
 		parts = append(parts, i18n.Textf("%s possibly capped after a complaint: ask the reporter to import again, with no stricter advice or role than the listing has now", r.capped.text()))
 	}
 	if r.links.count > 0 {
-		parts = append(parts, i18n.Textf("%s linked to a reported company: run risknet list lift, ask the company's reporter to import again, and enter the link again", r.links.text()))
+		parts = append(parts, i18n.Textf("%s linked to a reported company: run risknet list lift, ask the company's reporter to import again, and record the link again", r.links.text()))
 	}
 	if r.conformance.count > 0 {
-		parts = append(parts, i18n.Textf("%s of the conformance test: run risknet institution conformance --publish again to move them to the newer epoch", r.conformance.text()))
+		parts = append(parts, i18n.Textf("%s from the conformance test: run risknet institution conformance --publish again to move them to the newer epoch", r.conformance.text()))
 	}
 	if len(r.byReporter) == 0 {
 		return parts, nil

@@ -30,10 +30,10 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 	}
 	var reasons []Text
 	if len(withOtherKey) > 0 {
-		reasons = append(reasons, i18n.Textf("%s would stop, because its key of epoch %d differs from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
+		reasons = append(reasons, i18n.Textf("%s would stop, because its key for epoch %d differs from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
 	}
 	if len(withoutKey) > 0 {
-		reasons = append(reasons, i18n.Textf("%s would stop, because it lacks the key of epoch %d", strings.Join(withoutKey, ", "), epoch))
+		reasons = append(reasons, i18n.Textf("%s would stop, because it lacks the key for epoch %d", strings.Join(withoutKey, ", "), epoch))
 	}
 	if len(reasons) == 0 {
 		return nil
@@ -89,11 +89,11 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 		return nil
 	}
 	if voterCounts[true] <= voterCounts[false] {
-		harm := i18n.Textf("protocol %d would stop %s; the whole network would then stop for lack of a majority; upgrade and start these nodes first", version, stoppingNodes)
+		harm := i18n.Textf("protocol %d would stop %s; the whole network would then lose quorum and stop; upgrade and start these nodes first", version, stoppingNodes)
 		return &harmError{problem.Errorf("{harm}raise: %s", harm), harm}
 	}
 	harm := i18n.Textf("protocol %d would stop %s; upgrade and start them first", version, stoppingNodes)
-	return &harmError{problem.Errorf("raise: %s, or say --anyway", harm), harm}
+	return &harmError{problem.Errorf("raise: %s, or use --anyway", harm), harm}
 }
 
 // lostListings counts the listings that would be lost if their epoch were
@@ -147,7 +147,7 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []c
 		harms = append(harms, i18n.Textf("payment checks would no longer find the listings of epoch %d: %s", epoch, joinClauses(parts)))
 	}
 	harm := joinClauses(harms)
-	return &harmError{problem.Errorf("number: %s; or say --anyway", harm), harm}
+	return &harmError{problem.Errorf("number: %s; or use --anyway", harm), harm}
 }
 
 // describe summarizes the listings of one reporter and explains how to keep them in force.

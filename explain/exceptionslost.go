@@ -51,7 +51,7 @@ func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []strin
 	for _, n := range nodes {
 		switch {
 		case n.Role == "down":
-			reasons[n.Name] = i18n.Textf("%s (%s) does not answer", n.Name, n.Institution)
+			reasons[n.Name] = i18n.Textf("%s (%s) is not responding", n.Name, n.Institution)
 		case n.AppliesProtocol == 0: // only the first release does not report its protocol
 			reasons[n.Name] = i18n.Textf("%s (%s) runs an old version that does not report affected exceptions", n.Name, n.Institution)
 		case slices.Contains(laggingNodes, n.Name):
@@ -60,7 +60,7 @@ func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []strin
 	}
 	for _, name := range exemptNodes {
 		if !slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Name == name }) {
-			return nil, problem.Errorf("without: no node is called %q; the nodes are %s", name, strings.Join(nodeNames(nodes), ", "))
+			return nil, problem.Errorf("without: no node is named %q; the nodes are %s", name, strings.Join(nodeNames(nodes), ", "))
 		}
 		if _, isSilent := reasons[name]; !isSilent {
 			needlessExemptions = append(needlessExemptions, name)
@@ -85,15 +85,15 @@ func lostExceptionsError(nodes []*apiv1.StatusRow, reasons map[string]Text) erro
 	}
 	var harms, harmsWithFlags []Text
 	if len(affectedNodes) > 0 {
-		harm := i18n.Textf("exceptions of institutions would end: %s; ask these institutions to add them again with risknet override put", affectedNodes)
+		harm := i18n.Textf("some institutions' exceptions would stop working: %s; ask these institutions to add them again with risknet override put", affectedNodes)
 		harms = append(harms, harm)
-		harmsWithFlags = append(harmsWithFlags, i18n.Textf("{harm}%s, or say --anyway", harm))
+		harmsWithFlags = append(harmsWithFlags, i18n.Textf("{harm}%s, or use --anyway", harm))
 	}
 	if len(silentNodes) > 0 {
-		harm := i18n.Textf("an institution's exceptions may end unnoticed: %s; start or upgrade each node and try again", silentNodes)
+		harm := i18n.Textf("an institution's exceptions may stop working unnoticed: %s; start or upgrade each node and try again", silentNodes)
 		names := strings.Join(slices.Sorted(maps.Keys(reasons)), " --without ")
 		harms = append(harms, harm)
-		harmsWithFlags = append(harmsWithFlags, i18n.Textf("{harm}%s, or say --without %s", harm, names))
+		harmsWithFlags = append(harmsWithFlags, i18n.Textf("{harm}%s, or use --without %s", harm, names))
 	}
 	if len(harms) == 0 {
 		return nil

@@ -40,10 +40,10 @@ func TestVerifyNoExceptionIsLost(t *testing.T) {
 		needlessExemptions []string
 	}{
 		"all nodes have reported":                               {responses: [][]*apiv1.StatusRow{{upNode}}},
-		"a node is down":                                        {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, wantError: []string{"number: ", "n2 (of-n2) does not answer", "--without n2"}},
+		"a node is down":                                        {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, wantError: []string{"number: ", "n2 (of-n2) is not responding", "--without n2"}},
 		"a node that is down is exempt":                         {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n2"}},
 		"a node that is up is exempt":                           {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n1"}, wantError: []string{"n2 (of-n2)"}, needlessExemptions: []string{"n1"}},
-		"an unknown node is exempt":                             {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n7"}, wantError: []string{`without: no node is called "n7"; the nodes are n1, n2`}},
+		"an unknown node is exempt":                             {responses: [][]*apiv1.StatusRow{{upNode, downNode}}, exemptNodes: []string{"n7"}, wantError: []string{`without: no node is named "n7"; the nodes are n1, n2`}},
 		"a node runs an older release":                          {responses: [][]*apiv1.StatusRow{{upNode, oldNode, downNode}}, wantError: []string{"n4 (of-n4) runs an old version that does not report affected exceptions", "--without n2 --without n4"}},
 		"a node has exceptions":                                 {responses: [][]*apiv1.StatusRow{{upNode, affectedNode, downNode}}, exemptNodes: []string{"n2"}, wantError: []string{"n3 (of-n3) has 1,200"}},
 		"an exempt node has exceptions":                         {responses: [][]*apiv1.StatusRow{{upNode, affectedNode}}, exemptNodes: []string{"n3"}, wantError: []string{"n3 (of-n3) has 1,200"}, needlessExemptions: []string{"n3"}},

@@ -26,7 +26,7 @@ func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, i18n.Textf("%[1]s from one merchant", i18n.Count(int(e.Count), "order")))
 	}
 	if e.What == "hold_ending" && e.State != "done" {
-		texts = append(texts, i18n.Textf("the merchant gets the money when the hold ends, unless the money is returned to the payer first; the police or a court can also have the hold extended"))
+		texts = append(texts, i18n.Textf("the merchant is paid when the hold expires, unless the funds are returned to the payer first; the police or a court can also have the hold extended"))
 	}
 	return texts
 }
@@ -34,13 +34,13 @@ func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 func explainComplaintOutcome(outcome string, isListedByOtherInstitution bool) Text {
 	switch {
 	case outcome == risk.Lapsed.String():
-		return i18n.Textf("a listing of this merchant has ended, because its reporter did not answer a complaint")
+		return i18n.Textf("a listing of this merchant has lapsed, because its reporter did not respond to a complaint")
 	case isListedByOtherInstitution:
-		return i18n.Textf("a complaint has ended a listing of this merchant")
+		return i18n.Textf("a listing of this merchant was lifted after a complaint")
 	case outcome == risk.Overturned.String():
 		return i18n.Textf("the hub has overturned your listing of this merchant")
 	}
-	return i18n.Textf("you have conceded a complaint about this merchant")
+	return i18n.Textf("you have accepted a complaint about this merchant")
 }
 
 // ComplaintHolds explains what happened to some holds when a complaint ended. count is the number

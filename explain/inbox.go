@@ -59,11 +59,11 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "reports_undone":
 		texts = append(texts, i18n.Textf("the hub has undone %[1]s that you reported; resubmit only the correct ones", i18n.Count(int(e.Count), "listing")))
 	case e.What == "exceptions_unneeded" && e.Count > 0:
-		texts = append(texts, i18n.Textf("you no longer need %[1]s, because the overridden listings were undone; view your exceptions with risknet override list, and end the unneeded ones with risknet override remove", i18n.Count(int(e.Count), "exception")))
+		texts = append(texts, i18n.Textf("you no longer need %[1]s, because the overridden listings were undone; view your exceptions with risknet override list, and remove the unneeded ones with risknet override remove", i18n.Count(int(e.Count), "exception")))
 	case e.Reason == "undone":
 		texts = append(texts, explainUndone(e))
 	case e.What == "subject_suspended" && e.Action != "":
-		texts = append(texts, i18n.Textf("the hub has suspended the listings in this entry; review the restriction that you applied: %[1]s", Keyword(e.Action)))
+		texts = append(texts, i18n.Textf("the hub has suspended the listings in this task; review the restriction that you applied: %[1]s", Keyword(e.Action)))
 	case (e.What == "subject_listed" || e.What == "subject_suspended") && e.UndoTo > 0:
 		texts = append(texts, explainImport(e))
 	case e.What == "payments_passed" && e.UndoFrom < e.UndoTo:
@@ -73,14 +73,14 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "purposes_changed":
 		texts = append(texts, explainPurposesEntry(e))
 	case e.What == "auditor_key_new":
-		texts = append(texts, i18n.Textf("auditor %[1]s has had a new sealing key since %[2]s, and can use it to read your complaints, answers and daily figures from then on; if you did not expect this change, ask the auditor", e.Reporter, formatUTC(e.SinceMs)))
+		texts = append(texts, i18n.Textf("auditor %[1]s has had a new sealing key since %[2]s, and can use it to read your complaints, responses and daily figures from then on; if you did not expect this change, ask the auditor", e.Reporter, formatUTC(e.SinceMs)))
 	case e.What == "partner_suspended" || e.What == "partner_exited":
 		texts = append(texts, DepartureWarning(e.Partner, strings.TrimPrefix(e.What, "partner_")))
 	case e.What == "import_hits_payees":
 		kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 		texts = append(texts, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), wallclock.Now()))
 		if !isDone {
-			texts = append(texts, i18n.Textf("if the list is correct, settle this entry as confirmed"))
+			texts = append(texts, i18n.Textf("if the list is correct, close this task as confirmed"))
 		}
 	case e.What == "payments_stopped":
 		texts = append(texts, explainStoppedShare(e)...)

@@ -20,7 +20,7 @@ func explainImportMarks(effect *Effect, params risk.Params) {
 		effect.addEffect("its suspensions end when the import %d-%d is undone", leaves.From, leaves.To)
 	}
 	if !p.Import.IsZero() {
-		effect.addEffect("is one of several commands of an import")
+		effect.addEffect("is one of several commands in an import")
 	}
 }
 
@@ -45,7 +45,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 		case risk.ItemProtect:
 			content, err := risk.DecodeProtectionBody(bodies[i].Data)
 			if err != nil {
-				return problem.Errorf("has a protection that the network would refuse: %w", err)
+				return problem.Errorf("contains a protection that the network would reject: %w", err)
 			}
 			effect.addEffect("protects %s until %s: reports alone cannot stop its payments. The protection covers %q; comment: %q",
 				e.describeSubject(item.Kind, item.Scope, content.Token), formatUTC(item.Expiry), content.Covers, content.Comment)
@@ -58,7 +58,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 		case risk.ItemResume:
 			effect.addEffect("resumes listing %s; note: %q", item.Target, note)
 		default:
-			return problem.Errorf("has an item with operation %d, which this program cannot explain; sign with a newer version", int(item.Op))
+			return problem.Errorf("contains an item with operation %d, which this program does not recognize; sign with a newer version", int(item.Op))
 		}
 	}
 	return nil
@@ -76,7 +76,7 @@ func describeEndOfProtection(protections []*apiv1.Protection, id risk.ItemID) Te
 func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) error {
 	body, err := risk.DecodeListingBody(data)
 	if err != nil {
-		return problem.Errorf("has a report that the network would refuse: %w", err)
+		return problem.Errorf("contains a report that the network would reject: %w", err)
 	}
 	subject := e.describeSubject(item.Kind, item.Scope, body.Token)
 	if item.Op == risk.ItemAddIdentifier {
@@ -89,9 +89,9 @@ func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) 
 	}
 	victimNote := Text{}
 	if body.Part == risk.CaseRoleVictim {
-		victimNote = i18n.Textf("; the subject is a victim, who is warned but never refused")
+		victimNote = i18n.Textf("; the subject is a victim, who is warned but never denied")
 	}
-	effect.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
+	effect.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, source %s%s%s",
 		subject, Keyword(item.List.String()), formatUTC(item.Expiry), item.Code, item.Level, Keyword(body.Action.String()), Keyword(item.Origin.Kind.String()), victimNote, note)
 	return nil
 }

@@ -9,12 +9,12 @@ import (
 // linkReasons maps the reason why a link was refused or ended to its explanation.
 var linkReasons = map[string]Text{
 	"other_merchant":    i18n.Textf("it is a different merchant"),
-	"evidence_missing":  i18n.Textf("nothing shows that it is the same merchant"),
+	"evidence_missing":  i18n.Textf("there is no evidence that it is the same merchant"),
 	"not_your_merchant": i18n.Textf("the number belongs to another acquirer"),
 	"already_listed":    i18n.Textf("the case's reporter has already listed the number"),
 	"no_case":           i18n.Textf("the case is no longer in force"),
 	"case_ended":        i18n.Textf("the case has ended"),
-	"link_ended":        i18n.Textf("its listing was lifted, or a complaint has ended it"),
+	"link_ended":        i18n.Textf("its listing was lifted, or ended after a complaint"),
 }
 
 // LinkReason explains why a link was refused or has ended.
@@ -36,21 +36,21 @@ func Link(link *apiv1.MerchantLink) Text {
 	case state == "no" && isHubView:
 		return i18n.Textf("%[1]s has withdrawn its request", link.Institution)
 	case state == "no":
-		return i18n.Textf("the number does not belong to the case of listing %[1]s; you will not be asked again", link.CaseListing)
+		return i18n.Textf("the number does not belong to the case behind listing %[1]s; you will not be asked again", link.CaseListing)
 	case state == "yes" && isHubView && link.Reason != "":
-		return i18n.Textf("%[1]s says again that one of its merchants belongs to the case of listing %[2]s (code %02[3]d). An earlier link of this number has ended, because %[4]s; ask what has changed before you accept the link", link.Institution, link.CaseListing, link.Code, LinkReason(link.Reason))
+		return i18n.Textf("%[1]s has confirmed again that one of its merchants belongs to the case behind listing %[2]s (code %02[3]d). An earlier link for this number ended, because %[4]s; ask what has changed before you accept the link", link.Institution, link.CaseListing, link.Code, LinkReason(link.Reason))
 	case state == "yes" && isHubView:
-		return i18n.Textf("%[1]s says that one of its merchants belongs to the case of listing %[2]s (code %02[3]d); %[4]s", link.Institution, link.CaseListing, link.Code, explainAcquirerCode(link))
+		return i18n.Textf("%[1]s has confirmed that one of its merchants belongs to the case behind listing %[2]s (code %02[3]d); %[4]s", link.Institution, link.CaseListing, link.Code, explainAcquirerCode(link))
 	case state == "yes" && link.IsDelivered:
-		return i18n.Textf("the hub has received your answer and will decide; the number is not listed until then")
+		return i18n.Textf("the hub has received your response and will decide; the number is not listed until then")
 	case state == "yes":
-		return i18n.Textf("your node will send the answer as soon as the hub is reachable; the number is not listed until the hub accepts the link")
+		return i18n.Textf("your node will send the response as soon as the hub is reachable; the number is not listed until the hub accepts the link")
 	case state == "entered":
-		return i18n.Textf("the hub has linked the number to the case of listing %[1]s, as listing %[2]s", link.CaseListing, link.Listing)
+		return i18n.Textf("the hub has linked the number to the case behind listing %[1]s, as listing %[2]s", link.CaseListing, link.Listing)
 	case state == "refused":
-		return i18n.Textf("the hub has refused the link, because %[1]s", LinkReason(link.Reason))
+		return i18n.Textf("the hub has rejected the link, because %[1]s", LinkReason(link.Reason))
 	}
-	return i18n.Textf("the number is not linked to the case of listing %[1]s, because %[2]s", link.CaseListing, LinkReason(link.Reason))
+	return i18n.Textf("the number is not linked to the case behind listing %[1]s, because %[2]s", link.CaseListing, LinkReason(link.Reason))
 }
 
 func explainAcquirerCode(request *apiv1.MerchantLink) Text {

@@ -19,7 +19,7 @@ func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error 
 	oldest, next := slices.Min(openEpochs), slices.Max(openEpochs)+1
 	switch {
 	case slices.Contains(openEpochs, uint32(epoch)):
-		return problem.Errorf("number: epoch %d is open already; see epoch list", epoch)
+		return problem.Errorf("number: epoch %d is already open; see epoch list", epoch)
 	case len(openEpochs) >= risk.MaxLiveEpochs:
 		return problem.Errorf("number: epochs %d and %d are open, and at most two can be open at a time; once every institution has reimported its lists with the newer key, run risknet epoch close --number %d", oldest, next-1, oldest)
 	case uint32(epoch) != next:

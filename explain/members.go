@@ -13,25 +13,25 @@ func explainHubEntry(e *apiv1.InboxEntry) []Text {
 	listings := i18n.Count(int(e.Count), "listing")
 	switch {
 	case e.What == "suspension_open" && e.Count == 0:
-		return []Text{i18n.Textf("none of these listings is suspended any more")}
+		return []Text{i18n.Textf("these listings are no longer suspended")}
 	case e.What == "suspension_open" && e.UndoTo > 0:
 		resume := client.UndoCommand(e.UndoFrom, e.UndoTo) + " --reporter " + e.Reporter + " --resume"
-		return []Text{i18n.Textf("still suspended, and so without effect: %[1]s of one import; ask the reporter to undo the import, or, if it was right, run: %[2]s", listings, resume)}
+		return []Text{i18n.Textf("still suspended and not in force: %[1]s from one import; ask the reporter to undo the import, or, if it was correct, run: %[2]s", listings, resume)}
 	case e.What == "suspension_open":
-		return []Text{i18n.Textf("still suspended, and so without effect: %[1]s; lift each, or resume it with: risknet list resume %[2]s", listings, e.Listing)}
+		return []Text{i18n.Textf("still suspended and not in force: %[1]s; lift each one, or resume it with: risknet list resume %[2]s", listings, e.Listing)}
 	case e.What == "member_takes_back":
-		return []Text{i18n.Textf("%[1]s has taken back %[2]d imports in %[3]d days; ask it why; if it lists subjects to harm them, undo its imports with --abuse", e.Reporter, e.Count, risk.TakenBackImportDays)}
+		return []Text{i18n.Textf("%[1]s has undone %[2]d imports in %[3]d days; ask it why; if its reports are malicious, undo its imports with --abuse", e.Reporter, e.Count, risk.TakenBackImportDays)}
 	case e.What == "member_silenced" && e.Count == 0:
-		return []Text{i18n.Textf("the errors of %[1]s no longer keep any listing from stopping payments", e.Reporter)}
+		return []Text{i18n.Textf("errors by %[1]s no longer prevent any of its listings from stopping payments", e.Reporter)}
 	case e.What == "member_silenced":
-		return []Text{i18n.Textf("errors have lowered the weight of %[1]s to %[2]s, so no payment is stopped any more by %[3]s; if the errors should not count, see risknet institution strike",
+		return []Text{i18n.Textf("errors have lowered the weight of %[1]s to %[2]s, so payments are no longer stopped by %[3]s; if the errors should not count, see risknet institution strike",
 			e.Reporter, formatShare(e.Share), listings)}
 	}
 	return nil
 }
 
 func (e *Explainer) explainStrike(effect *Effect, p *risk.StrikeErrors) {
-	effect.addEffect("strikes out %s of %s, so that its reports weigh more",
+	effect.addEffect("writes off %s of %s, so that its reports carry more weight",
 		i18n.Count(int(min(p.Count, 1<<40)), "error"), e.NameInstitution(p.Reporter))
 	if p.Comment != "" {
 		effect.addEffect("comment for the ledger: %q", p.Comment)

@@ -15,18 +15,18 @@ func explainOwnRules(e *apiv1.InboxEntry) []Text {
 	if len(e.Steps) == 2 {
 		lost, winner := e.Steps[0], e.Steps[1]
 		return []Text{
-			i18n.Textf("own rule set %s, published by %s at node %s, has lost against %s, published by %s at node %s, because the nodes did not know of each other's set",
+			i18n.Textf("own rule set %s, published by %s on node %s, was superseded by %s, published by %s on node %s, because neither node knew about the other's set",
 				lost.What, lost.By, lost.Node, winner.What, winner.By, winner.Node),
-			i18n.Textf("read it with risknet rules show --here %s, and publish again what is missing", lost.What),
+			i18n.Textf("view it with risknet rules show --here %s, and republish any missing changes", lost.What),
 		}
 	}
 	if len(e.Rules) == 0 {
 		return []Text{i18n.Textf("own rule set %s was replaced, or its brake was changed", e.OwnRules)}
 	}
 	return []Text{
-		i18n.Textf("your nodes reverted these rules of own rule set %s: %s", e.OwnRules, ruleIDsAsCommaList(e.Rules)),
-		i18n.Textf("payments that they would stop now pass, but in a wave of fraud the rules may be right; examine the stopped payments"),
-		i18n.Textf("if the rules are wrong, correct them; if they are right, run risknet rules brake off --here, or publish the set again with brake: off in these rules or with a higher --may-stop"),
+		i18n.Textf("your nodes rolled back these rules in own rule set %s: %s", e.OwnRules, ruleIDsAsCommaList(e.Rules)),
+		i18n.Textf("payments that they would stop now pass, but during a fraud attack the rules may be right; review the stopped payments"),
+		i18n.Textf("if the rules are wrong, fix them; if they are right, run risknet rules brake off --here, or republish the set with brake: off in these rules or with a higher --may-stop"),
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func (e *Explainer) explainProducts(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.SetProducts:
-		effect.addEffect("adds %d products, which the hub can then open to acquirers; products cannot be removed later", len(p.Products))
+		effect.addEffect("adds %d products, which the hub can then enable for acquirers; products cannot be removed later", len(p.Products))
 		for _, product := range p.Products {
 			effect.addEffect("%s: %s", product.ID, pairText(product.Name, product.Chinese))
 		}
@@ -28,9 +28,9 @@ func PermitChange(c *risk.PermitChange) Text {
 	nextStep := pairText(c.Reason.NextStep())
 	switch c.Act {
 	case risk.GrantPermit:
-		return i18n.Textf("opens %s to acquirer %s until %s", c.Product, c.Acquirer, client.LastDay(c.Until))
+		return i18n.Textf("enables %s for acquirer %s until %s", c.Product, c.Acquirer, client.LastDay(c.Until))
 	case risk.RefusePermit:
-		return i18n.Textf("refuses %[1]s to acquirer %[2]s; any existing permit stays valid until it expires. Next step: %[3]s", c.Product, c.Acquirer, nextStep)
+		return i18n.Textf("declines %[1]s for acquirer %[2]s; any existing permit stays valid until it expires. Next step: %[3]s", c.Product, c.Acquirer, nextStep)
 	default:
 		return i18n.Textf("revokes %[1]s from acquirer %[2]s immediately. Next step: %[3]s", c.Product, c.Acquirer, nextStep)
 	}

@@ -20,13 +20,13 @@ func (e *Explainer) explainPurposes(effect *Effect, p *risk.SetPurposes) {
 		effect.addEffect("new: %s", purposeList(added))
 	}
 	if removed := p.From &^ p.To; removed != 0 {
-		effect.addEffect("removed: %s; the institution's nodes immediately refuse checks for any removed purpose", purposeList(removed))
+		effect.addEffect("removed: %s; the institution's nodes immediately reject checks for any removed purpose", purposeList(removed))
 	}
 	if p.Comment != "" {
 		effect.addEffect("comment for the ledger: %q", p.Comment)
 	}
 	if p.From&^p.To&risk.PurposeScreening != 0 {
-		effect.Warnings = append(effect.Warnings, i18n.Textf("the institution's payment systems will get no more answers, because their checks use the purpose transaction_screening"))
+		effect.Warnings = append(effect.Warnings, i18n.Textf("the institution's payment systems will no longer get decisions, because their checks use the purpose transaction_screening"))
 	}
 	if institution := e.institution(p.Reporter); institution != nil {
 		effect.addRefusal(client.ValidatePurposes(p, institution))
@@ -40,5 +40,5 @@ func explainPurposesEntry(e *apiv1.InboxEntry) Text {
 	if len(e.EndedPurposes) == 0 {
 		return text
 	}
-	return i18n.Textf("%s; your nodes refuse checks for %s", text, keywordList(e.EndedPurposes))
+	return i18n.Textf("%s; your nodes reject checks for %s", text, keywordList(e.EndedPurposes))
 }

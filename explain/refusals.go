@@ -12,16 +12,16 @@ import (
 // For privacy, an institution with only a few such payments says "few" instead of a number. GetFew
 // counts these answers, and GetPayments is the sum of the others.
 func Refusals(r *apiv1.Refusals) Text {
-	total := i18n.Textf("%[1]s refusals like this", Payments(r.GetPayments()))
+	total := i18n.Textf("%[1]s similar payments stopped", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {
-		total = i18n.Textf("1 refusal like this")
+		total = i18n.Textf("1 similar payment stopped")
 	}
 	minPercent, maxPercent, ok := r.FraudPercent()
 	switch knownOutcomes := r.WithKnownOutcome(); {
 	case ok:
 		return i18n.Textf("%[1]s; the outcome is known for %[2]s; %[3]d to %[4]d%% of them were fraud", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
 	case knownOutcomes > 0:
-		return i18n.Textf("%[1]s; the outcome is known for %[2]s, which is too few to estimate the share of fraud", total, FormatNumber(knownOutcomes))
+		return i18n.Textf("%[1]s; the outcome is known for %[2]s, which is too few to estimate the fraud rate", total, FormatNumber(knownOutcomes))
 	}
 	return i18n.Textf("%[1]s; no outcome is known", total)
 }
@@ -46,7 +46,7 @@ func RefusalLines(rows []*apiv1.Refusals) (lines []Text) {
 		}
 	}
 	if rarelyHitRules > 0 {
-		lines = append(lines, i18n.Textf("%[1]s: few refusals or none", i18n.Count(rarelyHitRules, "rule")))
+		lines = append(lines, i18n.Textf("%[1]s: few or no payments stopped", i18n.Count(rarelyHitRules, "rule")))
 	}
 	return lines
 }
@@ -58,7 +58,7 @@ func NetworkRefusals(r *apiv1.RefusalsResult) []Text {
 		return nil
 	}
 	// r.Reach describes which payments were counted. Rule trials use the same type, hence TrialCoverage.
-	lines := append([]Text{i18n.Textf("refused by members: %[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
+	lines := append([]Text{i18n.Textf("stopped by members: %[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
 	return append(lines, RefusalLines(r.Refusals)...)
 }
 
@@ -73,5 +73,5 @@ func explainGoodCustomersRefused(e *apiv1.InboxEntry) []Text {
 	}
 	ruleID := e.Refusals.Rule
 	return []Text{refusalLine(e.Refusals),
-		i18n.Textf("most of these payers were good customers. Look at the rule with risknet rules hits, or turn it off with risknet rules off %[1]s", ruleID)}
+		i18n.Textf("most of these payers were legitimate customers. Review the rule with risknet rules hits, or turn it off with risknet rules off %[1]s", ruleID)}
 }

@@ -90,14 +90,14 @@ func Summary(before, after *rules.Set) (texts []Text) {
 		oldRules[r.ID] = r
 	}
 	if n := len(difference.Removed); n == 1 {
-		add("1 rule ends: %s", RuleList(difference.Removed))
+		add("1 rule removed: %s", RuleList(difference.Removed))
 	} else if n > 1 {
-		add("{rules}%s end: %s", i18n.Count(n, "rule"), RuleList(difference.Removed))
+		add("{rules}%s removed: %s", i18n.Count(n, "rule"), RuleList(difference.Removed))
 	}
 	if n := len(difference.Added); n == 1 {
-		add("1 rule is new: %s", RuleList(difference.Added))
+		add("1 rule added: %s", RuleList(difference.Added))
 	} else if n > 1 {
-		add("{rules}%s are new: %s", i18n.Count(n, "rule"), RuleList(difference.Added))
+		add("{rules}%s added: %s", i18n.Count(n, "rule"), RuleList(difference.Added))
 	}
 	for _, rule := range after.Rules {
 		if oldRule := oldRules[rule.ID]; oldRule != nil {
@@ -132,7 +132,7 @@ func ruleChanges(before, after *rules.Rule) (changes i18n.List) {
 		}
 	}
 	addChange(before.Advice != after.Advice, "advises %s instead of %s", Keyword(after.Advice.String()), Keyword(before.Advice.String()))
-	addChange(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode, without effect")
+	addChange(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode (no effect)")
 	addChange(before.Mode != after.Mode && after.Mode == rules.On, "now takes effect instead of running in shadow mode")
 	addChange(before.Phases != after.Phases, "runs in phase %s instead of %s", keywordList(after.PhaseNames()), keywordList(before.PhaseNames()))
 	addChange(before.When != after.When, "has a different condition")
@@ -177,7 +177,7 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 	program, err := rules.Compile(source)
 	if err != nil {
 		// The caller prefixes this error with the name of the draft.
-		return problem.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer version", version, err)
+		return problem.Errorf("activates rule set %d, which this program cannot read (%w); sign with a newer version", version, err)
 	}
 	effect.Set, effect.Trial = version, e.trialResult(program)
 	effect.addRuleSetReplacement(params, program.Name(), len(program.Rules()), sets.Active)
@@ -275,9 +275,9 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 
 func unknownRuleError(version uint32, id string, knownIDs []string) error {
 	if nearest := rules.Nearest(id, knownIDs); nearest != "" {
-		return problem.Errorf("rule: rule set %d, which is in force, has no rule %q; did you mean %q?", version, id, nearest)
+		return problem.Errorf("rule: the active rule set, %d, has no rule %q; did you mean %q?", version, id, nearest)
 	}
-	return problem.Errorf("rule: rule set %d, which is in force, has no rule %q", version, id)
+	return problem.Errorf("rule: the active rule set, %d, has no rule %q", version, id)
 }
 
 // explainRules explains commands that switch a rule on or off, restore an earlier rule set, or
@@ -287,15 +287,15 @@ func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params ris
 		return e.explainStage(ctx, effect, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
-		effect.addEffect("restores rule set %d on every node, in place of %d", p.To, p.From)
+		effect.addEffect("rolls back to rule set %d on every node, replacing %d", p.To, p.From)
 		return nil
 	}
 	p, ok := params.(*risk.SwitchRule)
 	if !ok || p.Millis == 0 {
-		effect.addEffect("turns rule %s of rule set %d on again, on every node", p.Rule, p.Version)
+		effect.addEffect("turns rule %s in rule set %d back on, on every node", p.Rule, p.Version)
 		return nil
 	}
-	effect.addEffect("turns rule %s of rule set %d off for %gh, starting when this command is sent: every node skips the rule", p.Rule, p.Version,
+	effect.addEffect("turns off rule %s in rule set %d for %gh, starting when this command is sent: every node skips the rule", p.Rule, p.Version,
 		time.Duration(p.Millis*int64(time.Millisecond)).Hours())
 	rule, err := RuleInForce(ctx, e.node, p.Version, p.Rule)
 	if err == nil {

@@ -19,14 +19,14 @@ import (
 func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params risk.Params) error {
 	switch p := params.(type) {
 	case *risk.OpenEpoch:
-		effect.addEffect("puts token key %d in use on every node, alongside the older key: any node that lacks this exact key will stop", p.Epoch)
+		effect.addEffect("activates token key %d on every node, alongside the older key: any node that lacks this exact key will stop", p.Epoch)
 		nodes, err := e.node.Status(ctx)
 		if err != nil {
 			return err
 		}
 		effect.addHarm(VerifyNodesHaveKey(nodes, p.Epoch, p.Commitment))
 	case *risk.CloseEpoch:
-		effect.addEffect("ends the use of token key %d: checks will no longer find listings that exist only under this key", p.Epoch)
+		effect.addEffect("retires token key %d: checks will no longer find listings that exist only under this key", p.Epoch)
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		effect.addHarm(err)
 		effect.addHarm(VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // e.openings supplies the institutions' names
@@ -51,14 +51,14 @@ func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *ri
 	if err != nil {
 		return err
 	}
-	effect.addEffect("puts policy %d in force in place of %d: the new policy applies to every check in the network", after.Version, before.Version)
+	effect.addEffect("activates policy %d, replacing %d: the new policy applies to every check in the network", after.Version, before.Version)
 	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
 	// In a trial of a policy, e.trial.Set holds the hash of that policy.
 	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {
 		effect.Trial = oneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {
-		effect.Warnings = append(effect.Warnings, i18n.Textf("the network will refuse this draft, because policy %d has come into force since the draft was written; ask the author for a new draft", before.Version))
+		effect.Warnings = append(effect.Warnings, i18n.Textf("the network will reject this draft, because policy %d was activated after the draft was written; ask the author for a new draft", before.Version))
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (e *Explainer) explainLifetimes(ctx context.Context, effect *Effect, after 
 	if err != nil {
 		return err
 	}
-	effect.addEffect("sets the maximum lifetimes of listings; every node refuses new reports that exceed them")
+	effect.addEffect("sets the maximum lifetimes of listings; every node rejects new reports that exceed them")
 	maxDays := func(limits []risk.MaxLifetime, code uint16) uint32 {
 		if index := slices.IndexFunc(limits, func(l risk.MaxLifetime) bool { return l.Code == code }); index >= 0 {
 			return uint32(limits[index].Days)
@@ -145,14 +145,14 @@ func (e *Explainer) explainInstitutionCodes(ctx context.Context, effect *Effect,
 		}
 		index := slices.IndexFunc(before.List, func(o risk.InstitutionCodeEntry) bool { return o.Code() == code.Code() })
 		if index < 0 {
-			effect.addEffect("%s is %s; it is new", code.Code(), institutionCodeText(code))
+			effect.addEffect("%s is %s (new)", code.Code(), institutionCodeText(code))
 			continue
 		}
 		effect.addEffect("%s is %s; previously %s", code.Code(), institutionCodeText(code), institutionCodeText(&before.List[index]))
 	}
 	if change.Closed != before.Closed {
 		if change.Closed {
-			effect.addEffect("imports refuse codes that are not in the directory")
+			effect.addEffect("imports reject codes that are not in the directory")
 		} else {
 			effect.addEffect("imports accept codes that are not in the directory")
 		}

@@ -11,9 +11,9 @@ import (
 func Settlement(settlement, until string) Text {
 	switch {
 	case settlement == risk.HoldFunds.String():
-		return i18n.Textf("hold the payee's money until the case is decided")
+		return i18n.Textf("hold the payee's funds until the case is decided")
 	case settlement != risk.DelaySettlement.String(): // unknown advice from a newer node
-		return i18n.Textf("the advice for the payee's money is %[1]s", Keyword(settlement))
+		return i18n.Textf("the advice for the payee's funds is %[1]s", Keyword(settlement))
 	case until == "":
 		return i18n.Textf("delay settlement with the payee")
 	}
@@ -27,7 +27,7 @@ func explainSettlement(e *apiv1.InboxEntry) Text {
 		until = formatUTC(e.SettlementUntilMs)
 	}
 	if e.UndoTo > 0 { // the entry covers a whole import, and so several merchants
-		return i18n.Textf("prepaid money may be in danger at some of these merchants, so check each of them: %[1]s", Settlement(e.Settlement, until))
+		return i18n.Textf("prepaid funds may be at risk at some of these merchants, so check each of them: %[1]s", Settlement(e.Settlement, until))
 	}
-	return i18n.Textf("prepaid money may be in danger: %[1]s", Settlement(e.Settlement, until))
+	return i18n.Textf("prepaid funds may be at risk: %[1]s", Settlement(e.Settlement, until))
 }

@@ -35,9 +35,9 @@ func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 // Rules in shadow are evaluated but do not affect the result of a check.
 func Stage(s *apiv1.StagedRules) Text {
 	if s.GetStage() == risk.RulesAtSomeInstitutions.String() {
-		return i18n.Textf("in force at %s, in shadow elsewhere", institutionList(s.GetInstitutions()))
+		return i18n.Textf("active at %s, in shadow mode elsewhere", institutionList(s.GetInstitutions()))
 	}
-	return i18n.Textf("in shadow")
+	return i18n.Textf("in shadow mode")
 }
 
 func institutionList(names []string) (list i18n.List) {
@@ -51,10 +51,10 @@ func institutionList(names []string) (list i18n.List) {
 func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.SetRulesStage) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
-		effect.addEffect("ends the rollout of rule set %d on every node: the set is no longer in force or running in shadow anywhere", p.Version)
+		effect.addEffect("ends the rollout of rule set %d on every node: the set is no longer active or running in shadow mode anywhere", p.Version)
 		return nil
 	case risk.RulesInShadow:
-		effect.addEffect("runs rule set %d in shadow on every node: answers show which of its rules match, but the advice does not change", p.Version)
+		effect.addEffect("runs rule set %d in shadow mode on every node: decisions show which of its rules match, but the advice does not change", p.Version)
 		return nil
 	}
 	sets, err := e.node.RuleSets(ctx)
@@ -62,7 +62,7 @@ func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.Se
 		return err
 	}
 	if p.Stage == risk.RulesEverywhere && p.Version == sets.Active {
-		effect.addEffect("rule set %d, which is in force, may stop an extra %s of all payments, compared with the previous set", p.Version, FormatMillionths(p.StopLimitPPM))
+		effect.addEffect("the active rule set, %d, may stop an extra %s of all payments, compared with the previous set", p.Version, FormatMillionths(p.StopLimitPPM))
 		return nil
 	}
 	if missing, err := InstitutionsWithoutNodes(ctx, e.node, p.Institutions); err == nil && len(missing) > 0 {
@@ -91,15 +91,15 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
 func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32) {
-	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; a node that exceeds this limit reverts the responsible rules to their previous version", FormatMillionths(p.StopLimitPPM), previousVersion)
+	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; a node that exceeds this limit rolls the responsible rules back to their previous version", FormatMillionths(p.StopLimitPPM), previousVersion)
 }
 
 // addRuleSetReplacement explains which rule set becomes active, and which one it replaces.
 func (effect *Effect) addRuleSetReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
 	set := i18n.Textf("rule set %d (%q, %s)", p.Version, name, i18n.Count(ruleCount, "rule"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
-		effect.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", set, institutionList(p.Institutions), previousVersion)
+		effect.addEffect("activates %[1]s at %[2]s, replacing %[3]d; all other nodes run it in shadow mode", set, institutionList(p.Institutions), previousVersion)
 		return
 	}
-	effect.addEffect("puts %s in force on every node, in place of %d", set, previousVersion)
+	effect.addEffect("activates %s on every node, replacing %d", set, previousVersion)
 }

@@ -10,8 +10,8 @@ import (
 
 // fractionTexts describes a fraction, indexed by tenths.
 var fractionTexts = [...]Text{
-	1: i18n.Textf("one tenth"), 2: i18n.Textf("two tenths"), 3: i18n.Textf("three tenths"), 4: i18n.Textf("four tenths"), 5: i18n.Textf("half"),
-	6: i18n.Textf("six tenths"), 7: i18n.Textf("seven tenths"), 8: i18n.Textf("eight tenths"), 9: i18n.Textf("nine tenths"), 10: i18n.Textf("nearly all"),
+	1: i18n.Textf("about 10 percent"), 2: i18n.Textf("about 20 percent"), 3: i18n.Textf("about 30 percent"), 4: i18n.Textf("about 40 percent"), 5: i18n.Textf("half"),
+	6: i18n.Textf("about 60 percent"), 7: i18n.Textf("about 70 percent"), 8: i18n.Textf("about 80 percent"), 9: i18n.Textf("about 90 percent"), 10: i18n.Textf("nearly all"),
 }
 
 // explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. It
@@ -29,13 +29,13 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 		if entry.Reporter == "" {
 			return append(texts, i18n.Textf("%[1]s of these checks were stopped by %[2]s from your institution", fraction, listings))
 		}
-		return append(texts, i18n.Textf("%[1]s of these checks were stopped by %[2]s from one reporter; the hub was informed", fraction, listings))
+		return append(texts, i18n.Textf("%[1]s of these checks were stopped by %[2]s from one reporter; the hub was notified", fraction, listings))
 	case "rules":
 		return append(texts, i18n.Textf("%[1]s of these checks were stopped after a rule change", fraction))
 	case "exceptions":
 		return append(texts, i18n.Textf("%[1]s of these checks were stopped by your own exceptions", fraction))
 	}
-	return append(texts, i18n.Textf("no change of lists or rules explains the increase, so it is probably an attack"))
+	return append(texts, i18n.Textf("no list or rule change explains the increase, so it is probably an attack"))
 }
 
 // explainOverblockingClaim explains a member's claim that some listings stop too many payments. The claim
@@ -43,7 +43,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 func explainOverblockingClaim(e *apiv1.InboxEntry) Text {
 	listings := i18n.Count(int(e.Count), "new listing")
 	if e.Reporter == "" {
-		return i18n.Textf("your %[1]s may be stopping unusually many payments at other institutions; this is not verified, so check that your list is correct", listings)
+		return i18n.Textf("your %[1]s may be stopping an unusually high number of payments at other institutions; this is unverified, so check that your list is correct", listings)
 	}
-	return i18n.Textf("according to members, %[1]s from this reporter may be stopping unusually many payments; this is not verified", listings)
+	return i18n.Textf("according to members, %[1]s from this reporter may be stopping an unusually high number of payments; this is unverified", listings)
 }

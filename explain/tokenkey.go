@@ -11,17 +11,17 @@ func explainTokenKey(e *apiv1.InboxEntry) (texts []Text) {
 	isAnyLeft := len(left.OwnLists) > 0 || left.Exceptions > 0
 	switch {
 	case e.State == "done" && !isAnyLeft:
-		return []Text{i18n.Textf("none of your own lists and exceptions needs an earlier token key than that of epoch %d", left.Epoch)}
+		return []Text{i18n.Textf("none of your own lists or exceptions depends on a token key older than epoch %d", left.Epoch)}
 	case e.What == "token_key_closed":
-		texts = append(texts, i18n.Textf("the hub has closed their token key, so these own lists and exceptions no longer act"))
+		texts = append(texts, i18n.Textf("the hub has retired their token key, so these own lists and exceptions no longer apply"))
 	default:
-		texts = append(texts, i18n.Textf("the hub has opened epoch %d; before it closes the old one, import the lists that you report again, and repeat risknet inbox watch", left.Epoch))
+		texts = append(texts, i18n.Textf("the hub has opened epoch %d; before it closes the old one, reimport the lists that you report, and rerun risknet inbox watch", left.Epoch))
 	}
 	for _, list := range left.OwnLists {
-		texts = append(texts, i18n.Textf("import the own list %q (%s) again, with risknet list import --only-here %s --sync", list.Source, list.Id, list.Advice))
+		texts = append(texts, i18n.Textf("reimport your own list %q (%s) with risknet list import --only-here %s --sync", list.Source, list.Id, list.Advice))
 	}
 	if left.Exceptions > 0 {
-		texts = append(texts, i18n.Textf("add %s again, with risknet override put or the import that made them; see risknet override list",
+		texts = append(texts, i18n.Textf("add %s again, with risknet override put or the original import; see risknet override list",
 			i18n.Count(int(left.Exceptions), "exception")))
 	}
 	return texts

@@ -28,9 +28,9 @@ func TrialCoverage(reach *apiv1.Reach) Text {
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
 	switch {
 	case institutions == 0 && quietInstitutions > 0:
-		return i18n.Textf("few payments or none at %s", i18n.Count(quietInstitutions, "institution"))
+		return i18n.Textf("few or no payments at %s", i18n.Count(quietInstitutions, "institution"))
 	case institutions == 0:
-		return i18n.Textf("no institution has answered")
+		return i18n.Textf("no institution has responded")
 	case institutions > 1 || quietInstitutions > 0:
 		institutionsText = i18n.Textf(" at %s", i18n.Count(institutions, "institution"))
 	}
@@ -48,13 +48,13 @@ func percentCoveredText(r *apiv1.Reach) Text {
 	}
 	covered := r.GetPayments().GetPayments()
 	percent := 100 * float64(covered) / float64(covered+r.GetLeftOut())
-	return i18n.Textf("; about %.1f%% of all checks, because %s answers were not kept", percent, FormatNumber(r.GetLeftOut()))
+	return i18n.Textf("; about %.1f%% of all checks, because %s decisions were not stored", percent, FormatNumber(r.GetLeftOut()))
 }
 
 // truncationReasons explains why a result covers a shorter period than requested.
 var truncationReasons = map[string]Text{
-	"kept": i18n.Textf("older answers are no longer stored"),
-	"time": i18n.Textf("time ran out before older answers were read; allow more time with --within"),
+	"kept": i18n.Textf("older decisions are no longer stored"),
+	"time": i18n.Textf("time ran out before older decisions were read; allow more time with --within"),
 	"room": i18n.Textf("the trial has reached its payment limit; select older payments with --since and --until"),
 }
 
@@ -88,7 +88,7 @@ func missingReason(m *apiv1.Missing) Text { return i18n.Pair(oneLine(m.Why), one
 
 // PaymentOutcomes describes how many payments proved fraudulent and how many proved good.
 func PaymentOutcomes(t *apiv1.Tally) Text {
-	return i18n.Textf("%s proved fraudulent, %s good", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
+	return i18n.Textf("%s confirmed as fraud, %s as legitimate", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
 }
 
 // ExplanationOfFew explains the word "few". A member says "few" for fewer than 20 payments, including none,
@@ -117,7 +117,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 	passing, stopped := currentlyAllowed(result), result.GetStopped().GetAll()
 	share := Text{}
 	if passing.GetPayments() == 0 && passing.GetFew()+result.GetReach().GetQuiet() > 0 {
-		return i18n.Textf("too few payments to say what it would stop")
+		return i18n.Textf("too few payments to estimate what it would stop")
 	}
 	count := stopped.GetAll()
 	if total := passing.GetPayments(); total > 0 && count.GetPayments() > 0 {
@@ -128,13 +128,13 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 			share = i18n.Textf(" (about %.1f%%)", percent)
 		}
 	}
-	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(count), share, Payments(passing), PaymentOutcomes(stopped))
+	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that currently pass: %[4]s", Payments(count), share, Payments(passing), PaymentOutcomes(stopped))
 }
 
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.
 func NewlyAllowed(result *apiv1.TrialResult) Text {
 	released := result.GetReleased().GetAll()
-	return i18n.Textf("would let %s through that are stopped today: %s", Payments(released.GetAll()), PaymentOutcomes(released))
+	return i18n.Textf("would let through %s that are currently stopped: %s", Payments(released.GetAll()), PaymentOutcomes(released))
 }
 
 // UnknownPayments describes how many payments a policy trial could not evaluate. It is empty if
@@ -158,7 +158,7 @@ func Trial(result *apiv1.TrialResult) Text {
 	if result.GetReach().GetWithoutBrake() > 0 {
 		remarks = i18n.Textf("%s; %s", remarks, MissingBrakes(result.GetReach()))
 	}
-	released := i18n.Textf("would let %s through that are stopped today", Payments(result.GetReleased().GetAll().GetAll()))
+	released := i18n.Textf("would let through %s that are currently stopped", Payments(result.GetReleased().GetAll().GetAll()))
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}

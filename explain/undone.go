@@ -57,7 +57,7 @@ func explainImport(e *apiv1.InboxEntry) Text {
 	kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 	customers := pluralOf(kind, i18n.Textf("{mixed kinds}customers"))
 	if e.Reporter == "" {
-		return i18n.Textf("%[1]s %[2]s of yours, all listed by one of your own imports", FormatNumber(uint64(e.Count)), customers)
+		return i18n.Textf("%[1]s of your %[2]s, all listed by one of your own imports", FormatNumber(uint64(e.Count)), customers)
 	}
-	return i18n.Textf("%[1]s %[2]s of yours, all listed by one import from %[3]s; the import may be a mistake, so ask that institution before you act", FormatNumber(uint64(e.Count)), customers, e.Reporter)
+	return i18n.Textf("%[1]s of your %[2]s, all listed by one import from %[3]s; the import may be a mistake, so ask that institution before you act", FormatNumber(uint64(e.Count)), customers, e.Reporter)
 }

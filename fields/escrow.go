@@ -26,7 +26,7 @@ var (
 	// An order is "kept" while the acquirer still withholds its money.
 	OrderStates = EnumValues{
 		enumValue(escrow.Withheld, "kept"),
-		enumValue(escrow.Due, "due to the merchant"),
+		enumValue(escrow.Due, "payable to the merchant"),
 		enumValue(escrow.ToReturn, "to be returned to the buyer"),
 		enumValue(escrow.PaidOut, "paid out"),
 		enumValue(escrow.Refunded, "refunded"),
@@ -39,10 +39,10 @@ var (
 		enumValue(escrow.ByEnd, "the escrow has ended"),
 	}
 	ConfirmationStates = EnumValues{
-		enumValue(escrow.Waiting, "not yet received by the acquirer; your node keeps trying"),
+		enumValue(escrow.Waiting, "not yet received by the acquirer; your node keeps retrying"),
 		enumValue(escrow.Accepted, "{field}accepted"),
 		enumValue(escrow.UnknownOrder, "refused: the acquirer has no such order from your customers in escrow"),
-		enumValue(escrow.TooLate, "refused: the money has gone or will go back to the buyer"),
+		enumValue(escrow.TooLate, "refused: the funds have been or will be returned to the buyer"),
 	}
 )
 

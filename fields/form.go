@@ -56,9 +56,9 @@ func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 
 func missingError(field i18n.Text, advice string) error {
 	if advice == "" {
-		return problem.Errorf("{form}%s: is missing; fill it in", field)
+		return problem.Errorf("{form}%s: required; enter a value", field)
 	}
-	return problem.Errorf("{form}%s: is missing; %s", field, i18n.Textf(advice))
+	return problem.Errorf("{form}%s: required; %s", field, i18n.Textf(advice))
 }
 
 // Without returns a copy of the form without the named field. The command line uses it for fields

@@ -25,7 +25,7 @@ var HoldRequestForm = Form[holdRequest]{
 	// know it. The merchant's order number may be known only to its acquirer.
 	{Field: listfile.Field{Name: "order", Required: true, Titles: "transaction_id order_number trade_no 订单 订单编号 交易订单号 交易单号 支付订单号 支付单号 平台订单号 微信支付订单号 微信订单号 支付宝交易号",
 		FallbackTitles: "商户订单号 商户订单编号 商户单号 商户交易号 商户流水号 商家订单号 商家订单编号 merchant_order merchant_order_no merchant_order_id merchant_order_number out_trade_no"},
-		EnglishLabel: "Order", ChineseLabel: chineseLabel("Order"), Advice: "give the number of the order", Set: func(req holdRequest, text string) (err error) { req.Order, err = client.OrderNumber(text); return err }},
+		EnglishLabel: "Order", ChineseLabel: chineseLabel("Order"), Advice: "enter the order number", Set: func(req holdRequest, text string) (err error) { req.Order, err = client.OrderNumber(text); return err }},
 	{Field: listfile.Field{Name: "partner", Required: true, Hint: "or use --partner for all lines", Titles: "acquirer 收单机构 收款机构 合作机构", FallbackTitles: "institution 机构"},
 		EnglishLabel: "Partner", ChineseLabel: chineseLabel("Partner"), FlagUsage: "the `institution` that received the payment (required)", Set: setText(func(req holdRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or use --currency for all lines"},
@@ -34,11 +34,11 @@ var HoldRequestForm = Form[holdRequest]{
 		Titles: "amount_decimal 订单金额 支付金额 涉案金额 被骗金额"},
 		EnglishLabel: "Amount", ChineseLabel: chineseLabel("Amount"), Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
 	{Field: listfile.Field{Name: "code", Required: true, Hint: "or use --code for all lines"}, EnglishLabel: "Risk type", ChineseLabel: chineseLabel("Risk type"), Set: setRiskType(func(req holdRequest) *uint32 { return &req.Code })},
-	{Field: listfile.Field{Name: "merchant"}, EnglishLabel: "Merchant, if you know it", ChineseLabel: chineseLabel("Merchant, if you know it"), Example: "0102/4711",
+	{Field: listfile.Field{Name: "merchant"}, EnglishLabel: "Merchant (optional)", ChineseLabel: chineseLabel("Merchant (optional)"), Example: "0102/4711",
 		FlagUsage: "the merchant's `identifier`, such as 0102/4711; the partner receives only a hash of it", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
-		EnglishLabel: "Words for the partner", ChineseLabel: chineseLabel("Words for the partner"), FlagUsage: "a note that explains your suspicion to the other institution; phone numbers and similar personal data are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
-	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "Hours, 72 at most", ChineseLabel: chineseLabel("Hours, 72 at most"), Type: "number", Default: "72", FlagUsage: "number of hours to hold the money, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
+		EnglishLabel: "Message to the partner", ChineseLabel: chineseLabel("Message to the partner"), FlagUsage: "a note that explains your suspicion to the other institution; phone numbers and similar personal data are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
+	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "Hours (up to 72)", ChineseLabel: chineseLabel("Hours (up to 72)"), Type: "number", Default: "72", FlagUsage: "number of hours to hold the money, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
 	{Field: listfile.Field{Name: "reference", Titles: "文书编号 法律文书号 法律文书编号 公安文号 文号 公安机关或法院文书编号 reference_of_police_or_court", FallbackTitles: "case_no case_id 案件编号 案件号"},
 		EnglishLabel: "Reference of police or court", ChineseLabel: chineseLabel("Reference of police or court"), FlagUsage: "`number` of the police or court document; required for holds of more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
 	{Field: listfile.Field{Name: "until", Titles: "截止日期 冻结至 止付至 冻结截止日期 止付截止日期"},
@@ -60,7 +60,7 @@ func rejectReceivedHold(_ holdRequest, direction string) error {
 var WarningRequestForm = Form[warningRequest]{
 	{Field: listfile.Field{Name: "partner", Required: true}, EnglishLabel: "Partner", ChineseLabel: chineseLabel("Partner"), FlagUsage: "the `institution` to warn (required)", Set: setText(func(req warningRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "code", Required: true}, EnglishLabel: "Risk type", ChineseLabel: chineseLabel("Risk type"), Set: setRiskType(func(req warningRequest) *uint32 { return &req.Code })},
-	{Field: listfile.Field{Name: "note"}, EnglishLabel: "Words for the partner", ChineseLabel: chineseLabel("Words for the partner"), FlagUsage: "a note that explains your suspicion to the other institution; phone numbers and similar personal data are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
+	{Field: listfile.Field{Name: "note"}, EnglishLabel: "Message to the partner", ChineseLabel: chineseLabel("Message to the partner"), FlagUsage: "a note that explains your suspicion to the other institution; phone numbers and similar personal data are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
 }
 
 // AcceptanceForm is the form that sets the limits for approving a partner's holds automatically:
@@ -68,8 +68,8 @@ var WarningRequestForm = Form[warningRequest]{
 var AcceptanceForm = Form[acceptanceRequest]{
 	{Field: listfile.Field{Name: "partner", Required: true}, EnglishLabel: "Partner", ChineseLabel: chineseLabel("Partner"), Set: setText(func(req acceptanceRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "currency", Required: true}, EnglishLabel: "Currency", ChineseLabel: chineseLabel("Currency"), Default: "CNY", FlagUsage: "currency `code` (ISO 4217), such as CNY (required)", Set: setCurrency(func(req acceptanceRequest) *string { return &req.Currency })},
-	{Field: listfile.Field{Name: "amount", Required: true}, EnglishLabel: "Up to this amount", ChineseLabel: chineseLabel("Up to this amount"), Example: "500.00", Set: setAmount(func(req acceptanceRequest) *int64 { return &req.Amount }, acceptanceRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "For so many hours at most", ChineseLabel: chineseLabel("For so many hours at most"), Type: "number", Default: "72", FlagUsage: "maximum length of an automatically approved hold, in hours (default 72)", Set: setHours(func(req acceptanceRequest) *uint32 { return &req.Hours })},
+	{Field: listfile.Field{Name: "amount", Required: true}, EnglishLabel: "Maximum amount", ChineseLabel: chineseLabel("Maximum amount"), Example: "500.00", Set: setAmount(func(req acceptanceRequest) *int64 { return &req.Amount }, acceptanceRequest.GetCurrency)},
+	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "Maximum hours", ChineseLabel: chineseLabel("Maximum hours"), Type: "number", Default: "72", FlagUsage: "maximum length of an automatically approved hold, in hours (default 72)", Set: setHours(func(req acceptanceRequest) *uint32 { return &req.Hours })},
 }
 
 // ValidHoldRequest applies the node's validation to a hold request before it is sent.

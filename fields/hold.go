@@ -51,11 +51,11 @@ var Hold = Table[hold]{
 // Labels for hold states, refusal reasons and release reasons.
 var (
 	HoldStates = EnumValues{
-		enumValue(partner.Asked, "Awaiting an answer"),
-		enumValue(partner.Held, "The money is held"),
-		enumValue(partner.PartlyHeld, "Part of the money is held"),
+		enumValue(partner.Asked, "Awaiting a response"),
+		enumValue(partner.Held, "Funds held"),
+		enumValue(partner.PartlyHeld, "Funds partly held"),
 		enumValue(partner.Refused, "Not held: refused"),
-		enumValue(partner.Lapsed, "Lapsed without an answer"),
+		enumValue(partner.Lapsed, "Expired without a response"),
 		enumValue(partner.Released, "Released to the merchant"),
 		enumValue(partner.Returned, "Returned to the payer"),
 		enumValue(partner.Expired, "Ended: the hold expired"),
@@ -76,7 +76,7 @@ var (
 
 // AllowedHoldState is the label for a hold request that this institution has approved but not yet
 // carried out.
-var AllowedHoldState = i18n.Textf("Allowed, not held yet")
+var AllowedHoldState = i18n.Textf("Approved, not yet held")
 
 // merchantToken returns the newest token (hashed identifier) of the merchant in hex, or "" if the
 // merchant is unknown.
@@ -125,25 +125,25 @@ func NextStep(h *apiv1.Hold) (step explain.Text, deadlineMs int64) {
 	wantedUntil := timeText(h.WantedUntilMs)
 	switch {
 	case WaitsForPerson(h) && h.State == partner.Asked:
-		return i18n.Textf("Decide whether to hold the money"), h.AnswerByMs
+		return i18n.Textf("Decide whether to hold the funds"), h.AnswerByMs
 	case WaitsForPerson(h):
 		return i18n.Textf("Decide whether to extend the hold until %s", wantedUntil), h.HeldUntilMs
 	case h.ToDo == partner.ToHold:
-		return i18n.Textf("Allowed: hold the money, then confirm the hold"), h.AnswerByMs
+		return i18n.Textf("Approved: hold the funds, then confirm the hold"), h.AnswerByMs
 	case h.ToDo == partner.ToExtend:
-		return i18n.Textf("Allowed: extend the hold, then confirm the extension"), h.HeldUntilMs
+		return i18n.Textf("Approved: extend the hold, then confirm the extension"), h.HeldUntilMs
 	case h.ToDo == partner.ToRelease:
-		return i18n.Textf("Release the money: the partner no longer needs the hold"), h.HeldUntilMs
+		return i18n.Textf("Release the funds: the partner no longer needs the hold"), h.HeldUntilMs
 	case h.State == partner.Asked:
-		return i18n.Textf("Wait for the partner to answer"), h.AnswerByMs
+		return i18n.Textf("Wait for the partner to respond"), h.AnswerByMs
 	case IsHeld(h) && h.Withdrawn:
-		return i18n.Textf("Wait for the partner to release the money"), h.HeldUntilMs
+		return i18n.Textf("Wait for the partner to release the funds"), h.HeldUntilMs
 	case WantsLaterEnd(h):
 		return i18n.Textf("Wait for the partner to decide whether to extend the hold until %s", wantedUntil), h.HeldUntilMs
 	case IsHeld(h) && h.Longer == partner.Refused:
-		return i18n.Textf("The hold ends; the extension was refused"), h.HeldUntilMs
+		return i18n.Textf("The hold expires; the extension was refused"), h.HeldUntilMs
 	case IsHeld(h):
-		return i18n.Textf("The hold ends"), h.HeldUntilMs
+		return i18n.Textf("The hold expires"), h.HeldUntilMs
 	}
 	return explain.Text{}, 0
 }

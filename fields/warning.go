@@ -35,8 +35,8 @@ var WarningStates = EnumValues{
 	enumValue(partner.Sent, "On its way to the partner"),
 	enumValue(partner.Delivered, "Delivered to the partner"),
 	enumValue(partner.Seen, "Under review"),
-	enumValue(partner.Confirmed, "Settled: action was taken"),
-	enumValue(partner.NotConfirmed, "Settled: nothing wrong was found"),
+	enumValue(partner.Confirmed, "Closed: action taken"),
+	enumValue(partner.NotConfirmed, "Closed: nothing wrong found"),
 }
 
 // WaitsForAnswer reports whether this institution has to answer a warning.
@@ -46,9 +46,9 @@ func warningState(w warning) Value {
 	text := WarningStates.Text(w.State)
 	switch {
 	case WaitsForAnswer(w) && w.State == partner.Delivered:
-		text = i18n.Textf("Awaiting your answer")
+		text = i18n.Textf("Awaiting your response")
 	case w.EndedAtMs != 0 && w.State != partner.Confirmed && w.State != partner.NotConfirmed:
-		text = i18n.Textf("Ended without an answer")
+		text = i18n.Textf("Closed without a response")
 	}
 	return Value{w.State, text}
 }

@@ -86,7 +86,7 @@ func ParseRail(text string) (string, error) {
 	}
 	word, ok := canonicalTerm(text, words, railSynonyms)
 	if !ok {
-		return "", problem.Errorf("rail: %q is not known; use %s", text, strings.Join(Rails, ", "))
+		return "", problem.Errorf("rail: %q is not recognized; use %s", text, strings.Join(Rails, ", "))
 	}
 	return word, nil
 }
@@ -102,7 +102,7 @@ func ParseChannel(text string) (string, error) {
 	}
 	word, ok := canonicalTerm(text, scenarioByChannel, channelSynonyms)
 	if !ok {
-		return "", problem.Errorf("channel: %q is not known; use %s", text, strings.Join(Channels(), ", "))
+		return "", problem.Errorf("channel: %q is not recognized; use %s", text, strings.Join(Channels(), ", "))
 	}
 	return word, nil
 }
@@ -112,7 +112,7 @@ func ParseScene(text string) (string, error) {
 	text = strings.TrimSpace(norm.NFKC.String(text))
 	word, ok := risk.Scenes.Canonical(text)
 	if text != "" && !ok {
-		return "", problem.Errorf("scene: %q is not known; use %s", text, strings.Join(risk.Scenes.Words(), ", "))
+		return "", problem.Errorf("scene: %q is not recognized; use %s", text, strings.Join(risk.Scenes.Words(), ", "))
 	}
 	return word, nil
 }
@@ -127,7 +127,7 @@ func (d *Dimensions) Fill(walletCountry, merchantCountry string) error {
 	if d.Scene == "" {
 		switch {
 		case isAbroad(walletCountry) && isAbroad(merchantCountry):
-			return problem.Errorf("scene: is missing, and cannot be inferred because both countries are foreign; specify inbound or outbound")
+			return problem.Errorf("scene: required, because both countries are foreign and it cannot be inferred; specify inbound or outbound")
 		case isAbroad(walletCountry):
 			d.Scene = "inbound"
 		case isAbroad(merchantCountry):
@@ -170,11 +170,11 @@ func (d *Dimensions) impliedRail() string {
 func (d *Dimensions) validate() error {
 	switch {
 	case !risk.Scenes.Has(d.Scene):
-		return problem.Errorf("scene: %q is not known; use %s", d.Scene, strings.Join(risk.Scenes.Words(), ", "))
+		return problem.Errorf("scene: %q is not recognized; use %s", d.Scene, strings.Join(risk.Scenes.Words(), ", "))
 	case !risk.IsCurrency(d.Currency) || !risk.Currencies.Has(d.Currency):
 		return problem.Errorf("currency: %q is not known; use an ISO 4217 code, such as CNY", d.Currency)
 	case d.Country != "" && (!risk.IsCountry(d.Country) || !risk.Countries.Has(d.Country)):
-		return problem.Errorf("country: %q is not known; use an ISO 3166 code, such as TH", d.Country)
+		return problem.Errorf("country: %q is not recognized; use an ISO 3166 code, such as TH", d.Country)
 	}
 	return nil
 }

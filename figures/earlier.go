@@ -43,7 +43,7 @@ func (e *EarlierTotals) Validate() error {
 func (e *EarlierTotals) ValidateDates() error {
 	for _, field := range [][2]string{{"launched", e.Launched}, {"until", e.Until}} {
 		if _, err := time.Parse(time.DateOnly, field[1]); err != nil {
-			return problem.Errorf("%s: %q is not a date; write it like 2026-09-30", field[0], field[1])
+			return problem.Errorf("%s: %q is not a date; use the format 2026-09-30", field[0], field[1])
 		}
 	}
 	if e.Launched > e.Until {

@@ -53,8 +53,8 @@ func (m *Month) Charts(l Language) (charts []Chart) {
 		formatLong  func(int64) string
 		formatShort func(int64) string
 	}{
-		{"{report}Payments each day", func(d *DaySum) int64 { return d.Count }, withCommas, l.shortNumber},
-		{"{report}Amount each day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(divideRounded(n, 100)) }},
+		{"{report}Payments per day", func(d *DaySum) int64 { return d.Count }, withCommas, l.shortNumber},
+		{"{report}Amount per day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(divideRounded(n, 100)) }},
 	} {
 		var maxValue int64
 		for i := range m.Daily {
@@ -169,7 +169,7 @@ func pageLabels(l Language) map[string]string {
 		"Rails":             l.translate("{report}Rails"),
 		"ForeignWallets":    l.translate("{report}Foreign wallets"),
 		"DayByDay":          l.translate("{report}Day by day"),
-		"FurtherTables":     l.translate("{report}Further tables"),
+		"FurtherTables":     l.translate("{report}Detailed breakdowns"),
 		"Method":            l.translate("{report}How the figures are calculated"),
 	}
 }

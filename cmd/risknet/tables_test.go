@@ -160,7 +160,7 @@ func TestHiddenRowsAreReported(t *testing.T) {
 // The message about unused columns suggests --column flags. Following that advice must not drop any
 // column that was read before.
 func TestSuggestedColumnFlagsKeepOtherColumns(t *testing.T) {
-	unusedPattern := regexp.MustCompile(`columns that are not used: ([^;]+);`)
+	unusedPattern := regexp.MustCompile(`unused columns: ([^;]+);`)
 	flagPattern := regexp.MustCompile(`--column '([^']+)'`)
 	for path, command := range tableReaders {
 		text := strings.Join(command.table, "\n") + "\n"

@@ -25,13 +25,13 @@ func Backup(c Config, path string) (trail.Chain, error) {
 		return chain, err
 	}
 	if chain.Lines == 0 {
-		return chain, problem.Errorf("data: found no trail in %s; run this as the desk's user, after the desk has started once", c.Data)
+		return chain, problem.Errorf("data: no audit log found in %s; run this as the desk's user, after the desk has started at least once", c.Data)
 	}
 	if _, err := os.Lstat(path); err == nil {
 		return chain, problem.Errorf("%s already exists; choose another file name", path)
 	}
 	if err := writeBackup(os.DirFS(c.Data), path); err != nil {
-		return chain, problem.Errorf("out: no backup was written: %w; name a file in a folder with enough space", err)
+		return chain, problem.Errorf("out: no backup was written: %w; specify a file in a directory with enough space", err)
 	}
 	return chain, nil
 }

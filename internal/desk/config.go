@@ -95,7 +95,7 @@ func LoadConfig(path string) (Config, error) {
 	c := DefaultConfig()
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {
-		return c, problem.Errorf("config: cannot be read: %w; name the desk's settings, as in docs/deploy/desk.md", err)
+		return c, problem.Errorf("config: cannot be read: %w; specify the desk's settings file, as in docs/deploy/desk.md", err)
 	}
 	if err = settings.Decode(text, &c); err == nil {
 		err = c.validate()
@@ -114,7 +114,7 @@ func LoadConfig(path string) (Config, error) {
 
 func required(key, value string) error {
 	if value == "" {
-		return problem.Errorf("%s: is missing; set it as in docs/deploy/desk.md", key)
+		return problem.Errorf("%s: required; set it as in docs/deploy/desk.md", key)
 	}
 	return nil
 }
@@ -152,17 +152,17 @@ func (p *People) validate() error {
 	groups := slices.Concat(p.Roles.Viewer, p.Roles.Officer, p.Roles.Approver)
 	switch {
 	case ownErr != nil || p.URL != "https://"+own.Host:
-		return problem.Errorf("people.url: must be https:// and a host, without a path; write what people type, such as https://desk.bank.example")
+		return problem.Errorf("people.url: must be https:// and a host, without a path; use the address that people open, such as https://desk.bank.example")
 	case issuerErr != nil || issuer.Scheme != "https" && (issuer.Scheme != "http" || !isLoopback(issuer.Hostname())):
 		return problem.Errorf("people.oidc.issuer: must begin with https://, unless it is on this machine; copy it from your identity provider")
 	case p.OIDC.Recheck < time.Second || p.OIDC.Recheck > maxRecheck:
-		return problem.Errorf("people.oidc.recheck: must be from 1s to 15m; remove it to get the default")
+		return problem.Errorf("people.oidc.recheck: must be from 1s to 15m; remove it to use the default")
 	case p.IdleTimeout < time.Minute || p.IdleTimeout > maxIdleTimeout:
-		return problem.Errorf("people.idle_timeout: must be from 1m to 12h; remove it to get the default")
+		return problem.Errorf("people.idle_timeout: must be from 1m to 12h; remove it to use the default")
 	case len(groups) == 0 || slices.Contains(groups, ""):
-		return problem.Errorf("people.roles: has no group, or an empty one; name the groups of viewer, officer and approver")
+		return problem.Errorf("people.roles: has no groups, or an empty group name; set the groups for viewer, officer and approver")
 	case p.Limits.Lookups < 1 || p.Limits.Uploads < 0:
-		return problem.Errorf("people.limits: lookups must be at least 1, and uploads at least 0; remove them to get the defaults")
+		return problem.Errorf("people.limits: lookups must be at least 1, and uploads at least 0; remove them to use the defaults")
 	}
 	p.OIDC.Scopes = slices.DeleteFunc(p.OIDC.Scopes, func(scope string) bool { return scope == "openid" })
 	return nil
@@ -175,7 +175,7 @@ func (p *Programs) validate() error {
 	for i, program := range p.Allow {
 		isRepeated := slices.ContainsFunc(p.Allow[:i], func(other programs.Program) bool { return other.Name == program.Name })
 		if program.Name == "" || isRepeated || program.DailyLimit < 1 {
-			return problem.Errorf("programs.allow[%d]: needs a name of its own and a daily_limit above 0; write {name: cases, daily_limit: 1000}", i)
+			return problem.Errorf("programs.allow[%d]: requires a unique name and a daily_limit above 0; for example, {name: cases, daily_limit: 1000}", i)
 		}
 	}
 	return required("programs.listen", p.Listen)

@@ -93,7 +93,7 @@ func (d *Desk) Run(ctx context.Context, listeners Listeners) error {
 }
 
 func notMemberError(role string) error {
-	return problem.Errorf("profile: has the role %s, but a desk is for members, and other keys stay personal; use risknet console instead", role)
+	return problem.Errorf("profile: has the role %s, but a desk is only for members, and other roles' keys must stay personal; use risknet console instead", role)
 }
 
 func (d *Desk) dial() error {
@@ -106,7 +106,7 @@ func (d *Desk) dial() error {
 		return err
 	}
 	if d.own, err = identity.FromCertificate(config.Certificates[0].Leaf); err != nil {
-		return problem.Errorf("profile: its certificate is not from the network's CA; have the hub issue one for the desk")
+		return problem.Errorf("profile: its certificate was not issued by the network's CA; ask the hub to issue one for the desk")
 	}
 	if d.own.Role != identity.RoleMember {
 		return notMemberError(d.own.Role)
@@ -118,7 +118,7 @@ func (d *Desk) dial() error {
 
 func (d *Desk) lockFolder() (*os.File, error) {
 	if err := os.MkdirAll(filepath.Join(d.Config.Data, reportsFolder), 0o700); err != nil {
-		return nil, problem.Errorf("data: %w; name a folder that the desk can write", err)
+		return nil, problem.Errorf("data: %w; specify a directory that the desk can write to", err)
 	}
 	lock, err := durable.Lock(d.Config.Data, lockTimeout)
 	if errors.Is(err, durable.ErrLocked) {

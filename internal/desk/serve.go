@@ -35,7 +35,7 @@ func Listen(ctx context.Context, c Config) (l Listeners, err error) {
 			return nil
 		}
 		if listener, err = (&net.ListenConfig{}).Listen(ctx, "tcp", address); err != nil {
-			err = problem.Errorf("%s: %w; name a free host:port of this machine", key, err)
+			err = problem.Errorf("%s: %w; specify a free host:port on this machine", key, err)
 		}
 		return listener
 	}
@@ -121,7 +121,7 @@ func readCAs(key, path string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if text, err := os.ReadFile(path); err != nil || !pool.AppendCertsFromPEM(text) {
-		return nil, problem.Errorf("%s: cannot read a certificate from %s; name a PEM file", key, path)
+		return nil, problem.Errorf("%s: cannot read a certificate from %s; specify a PEM file", key, path)
 	}
 	return pool, nil
 }
@@ -137,7 +137,7 @@ func (d *Desk) newGate(ctx context.Context) (*signin.Gate, error) {
 	var secret []byte
 	if file := people.OIDC.ClientSecretFile; file != "" {
 		if secret, err = settings.ReadFile(file, settings.MaxBytes); err != nil {
-			return nil, problem.Errorf("people.oidc.client_secret_file: %w; name a file with the client's secret", err)
+			return nil, problem.Errorf("people.oidc.client_secret_file: %w; specify a file that contains the client secret", err)
 		}
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()

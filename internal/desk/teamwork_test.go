@@ -39,8 +39,8 @@ func TestTaskBelongsToAPersonAndIsHandedOver(t *testing.T) {
 	first.Post(task+"/note", "to", "second", "note", "called 13905718888 <b>twice</b>").Want(200, "王芳 has it", "twice")
 	site.Restart()
 	first, second = site.SignInAs("first", "王芳", "officers"), site.SignInAs("second", "王芳", "officers")
-	second.Get("inbox").Want(200, "Tasks that colleagues have given you: 1", "Notes: 1")
-	wantNotOn(t, second.Get(task).Want(200, "You have it.", "Given by", "<b>twice</b>", "Work on a task · added a note"), "lost")
+	second.Get("inbox").Want(200, "Tasks assigned to you by colleagues: 1", "Notes: 1")
+	wantNotOn(t, second.Get(task).Want(200, "You have it.", "Given by", "<b>twice</b>", "Update a task · added a note"), "lost")
 	wantNotOn(t, first.Get("inbox?all=no"), "Mine")
 	wantNotStored(site, "13905718888", "A-1")
 	if strings.Contains(site.Trail(), "twice") {
@@ -89,7 +89,7 @@ func TestProposerHearsOfARejectionAndALoss(t *testing.T) {
 
 	site.Restart()
 	officer = site.SignIn("olga", "officers")
-	officer.Get("inbox").Want(200, "arno has rejected your proposal “Add an exception”: *** has no papers", "“Change our own rules” was lost")
+	officer.Get("inbox").Want(200, "arno rejected your proposal “Add an exception”: *** has no papers", "“Change own rules” was lost")
 	wantNotOn(t, site.SignIn("rita", "officers").Get("inbox"), "your proposal", "Your proposal")
 	officer.Get(rejected.Path).Want(200, "has no papers")
 	site.Restart()
@@ -160,7 +160,7 @@ func TestWebhookHearsOfAHoldAndDelaysNothing(t *testing.T) {
 	hold := site.AskHold("A-1", casino)
 	await.Condition(t, "the hold has arrived", func() bool { return site.HasTask("hold-" + hold.Id) })
 	officer := site.Start().SignIn("olga", "officers")
-	want := fmt.Sprintf(`^risknet\nA partner asks for a hold, due [-0-9]+ [0-9:]+ [-+:0-9]+\n%s/desk/inbox$`, site.Config.People.URL)
+	want := fmt.Sprintf(`^risknet\nA partner requested a hold, due [-0-9]+ [0-9:]+ [-+:0-9]+\n%s/desk/inbox$`, site.Config.People.URL)
 	if got := <-messages; !regexp.MustCompile(want).MatchString(got) {
 		t.Errorf("got the message %q", got)
 	}

@@ -47,7 +47,7 @@ func (d *Desk) verifyKey(ctx context.Context) error {
 			return nil
 		}
 	}
-	return problem.Errorf("profile: signing_key: is not a current key of your institution; add a key for the desk with risknet key add")
+	return problem.Errorf("profile: signing_key: not a current key of your institution; add a key for the desk with risknet key add")
 }
 
 // watch also keeps the token keys and the addresses of the nodes up to date, and ends idle sessions.
@@ -124,9 +124,9 @@ func (d *Desk) examineNode(ctx context.Context, node *apiv1.Node) (warning i18n.
 	response, err := apiv1.NewOverridesClient(conn).PutOverrides(ctx, &apiv1.OverrideBatch{})
 	switch {
 	case status.Code(err) == codes.PermissionDenied:
-		return i18n.Textf("Node %s does not let the desk change exceptions or own rules. Have %q added to its setting editors.", node.Name, d.own.Name), true
+		return i18n.Textf("Node %s does not let the desk change exceptions or own rules. Ask its operator to add %q to the editors setting.", node.Name, d.own.Name), true
 	case err == nil && !response.HasEditors:
-		return i18n.Textf("At node %s, each certificate of your institution can change exceptions without a second person. Have its setting editors set to [%q].", node.Name, d.own.Name), true
+		return i18n.Textf("At node %s, any certificate of your institution can change exceptions without four-eyes approval. Ask its operator to set editors to [%q].", node.Name, d.own.Name), true
 	}
 	return warning, err == nil
 }

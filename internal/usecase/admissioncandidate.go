@@ -55,7 +55,7 @@ func (c AdmissionCandidate) Opening() (client.NamedCommitmentOpening, error) {
 		}
 	}
 	return client.NamedCommitmentOpening{},
-		problem.Errorf("reporter: is not in openings.txt; get its line from the colleague who has admitted it")
+		problem.Errorf("reporter: not found in openings.txt; get its line from the colleague who admitted the institution")
 }
 
 // ReportPath returns the path of the conformance report.

@@ -76,7 +76,7 @@ func (h *Handlers) entryPage(pc *web.Page) error {
 	for _, s := range line.Signers {
 		page.Signers = append(page.Signers, signerRow{reporterNames.DisplayName(s.Reporter.String()), s.Key.String()})
 	}
-	return pc.Render(http.StatusOK, "entry.html", "Entry of the ledger", "ledger/"+digits, page)
+	return pc.Render(http.StatusOK, "entry.html", "Ledger entry", "ledger/"+digits, page)
 }
 
 // nodeName returns a node's name, or its id if the name is unknown, for example because the node

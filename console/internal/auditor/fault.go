@@ -31,7 +31,7 @@ func auditErrorView(l web.Locale, err error) *web.ErrorView {
 		view.Hint = l.Translate("The ledger cannot be read from the node. Check that the node is running, and that the setting “http” in your profile has the node's address.")
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		view.Hint = l.Translate("You cannot write into the directory of your profile. Copy the profile and the files that it names into a directory of your own, and open the console with the copy.")
+		view.Hint = l.Translate("Your profile's directory is not writable. Copy the profile and the files it refers to into a directory of your own, and open the console with the copy.")
 	}
 	if !l.Chinese || view.Hint != "" {
 		return view
@@ -40,13 +40,13 @@ func auditErrorView(l web.Locale, err error) *web.ErrorView {
 	_, failedVerification := problemFromError(err)
 	switch {
 	case isForbidden:
-		view.Hint = l.Translate("The node does not show this to your certificate. Use the profile of an auditor or of the hub.")
+		view.Hint = l.Translate("Your certificate does not have access to this data. Use an auditor or hub profile.")
 	case failedVerification:
-		view.Hint = l.Translate("The ledger has failed a verification. Verify all of it under “Verify” before you draw conclusions.")
+		view.Hint = l.Translate("The ledger failed verification. Verify the whole ledger under “Verify” before you draw conclusions.")
 	case problem.FieldOf(err) == tokenKeysField:
-		view.Hint = l.Translate("The token key of that time is retired. Get its file from the hub, and save it under the path below.")
+		view.Hint = l.Translate("The token key in use at that time has been retired. Get the key file from the hub, and save it at the path below.")
 	case problem.FieldOf(err) == "profile":
-		view.Hint = l.Translate("The settings http and log_key of your profile are missing or wrong. Ask the hub for them.")
+		view.Hint = l.Translate("The http and log_key settings in your profile are missing or invalid. Ask the hub for the correct values.")
 	}
 	return view
 }

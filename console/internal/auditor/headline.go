@@ -139,7 +139,7 @@ func verificationTodo(pc *web.Page, lastReport *verificationReport, size uint64)
 	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil
 	case unverifiedCount > 0:
-		task.Text = pc.WithCount(web.Phrase("Verify %d new entries in the ledger"), int(unverifiedCount))
+		task.Text = pc.WithCount(web.Phrase("Verify %d new ledger entries"), int(unverifiedCount))
 	case len(missing) > 0:
 		task.Kind = pc.Translate("Node")
 		task.Text = pc.Translate("Verify %s again: its copy of the ledger could not be read", formatNodes(pc.Locale, missing[:1]))
@@ -231,8 +231,8 @@ func (n *EntryCounts) Add(kind string, refused bool) {
 func UnusualEntryParts(pc *web.Page, n *EntryCounts) []web.HeadlinePart {
 	return slices.Concat(
 		pc.PartForCount(n.undone, web.Phrase("%d imports undone"), "ledger?kind="+risk.KindUndo.String()),
-		pc.PartForCount(n.rollbacks, web.Phrase("%d rollbacks of the rule set"), "rules"),
-		pc.PartForCount(n.refused, web.Phrase("%d commands refused"), refusedEntriesURL))
+		pc.PartForCount(n.rollbacks, web.Phrase("%d rule set rollbacks"), "rules"),
+		pc.PartForCount(n.refused, web.Phrase("%d commands rejected"), refusedEntriesURL))
 }
 
 // refusedEntriesURL is the URL of the list of refused commands.
@@ -297,7 +297,7 @@ func DescribeLargeReports(pc *web.Page, newest *NewestEntries, reporterNames web
 		if maxEarlier == 0 {
 			comparison = pc.Translate("no earlier report for comparison")
 		}
-		text := pc.Translate("%s entered %s listings at once (%s)",
+		text := pc.Translate("%s reported %s listings at once (%s)",
 			pc.PadForChinese(reporterNames.DisplayName(line.Author.String())), explain.FormatNumber(count), comparison)
 		parts = append(parts, web.HeadlinePart{Text: text, Link: pc.AbsoluteURL(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}

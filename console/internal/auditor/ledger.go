@@ -260,7 +260,7 @@ func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint6
 	if counts.ReachedOldest || ledgerSize <= 2*ledgercount.LeavesPerBundle {
 		counts = h.dailyCounter.WaitForCounts(since, web.SlowDataTimeout)
 	}
-	result = &columnchart.Chart{Label: pc.Translate("Entries of the last 30 days"), Height: 56, HasScale: true}
+	result = &columnchart.Chart{Label: pc.Translate("Entries in the last 30 days"), Height: 56, HasScale: true}
 	for i := range web.ActivityDays {
 		day := today.AddDate(0, 0, i-web.ActivityDays+1)
 		dayCount := counts.Days[day.UnixMilli()]
@@ -270,7 +270,7 @@ func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint6
 		}
 		result.Columns = append(result.Columns, columnchart.Column{
 			AxisLabel: label,
-			Tooltip:   pc.Translate("%s: %d accepted, %d refused", pc.FormatDay(day, today), dayCount.Accepted, dayCount.Refused),
+			Tooltip:   pc.Translate("%s: %d accepted, %d rejected", pc.FormatDay(day, today), dayCount.Accepted, dayCount.Refused),
 			Parts:     []columnchart.ColumnPart{{Class: "stop", Count: dayCount.Refused}, {Class: "all", Count: dayCount.Accepted}},
 		})
 	}

@@ -36,11 +36,11 @@ func momentForm(values url.Values) []web.Field {
 	return []web.Field{
 		{
 			Name:    "size",
-			Label:   "Ledger size; each answer shows its own",
+			Label:   "Ledger size (shown in each decision)",
 			Example: "1200",
 			Value:   strings.TrimSpace(values.Get("size")),
 		},
-		{Name: "at", Label: "Or the time", Type: "datetime-local", Value: strings.TrimSpace(values.Get("at"))},
+		{Name: "at", Label: "Or a time", Type: "datetime-local", Value: strings.TrimSpace(values.Get("at"))},
 	}
 }
 
@@ -48,7 +48,7 @@ func parseMoment(form []web.Field) (m moment, err error) {
 	size, timeText := form[0].Value, form[1].Value
 	switch {
 	case size == "" && timeText == "":
-		return m, web.Errorf("size: is missing; enter a ledger size or a time")
+		return m, web.Errorf("size: required; enter a ledger size or a time")
 	case size != "" && timeText != "":
 		return m, web.Errorf("size: enter either a ledger size or a time, not both")
 	case size != "":
@@ -152,7 +152,7 @@ func showPastCheck(
 			query.Set(f.Name, f.Value)
 		}
 	}
-	return pc.Render(status, "then.html", "Answer at an earlier time", web.URL("then", web.NormalizeQuery(query)), page)
+	return pc.Render(status, "then.html", "Point-in-time decision", web.URL("then", web.NormalizeQuery(query)), page)
 }
 
 func (h *Handlers) pastCheckPage(pc *web.Page) error {
@@ -210,7 +210,7 @@ func (h *Handlers) answerPastCheck(
 ) (*apiv1.CheckResponse, uint64, error) {
 	state := &h.pastState
 	showProgress := func(done, total uint64) {
-		t.SetProgress(web.Progress{Text: l.Translate("The data of that time is being restored."), Done: done, Total: total})
+		t.SetProgress(web.Progress{Text: l.Translate("Restoring the data as of that time."), Done: done, Total: total})
 	}
 	showProgress(0, 0)
 	state.mu.Lock()
@@ -288,7 +288,7 @@ func (h *Handlers) pastAnswerPage(pc *web.Page) error {
 	case t == nil:
 		return errPastCheckExpired
 	case !t.HasEnded():
-		return pc.ShowProgress("Answer at an earlier time", t)
+		return pc.ShowProgress("Point-in-time decision", t)
 	}
 	check := h.findPastCheck(number)
 	switch {
@@ -297,9 +297,9 @@ func (h *Handlers) pastAnswerPage(pc *web.Page) error {
 	case t.Err != nil:
 		return showPastCheck(pc, web.StatusOf(t.Err), check.form, check.momentFields, pastAnswerTexts{}, nil, t.Err)
 	}
-	title := pc.Translate("Answer when the ledger had %d entries", check.size)
+	title := pc.Translate("Decision when the ledger had %d entries", check.size)
 	if atMs, _, err := client.ParseLocalTime(check.momentFields[1].Value); err == nil && check.momentFields[1].Value != "" {
-		title = pc.Translate("Answer at %s, when the ledger had %d entries", web.FormatTime(atMs), check.size)
+		title = pc.Translate("Decision at %s, when the ledger had %d entries", web.FormatTime(atMs), check.size)
 	}
 	return showPastCheck(pc, http.StatusOK, check.form, check.momentFields,
 		pastAnswerTexts{title, describeUnknownAnswer(pc.Locale, check.unknownErr)},
@@ -327,4 +327,4 @@ func describeUnknownAnswer(l web.Locale, e *audit.UnknownAnswerError) (reasons [
 	return reasons
 }
 
-var errPastCheckExpired = web.Errorf("path: this answer has expired; repeat the check on the “Past answers” page")
+var errPastCheckExpired = web.Errorf("path: this result has expired; repeat the check on the “Past decisions” page")

@@ -153,17 +153,17 @@ func problemText(l web.Locale, p *auditProblem) string {
 	case problemLedgerShorter:
 		return l.Translate("%s: the ledger is shorter than the %d entries that were verified before. If it does not catch up within minutes, its history was changed.", nodes, p.Number)
 	case problemBadLeaf:
-		return l.Translate("%s: entry %d of the ledger breaks the rules for entries.", nodes, p.Number)
+		return l.Translate("%s: ledger entry %d violates the network's rules for entries.", nodes, p.Number)
 	case problemBadTile:
-		return l.Translate("%s: the entries of the ledger do not match the checkpoint that the node has signed.", nodes)
+		return l.Translate("%s: the ledger entries do not match the checkpoint that the node signed.", nodes)
 	case problemSavedState:
-		return l.Translate("The results of the last verification on this machine are damaged or were changed. No node is to blame for that. Verify the whole ledger again.")
+		return l.Translate("The results of the last verification on this machine are damaged or were modified. This does not indicate a problem with any node. Verify the whole ledger again.")
 	case problemNodeRecords:
-		return l.Translate("%s: the records of the node differ from the ledger.", nodes)
+		return l.Translate("%s: the node's records differ from the ledger.", nodes)
 	case problemNoCheckpoint:
-		return l.Translate("%s: the node signs no checkpoint that agrees with this ledger.", nodes)
+		return l.Translate("%s: the node has not signed a checkpoint that matches this ledger.", nodes)
 	}
-	return l.Translate("%s: there are signed checkpoints that contradict each other.", nodes)
+	return l.Translate("%s: signed checkpoints contradict each other.", nodes)
 }
 
 // FormatNode formats a node as "name (institution)".

@@ -84,8 +84,8 @@ var labels = web.Labels{
 	"then": {
 		"kind":   "Kind",
 		"size":   "{field}Ledger size",
-		"at":     "{field}The time",
+		"at":     "{field}Time",
 		"amount": "Amount",
-		"role":   "Role in the payment",
+		"role":   "Payment role",
 	},
 }

@@ -114,21 +114,21 @@ func (h *Handlers) verifyPage(pc *web.Page) error {
 func verificationVerdict(l web.Locale, r *verificationReport, unverifiedCount uint64, isSizeKnown bool) web.Verdict {
 	if !r.hasNoProblems() {
 		return web.Verdict{
-			Text:        l.Translate("Something is wrong."),
+			Text:        l.Translate("Problems found."),
 			Explanation: l.Translate("The problems and the affected nodes are listed below."),
 		}
 	}
 	result := web.Verdict{
-		Text:        l.Translate("Nothing is wrong."),
+		Text:        l.Translate("No problems found."),
 		Explanation: describeIntactLedger(l, r.Size),
 	}
 	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
 	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
-		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("The copies on all %d nodes were also checked.", nodeCount))
+		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("The copies on all %d nodes were also verified.", nodeCount))
 	case unreadable == 0 && nodeCount > 0:
-		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("Everything was checked, including the copies on all %d nodes.", nodeCount))
+		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("Everything was verified, including the copies on all %d nodes.", nodeCount))
 	case unreadable > 0:
-		result.Text = l.JoinSentences(result.Text, l.Translate("Copies that could not be checked: %d of %d.", unreadable, nodeCount))
+		result.Text = l.JoinSentences(result.Text, l.Translate("Copies that could not be verified: %d of %d.", unreadable, nodeCount))
 	}
 	if !isSizeKnown {
 		result.Explanation = l.JoinSentences(result.Explanation, l.Translate("There may be newer entries; the node did not report the current ledger size."))
@@ -142,9 +142,9 @@ func verificationVerdict(l web.Locale, r *verificationReport, unverifiedCount ui
 func describeIntactLedger(l web.Locale, size uint64) string {
 	count := explain.FormatNumber(size)
 	if size < 2 {
-		return l.Translate("%s entries since the network was founded. No entry has been changed, removed or inserted.", count)
+		return l.Translate("%s entries since the network was created. No entry has been changed, removed or inserted.", count)
 	}
-	return l.Translate("%s entries since the network was founded (numbers 0 to %d). No entry has been changed, removed or inserted.",
+	return l.Translate("%s entries since the network was created (numbers 0 to %d). No entry has been changed, removed or inserted.",
 		count, size-1)
 }
 
@@ -161,7 +161,7 @@ func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
 	if !r.Passed {
 		return nil
 	}
-	historyText := l.Translate("Nodes that have signed this same ledger: %d.", 1+len(r.Cosigned))
+	historyText := l.Translate("Nodes that signed this same ledger: %d.", 1+len(r.Cosigned))
 	if r.Before > 0 { // Before: the number of entries verified earlier
 		historyText = l.JoinSentences(historyText, l.Translate("The ledger still begins with the %s entries verified earlier.", explain.FormatNumber(r.Before)))
 	}
@@ -177,13 +177,13 @@ func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
 	return []verifiedAspect{
 		{
 			"good", l.Translate("{verified}%s signatures", explain.FormatNumber(r.Size)),
-			l.Translate("Each entry was signed by an authorised institution, with a key that was valid at the time."),
+			l.Translate("Each entry was signed by an authorized institution, with a key that was valid at the time."),
 		},
 		{
-			"good", l.Translate("{verified}%s decisions", explain.FormatNumber(r.Size)),
-			l.Translate("Each decision was recomputed on this machine and follows from the preceding entries."),
+			"good", l.Translate("{verified}%s results", explain.FormatNumber(r.Size)),
+			l.Translate("Each result was recomputed on this machine and follows from the preceding entries."),
 		},
-		{"good", l.Translate("One history"), historyText},
+		{"good", l.Translate("Single history"), historyText},
 		{
 			tone, l.Translate("%d of %d copies", matchingCopies, len(r.Nodes)),
 			l.Translate("The data stored at these nodes matches the ledger."),
@@ -218,11 +218,11 @@ func (h *Handlers) runVerification(ctx context.Context, t *web.Task, lang web.Lo
 	audit.LimitMemory()
 	report := &verificationReport{BeganMS: wallclock.Now().UnixMilli()}
 	showEntryProgress := func(done, total uint64) {
-		t.SetProgress(web.Progress{Text: lang.Translate("Checking each entry of the ledger."), Done: done, Total: total})
+		t.SetProgress(web.Progress{Text: lang.Translate("Verifying each ledger entry."), Done: done, Total: total})
 	}
 	showNodeProgress := func(done, total int) {
 		t.SetProgress(web.Progress{
-			Text:  lang.Translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."),
+			Text:  lang.Translate("The ledger passed verification. Now verifying the data stored at each node, which can take several minutes."),
 			Done:  uint64(done),
 			Total: uint64(total),
 		})

@@ -121,7 +121,7 @@ func (h *Handlers) confirmAnswer(pc *web.Page, formErr error) error {
 			return err
 		}
 	}
-	return pc.Render(web.StatusOf(formErr), "complaintact.html", "Confirm your answer", "", page)
+	return pc.Render(web.StatusOf(formErr), "complaintact.html", "Confirm your response", "", page)
 }
 
 // warningLines names institutions as the console does, where the warnings have reporting ids.
@@ -180,7 +180,7 @@ func (h *Handlers) applyStep(pc *web.Page, plan *usecase.ComplaintStepsPlan) err
 // explainSealingError words the errors of sealing a text for the form. Other errors are returned unchanged.
 func explainSealingError(err error) error {
 	if problem.FieldOf(err) == "note" {
-		return web.Errorf("note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers")
+		return web.Errorf("note: cannot be encrypted, because none of its recipients has a sealing key yet; create your key on the Complaints page, or omit the text and the documents")
 	}
 	return problem.Rename(err, "words", "note")
 }
@@ -217,8 +217,8 @@ func (h *Handlers) answersNeedingReceipt(pc *web.Page, complaint *apiv1.Complain
 		return nil
 	}
 	for _, answer := range []web.Option{
-		{Value: risk.SendPapers.String(), Text: pc.Translate("Confirm that the papers have arrived")},
-		{Value: risk.Cancel.String(), Text: pc.Translate("Take the complaint back, as the person wishes")},
+		{Value: risk.SendPapers.String(), Text: pc.Translate("Confirm receipt of the documents")},
+		{Value: risk.Cancel.String(), Text: pc.Translate("Withdraw the complaint at the person's request")},
 	} {
 		act, err := risk.ParseComplaintAct(answer.Value)
 		// Skip answers that cannot be forwarded now.

@@ -47,16 +47,16 @@ type complaintStep struct {
 }
 
 var stepLabels = []web.Field{
-	{Name: "open", Label: "Somebody objects"},
-	{Name: "concede", Label: "The reporter accepts the objection"},
-	{Name: "confirm", Label: "The reporter stands by the listing"},
-	{Name: "ask_papers", Label: "The reporter asks for papers"},
-	{Name: "send_papers", Label: "The papers have arrived"},
-	{Name: "cancel", Label: "The complaint is taken back"},
-	{Name: "uphold", Label: "The hub decides: the listing stays"},
-	{Name: "amend", Label: "The hub decides: the listing stays, with milder advice"},
-	{Name: "overturn", Label: "The hub decides: the listing ends"},
-	{Name: "share", Label: "More institutions can read the text"},
+	{Name: "open", Label: "Objection filed"},
+	{Name: "concede", Label: "Reporter accepted the objection"},
+	{Name: "confirm", Label: "Reporter upheld the listing"},
+	{Name: "ask_papers", Label: "Reporter requested documents"},
+	{Name: "send_papers", Label: "Documents received"},
+	{Name: "cancel", Label: "Complaint withdrawn"},
+	{Name: "uphold", Label: "Hub decision: listing upheld"},
+	{Name: "amend", Label: "Hub decision: listing upheld with milder advice"},
+	{Name: "overturn", Label: "Hub decision: listing lifted"},
+	{Name: "share", Label: "Text shared with more institutions"},
 }
 
 func (h *Handlers) complaintPage(pc *web.Page) error {
@@ -135,7 +135,7 @@ func (h *Handlers) showComplaint(pc *web.Page, page *complaintView, formErr erro
 	if page.PossibleAnswers, err = h.possibleAnswers(pc, complaint, network.Hub); err != nil {
 		return err
 	}
-	page.ReaderField = web.Field{Name: "reader", Label: "Let another institution read this"}
+	page.ReaderField = web.Field{Name: "reader", Label: "Share with another institution"}
 	if page.ReaderField.Institutions, err = h.possibleReaders(pc, complaint, network.Hub); err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (h *Handlers) decryptSteps(pc *web.Page, complaint *apiv1.Complaint) (steps
 		}
 		switch {
 		case decrypted[i].Err != nil && len(profile.SealingKeys) == 0:
-			step.DecryptionNote = pc.Translate("This text is sealed, and your profile has no key for it.")
+			step.DecryptionNote = pc.Translate("This text is encrypted, and your profile has no key for it.")
 		case decrypted[i].Err != nil:
 			step.DecryptionNote = pc.Translate("This text is encrypted, and only other institutions can read it.")
 		case decrypted[i].Words != nil:
@@ -181,7 +181,7 @@ func (h *Handlers) decryptSteps(pc *web.Page, complaint *apiv1.Complaint) (steps
 
 // accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
 func accessRequestText(l web.Locale, complaint *apiv1.Complaint) string {
-	return l.Translate("Only the hub can share the sealed texts. Contact the hub about complaint %s. Ask its staff to open the complaint in their console, select your institution under “Let another institution read this”, and press “Let them read it”. The texts will then appear on this page.", complaint.Id)
+	return l.Translate("Only the hub can share the encrypted texts. Contact the hub about complaint %s. Ask its staff to open the complaint in their console, select your institution under “Share with another institution”, and click “Grant access”. The texts will then appear on this page.", complaint.Id)
 }
 
 // missingAnswerText explains what happens if nobody answers the complaint.
@@ -189,15 +189,15 @@ func missingAnswerText(l web.Locale, complaint *apiv1.Complaint) string {
 	switch complaint.State {
 	case risk.Open.String():
 		if complaint.Late {
-			return l.Translate("The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.",
+			return l.Translate("The reporter's response is overdue. The listing now advises identity verification at most, and adds no weight to other listings. Without a response, the listing will be lifted on %s.",
 				web.FormatTime(complaint.EndsMs))
 		}
-		return l.Translate("If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.",
+		return l.Translate("If the reporter does not respond by %s, the listing will advise identity verification at most. If there is still no response, the listing will be lifted on %s.",
 			web.FormatTime(complaint.DueMs), web.FormatTime(complaint.EndsMs))
 	case risk.AwaitingDocuments.String():
-		return l.Translate("The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.")
+		return l.Translate("The reporter's deadline is paused for up to 7 days. If no documents arrive, the reporter responds without them.")
 	case risk.Confirmed.String(), risk.Referred.String():
-		return l.Translate("The listing stays as it is. If the hub's decision is %d days late, the listing then advises at most verifying the person.", risk.HubLateDays)
+		return l.Translate("The listing is unchanged. If the hub's decision is %d days overdue, the listing will advise identity verification at most.", risk.HubLateDays)
 	}
 	return ""
 }
@@ -219,42 +219,42 @@ func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub
 		case risk.Concede:
 			answers = append(answers, web.Option{
 				Value: act.String(),
-				Text:  pc.Translate("Accept the objection: the listing ends"),
+				Text:  pc.Translate("Accept the objection and lift the listing"),
 			})
 		case risk.ConfirmListing:
 			for _, basis := range basisLabels {
 				answers = append(answers, web.Option{
 					Value: act.String() + " " + basis.Name,
-					Text:  pc.Translate("Stand by the listing: %s", pc.Translate(basis.Label)),
+					Text:  pc.Translate("Uphold the listing: %s", pc.Translate(basis.Label)),
 				})
 			}
 		case risk.AskPapers:
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Ask for papers")})
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Request documents")})
 		case risk.SendPapers:
 			answers = append(answers, web.Option{
 				Value: act.String(),
-				Text:  pc.Translate("Confirm that the papers have arrived"),
+				Text:  pc.Translate("Confirm receipt of the documents"),
 			})
 		case risk.Cancel:
 			answers = append(answers, web.Option{
 				Value: act.String(),
-				Text:  pc.Translate("Take the complaint back, as the person wishes"),
+				Text:  pc.Translate("Withdraw the complaint at the person's request"),
 			})
 		case risk.Uphold:
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing stays as it is")})
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Uphold the listing")})
 		case risk.Amend: // one option for each possible cap on the listing's advice
 			for strictest := risk.HoldFunds; strictest >= risk.Allow; strictest-- {
 				answers = append(answers, web.Option{
 					Value: act.String() + " " + strictest.String(),
-					Text:  pc.Translate("The listing stays, and advises at most: %s", pc.TermLabel(strictest.String())),
+					Text:  pc.Translate("Uphold the listing, but cap its advice at: %s", pc.TermLabel(strictest.String())),
 				})
 			}
 			answers = append(answers, web.Option{
 				Value: act.String(),
-				Text:  pc.Translate("The person is a victim: the listing stops no payment"),
+				Text:  pc.Translate("Mark the person as a victim: the listing stops no payments"),
 			})
 		case risk.Overturn:
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing ends")})
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Lift the listing")})
 		}
 	}
 	return append(answers, h.answersNeedingReceipt(pc, complaint, hub)...), nil
@@ -271,7 +271,7 @@ func (p *complaintView) NeedsReceipt() bool {
 func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) {
 	name, detail, _ := strings.Cut(text, " ")
 	if name == "" {
-		return answer, web.Errorf("act: an answer is required; select one")
+		return answer, web.Errorf("act: required; select a response")
 	}
 	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.ConfirmListing {
 		answer.Basis, err = risk.ParseBasis(detail)
@@ -292,26 +292,26 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, falseReports))
 	case risk.ConfirmListing:
 		return []string{
-			l.Translate("The listing stays as it is. The hub decides within 14 days, and reads your text."),
-			l.Translate("If the hub ends the listing, errors that count against the reporter: %d.", penalty(complaint, 3)),
+			l.Translate("The listing is unchanged. The hub will read your statement and decide within 14 days."),
+			l.Translate("Errors counted against the reporter if the hub lifts the listing: %d.", penalty(complaint, 3)),
 		}
 	case risk.AskPapers:
-		return []string{l.Translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
+		return []string{l.Translate("The listing is unchanged. Your deadline is paused until the documents arrive, for up to 7 days. You can request documents only once.")}
 	case risk.SendPapers:
-		return []string{l.Translate("The listing stays as it is. The reporter's deadline runs again.")}
+		return []string{l.Translate("The listing is unchanged. The reporter's deadline resumes.")}
 	case risk.Cancel:
-		return []string{l.Translate("The listing stays as it is, and the complaint is closed without a decision. A new complaint about the listing is possible after 90 days, or when its reporter has reported something new.")}
+		return []string{l.Translate("The listing is unchanged, and the complaint is closed without a decision. A new complaint about the listing can be filed after 90 days, or once its reporter reports something new.")}
 	case risk.Uphold:
-		return []string{l.Translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
+		return []string{l.Translate("The listing is unchanged, and the complaint is closed. A new complaint can be filed after 90 days, or once the reporter reports something new.")}
 	case risk.Amend:
 		if answer.AtMost == 0 {
 			return []string{
-				l.Translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."),
+				l.Translate("The listing remains and marks its subject as a victim, so no institution stops a payment because of it."),
 				penaltyText(l, complaint, 1),
 			}
 		}
 		return []string{
-			l.Translate("The listing stays. Its strictest advice is then: %s.", l.TermLabel(answer.AtMost.String())),
+			l.Translate("The listing remains. Its strictest advice becomes: %s.", l.TermLabel(answer.AtMost.String())),
 			penaltyText(l, complaint, 1),
 		}
 	case risk.Overturn:
@@ -321,7 +321,7 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 }
 
 func penaltyText(l web.Locale, complaint *apiv1.Complaint, falseReports int) string {
-	return l.Translate("Errors that this counts against the reporter: %d.", penalty(complaint, falseReports))
+	return l.Translate("Errors counted against the reporter: %d.", penalty(complaint, falseReports))
 }
 
 // penalty returns how many false reports count against the reporter. If the complaint's ground is
@@ -334,11 +334,11 @@ func penalty(complaint *apiv1.Complaint, falseReports int) int {
 }
 
 func describeLiftEffects(l web.Locale, complaint *apiv1.Complaint) []string {
-	texts := []string{l.Translate("The listing %s ends at once, at all institutions. That cannot be undone.", complaint.Listing)}
+	texts := []string{l.Translate("Listing %s is lifted immediately at all institutions. This cannot be undone.", complaint.Listing)}
 	if complaint.Ground == risk.NotMe.String() {
 		return append(texts, l.Translate("If the listing belongs to a case with several identifiers, the other identifiers stay listed."))
 	}
-	return append(texts, l.Translate("If the listing belongs to a case with several identifiers, the listings of all of them end."))
+	return append(texts, l.Translate("If the listing belongs to a case with several identifiers, all of their listings are lifted."))
 }
 
 // errListingFound stops the search early. It does not indicate a failure.
@@ -361,7 +361,7 @@ func (h *Handlers) searchListing(pc *web.Page) error {
 			Ended:    true,
 		}, func(response *apiv1.FindListingsResponse) error {
 			readCount += uint64(response.Read)
-			t.SetProgress(web.Progress{Text: lang.Translate("The listings are being searched."), Done: readCount})
+			t.SetProgress(web.Progress{Text: lang.Translate("Searching listings."), Done: readCount})
 			for _, listing := range response.Listings {
 				if listing.Id == complaint.Listing {
 					foundURL = listings.ListingURL(listing)
@@ -374,7 +374,7 @@ func (h *Handlers) searchListing(pc *web.Page) error {
 			return foundURL, nil
 		}
 		if err == nil {
-			err = web.Errorf("listing: the network has none with this id")
+			err = web.Errorf("listing: no listing has this id")
 		}
 		return "", err
 	})
@@ -392,7 +392,7 @@ func (h *Handlers) listingSearchPage(pc *web.Page) error {
 		return web.ErrPageNotFound
 	}
 	if !t.HasEnded() {
-		return pc.ShowProgress(pc.Translate("Search for the listing"), t)
+		return pc.ShowProgress(pc.Translate("Listing search"), t)
 	}
 	foundURL, ok := t.Result.(string)
 	switch {

@@ -18,30 +18,30 @@ import (
 // Display labels for complaint grounds, complaint states, and reasons for confirming a listing.
 var (
 	groundLabels = []web.Field{
-		{Name: "not_me", Label: "The identifier is somebody else's"},
-		{Name: "identity_stolen", Label: "Somebody acted under the person's name"},
-		{Name: "wrong_facts", Label: "It did not happen as reported"},
-		{Name: "cured", Label: "It was true, and is not any more"},
-		{Name: "no_reason_given", Label: "Nobody told the person why"},
+		{Name: "not_me", Label: "The identifier belongs to someone else"},
+		{Name: "identity_stolen", Label: "Someone used the person's identity"},
+		{Name: "wrong_facts", Label: "The reported facts are wrong"},
+		{Name: "cured", Label: "The problem has since been fixed"},
+		{Name: "no_reason_given", Label: "The person was not told the reason"},
 	}
 	StateLabels = []web.Field{
-		{Name: "open", Label: "Waiting for the reporter's answer"},
-		{Name: "more_papers", Label: "Waiting for papers"},
-		{Name: "confirmed", Label: "The reporter stands by the listing: the hub decides"},
-		{Name: "referred", Label: "The reporter is not allowed to answer: the hub decides"},
-		{Name: "conceded", Label: "Ended: the reporter has accepted the objection, and the listing has ended"},
-		{Name: "upheld", Label: "Ended: the listing stays"},
-		{Name: "amended", Label: "Ended: the listing stays, with milder advice"},
-		{Name: "overturned", Label: "Ended: the hub has ended the listing"},
-		{Name: "cancelled", Label: "Ended: the complaint was taken back"},
-		{Name: "lapsed", Label: "Ended: the reporter did not answer, so the listing has ended"},
-		{Name: "void", Label: "Ended: the listing has ended for another reason"},
+		{Name: "open", Label: "Awaiting the reporter's response"},
+		{Name: "more_papers", Label: "Awaiting documents"},
+		{Name: "confirmed", Label: "Upheld by the reporter; awaiting the hub's decision"},
+		{Name: "referred", Label: "Reporter not permitted to respond; awaiting the hub's decision"},
+		{Name: "conceded", Label: "Closed: objection accepted by the reporter, listing lifted"},
+		{Name: "upheld", Label: "Closed: listing upheld"},
+		{Name: "amended", Label: "Closed: listing upheld with milder advice"},
+		{Name: "overturned", Label: "Closed: listing lifted by the hub"},
+		{Name: "cancelled", Label: "Closed: complaint withdrawn"},
+		{Name: "lapsed", Label: "Closed: listing lifted because the reporter did not respond"},
+		{Name: "void", Label: "Closed: listing ended for another reason"},
 	}
 	basisLabels = []web.Field{
-		{Name: "identity_checked", Label: "the identity was checked"},
-		{Name: "facts_checked", Label: "the facts were checked"},
+		{Name: "identity_checked", Label: "the identity was verified"},
+		{Name: "facts_checked", Label: "the facts were verified"},
 		{Name: "with_police", Label: "a case is open with the police or a court"},
-		{Name: "not_cured", Label: "nothing was corrected"},
+		{Name: "not_cured", Label: "the problem has not been fixed"},
 	}
 )
 
@@ -96,7 +96,7 @@ func daysLeftText(l web.Locale, timeLeft time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case timeLeft < 0:
-		return l.WithCount(web.Phrase("late by %d days"), web.DaysLate(timeLeft))
+		return l.WithCount(web.Phrase("overdue by %d days"), web.DaysLate(timeLeft))
 	case timeLeft < day:
 		return l.Translate("today")
 	}
@@ -173,7 +173,7 @@ func (h *Handlers) complaintFilterLinks(pc *web.Page) (links []web.ViewLink) {
 		{"", pc.Translate("Open")},
 		{"all", pc.Translate("Open at all institutions")},
 		{viewClosed, pc.Translate("Closed")},
-		{viewLate, pc.Translate("{complaints}Late")},
+		{viewLate, pc.Translate("{complaints}Overdue")},
 	} {
 		if view.name == "all" && h.role() != web.RoleMember {
 			continue // for the hub and auditors, "Open" already shows all
@@ -325,7 +325,7 @@ func (h *Handlers) findByReceipt(pc *web.Page) error {
 // Temporary failures and other errors are returned unchanged.
 func receiptError(l web.Locale, err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
-		return web.Errorf("receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago")
+		return web.Errorf("receipt: no complaint has this receipt. Check the digits. If they are correct, either the hub has not opened the complaint yet (this takes a few days), or the complaint was closed more than six months ago")
 	}
 	return err
 }

@@ -48,14 +48,14 @@ func (h *Handlers) withAuditor(pc *web.Page, author *client.Author) (*client.Aut
 	}
 	if len(keys) != 1 {
 		pc.PostForm.Del("cosigner")
-		return nil, web.Errorf("cosigner: choose the auditor who signs; if there is none, the hub has to take one in first")
+		return nil, web.Errorf("cosigner: select the auditor who will sign; if there is none, the hub must onboard one first")
 	}
 	return author.DraftingWith(keys...), nil
 }
 
 // storeDecisionDraft saves a decision as a draft on the hub's node, to await an auditor's signature.
 func (h *Handlers) storeDecisionDraft(pc *web.Page, complaint string, draft *client.CommandDraft) error {
-	draft.Comment = pc.Translate("Decision about complaint %s", complaint)
+	draft.Comment = pc.Translate("Decision on complaint %s", complaint)
 	if err := h.Node.PutDraft(pc.Context(), draft); err != nil {
 		return problem.InField("draft", err)
 	}
@@ -94,7 +94,7 @@ type countersignView struct {
 }
 
 func (h *Handlers) countersignPage(pc *web.Page) error {
-	return pc.Render(http.StatusOK, "countersign.html", "Sign a decision of the hub", "complaints/sign", &countersignView{})
+	return pc.Render(http.StatusOK, "countersign.html", "Countersign a hub decision", "complaints/sign", &countersignView{})
 }
 
 // showCountersign shows what the submitted draft would do, as far as it can be read.
@@ -104,7 +104,7 @@ func (h *Handlers) showCountersign(pc *web.Page, formErr error) error {
 	if err = cmp.Or(formErr, err); err != nil {
 		page.Error = pc.ExplainError(signing.DraftError(err))
 	}
-	return pc.Render(web.StatusOf(err), "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
+	return pc.Render(web.StatusOf(err), "countersign.html", "Countersign a hub decision", "complaints/sign", page)
 }
 
 func (h *Handlers) previewDecision(pc *web.Page) error { return h.showCountersign(pc, nil) }
@@ -136,7 +136,7 @@ func (h *Handlers) parseDecisionDraft(pc *web.Page, page *countersignView) (*cli
 		}
 	}
 	if len(text) == 0 {
-		return nil, web.Errorf("file: is missing; choose the draft that you were given")
+		return nil, web.Errorf("file: required; choose the draft that you received")
 	}
 	draft, err := client.ParseCommandDraft(text)
 	if err != nil {

@@ -76,7 +76,7 @@ func (r *complaintRow) addLastDeadline(l web.Locale, complaint *apiv1.Complaint,
 	}
 	r.IsLate = closedAt >= due
 	if r.IsLate {
-		r.TimeLeft = l.WithCount(web.Phrase("was late by %d days"),
+		r.TimeLeft = l.WithCount(web.Phrase("was overdue by %d days"),
 			web.DaysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
 	}
 }

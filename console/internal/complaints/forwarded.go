@@ -102,7 +102,7 @@ func showWaitingObjection(pc *web.Page, e *apiv1.InboxEntry) error {
 		Badge:       pc.Translate("with the hub"),
 		Tone:        "info",
 		Text:        pc.Translate("The hub has received the objection but has not opened the complaint yet."),
-		Explanation: pc.Translate("The objection concerns listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", e.Listing),
+		Explanation: pc.Translate("The objection concerns listing %s. Once the hub opens the complaint, the reporter has 7 days to respond.", e.Listing),
 	}
 	return pc.Render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }

@@ -26,7 +26,7 @@ func (h *Handlers) missingKeyNotice(pc *web.Page, form string) (*keyNotice, erro
 	}
 	newNotice := func(text string) (*keyNotice, error) {
 		if h.Desk != nil {
-			text = pc.Translate("The desk has no sealing key, so it cannot read the texts of complaints. Ask your technical staff to add your institution's key to sealing_keys in the desk's profile.")
+			text = pc.Translate("The desk has no sealing key, so it cannot read complaint texts. Ask your technical staff to add your institution's key to sealing_keys in the desk's profile.")
 			return &keyNotice{Text: text}, nil
 		}
 		return &keyNotice{text, pc.AbsoluteURL("complaints/key"), form}, nil
@@ -38,9 +38,9 @@ func (h *Handlers) missingKeyNotice(pc *web.Page, form string) (*keyNotice, erro
 	case profile.Reporter == "":
 		return nil, nil
 	case sealingKeys[profile.Reporter] == nil:
-		return newNotice(pc.Translate("Your institution has no sealing key. The texts of complaints are encrypted, so it needs this key to receive and read them."))
+		return newNotice(pc.Translate("Your institution has no sealing key. Complaint texts are encrypted, so you need this key to receive and read them."))
 	case len(profile.SealingKeys) == 0:
-		return newNotice(pc.Translate("Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and add it to sealing_keys in your profile. You can also make a new key, but it cannot decrypt earlier complaints."))
+		return newNotice(pc.Translate("Your institution has a sealing key, but it is not in your profile. Get the key file from a colleague, and add it to sealing_keys in your profile. You can also create a new key, but it cannot decrypt earlier complaints."))
 	}
 	return nil, nil
 }
@@ -96,7 +96,7 @@ func (h *Handlers) addKey(pc *web.Page) error {
 		return err
 	}
 	if h.ProfilePath == "" {
-		return web.Errorf("profile: this console does not know the path of its file; make the key with the command `risknet key seal`")
+		return web.Errorf("profile: this console does not know the path of the profile file; create the key with `risknet key seal`")
 	}
 	h.KeysMu.Lock()
 	defer h.KeysMu.Unlock()
@@ -165,7 +165,7 @@ func (h *Handlers) shareTexts(pc *web.Page) error {
 	}
 	reader := usecase.ComplaintReader{Name: pc.PostForm.Get("reader")}
 	if reader.Name == "" {
-		return web.Errorf("reader: is missing; choose an institution")
+		return web.Errorf("reader: required; select an institution")
 	}
 	choices, err := h.possibleReaders(pc, complaint, h.Node.Profile().Reporter)
 	if err != nil {

@@ -51,10 +51,10 @@ func (h *Handlers) showNotice(pc *web.Page, decision *apiv1.Decision, noticeURL,
 	notice, err := client.NoticeOf(decision, h.Node.Profile().Institution, receipts, noticeLocale.Chinese)
 	if errors.Is(err, client.ErrNoticeForbidden) {
 		page.IsForbidden = true
-		return pc.Render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
+		return pc.Render(http.StatusOK, "wayout.html", "Customer notice", sharedURL, page)
 	}
 	if err != nil {
-		return pc.Render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
+		return pc.Render(http.StatusOK, "wayout.html", "Customer notice", sharedURL, page)
 	}
 	page.Title = notice.Title
 	for _, s := range notice.Sections {
@@ -71,7 +71,7 @@ func (h *Handlers) showNotice(pc *web.Page, decision *apiv1.Decision, noticeURL,
 	if _, err := client.DisclosableListings(decision); err == nil && decision.Id != "" && len(receipts) == 0 {
 		page.ObjectionURL = web.URL("complaints/new", url.Values{"decision": {decision.Id}})
 	}
-	return pc.Render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
+	return pc.Render(http.StatusOK, "wayout.html", "Customer notice", sharedURL, page)
 }
 
 // recentCheckNoticePage shows the notice for a check made in this session. It prefers the decision

@@ -142,7 +142,7 @@ func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr erro
 	if len(page.Listings) > 0 {
 		query["listing"] = page.Listings
 	}
-	return pc.Render(web.StatusOf(formErr), "object.html", "The person objects", web.URL("complaints/new", query), page)
+	return pc.Render(web.StatusOf(formErr), "object.html", "File an objection", web.URL("complaints/new", query), page)
 }
 
 func isEmpty(text string) bool { return text == "" }
@@ -166,7 +166,7 @@ func (h *Handlers) disputedListings(
 		return ids, nil, nil
 	}
 	if form.Get("decision") == "" {
-		return nil, nil, web.Errorf("decision: is missing; search for the payment, and start from its page")
+		return nil, nil, web.Errorf("decision: required; search for the payment, and start from its page")
 	}
 	decision, err := h.Node.Decision(pc.Context(), form.Get("decision"))
 	if err != nil {
@@ -175,9 +175,9 @@ func (h *Handlers) disputedListings(
 	ids, err = client.DisclosableListings(decision)
 	switch {
 	case errors.Is(err, client.ErrNoticeForbidden):
-		err = web.Errorf("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so you cannot give a receipt for an objection either; ask your compliance officer")
+		err = web.Errorf("decision: its only reasons concern money laundering. The law forbids disclosing such a report to the person, so you cannot issue a receipt for an objection either; ask your compliance officer")
 	case errors.Is(err, client.ErrNoListing):
-		err = web.Errorf("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection")
+		err = web.Errorf("decision: none of its reasons is a listing. Your own rules or exceptions stopped the payment, so your institution decides on the objection itself")
 	}
 	return ids, decision.Answer, err
 }
@@ -193,7 +193,7 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 		return err
 	}
 	if form.Get("ground") == "" {
-		return web.Errorf("ground: is missing; choose what is wrong")
+		return web.Errorf("ground: required; select the grounds for the objection")
 	}
 	ground, err := risk.ParseGround(form.Get("ground"))
 	if err != nil {
@@ -271,10 +271,10 @@ func (h *Handlers) showObjection(pc *web.Page, formErr error) error {
 		})
 	}
 	page.Listings = strings.Join(listings, ", ")
-	title := pc.Translate("Send the objection")
+	title := pc.Translate("Submit objection")
 	status := http.StatusOK
 	if obj.isSent {
-		title = pc.Translate("Receipt for the person")
+		title = pc.Translate("Customer receipt")
 	}
 	if formErr != nil {
 		status = web.StatusOf(formErr)

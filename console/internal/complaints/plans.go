@@ -25,11 +25,11 @@ func (h *Handlers) planAnswer(pc *web.Page) (*web.Plan, error) {
 	}
 	pc.PostForm.Set("seen", a.complaint.State)
 	plan := &web.Plan{Fields: []string{"act", "seen"}, Lines: append(describeEffects(pc.Locale, a.complaint, a.Answer), warnings...)}
-	plan.Add(pc.Translate("Your answer"), label)
+	plan.Add(pc.Translate("Your response"), label)
 	plan.Add(pc.Translate("Listing"), a.complaint.Listing)
 	plan.Add(pc.Translate("Note"), a.Content.Text)
 	for _, paper := range a.Content.Papers {
-		plan.Add(pc.Translate("Papers"), paper.Name)
+		plan.Add(pc.Translate("Documents"), paper.Name)
 	}
 	if a.Content.Text != "" || len(a.Content.Papers) > 0 || a.ThroughHub {
 		plan.Upload = pc.WholeForm() // the texts of a complaint are stored only sealed

@@ -69,13 +69,13 @@ func (h *Handlers) Area() web.Area {
 
 var labels = web.Labels{
 	"complaints": {
-		"act":      "Your answer",
-		"receipt":  "The 32 digits of the receipt",
-		"cosigner": "The auditor's key",
+		"act":      "Your response",
+		"receipt":  "Receipt (32 digits)",
+		"cosigner": "Auditor's key",
 		"note":     "{field}Description",
-		"paper":    "Papers as evidence",
-		"file":     "File with the hub's decision",
+		"paper":    "Supporting documents",
+		"file":     "Hub decision file",
 		"ground":   "What is wrong",
-		"reader":   "Let another institution read this",
+		"reader":   "Share with another institution",
 	},
 }

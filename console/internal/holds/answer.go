@@ -39,7 +39,7 @@ func holdForms(l web.Locale, hold *apiv1.Hold, now int64, values url.Values) (fo
 		correctionForm := confirmHeldForm(l, hold, values)
 		correctionForm.Title = l.Translate("Correct the amount")
 		correctionForm.Explanation = l.Translate("Use this if the amount held differs from the amount on this page.")
-		correctionForm.Button = l.Translate("Correct it")
+		correctionForm.Button = l.Translate("Correct")
 		forms = append(forms, correctionForm)
 	}
 	switch {
@@ -47,62 +47,62 @@ func holdForms(l web.Locale, hold *apiv1.Hold, now int64, values url.Values) (fo
 		forms = append(forms, holdForm{
 			Action:      partner.Refused,
 			Title:       l.Translate("Refuse"),
-			Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."),
+			Explanation: l.Translate("If you refuse, no funds are held, and the partner sees your reason."),
 			Button:      l.Translate("Refuse"),
 			Fields: prefixFields(l, partner.Refused, values, reasonField(l, fields.RefusalReasons),
-				web.Field{Name: "words", Label: "Words for the partner"}),
+				web.Field{Name: "words", Label: "Message to the partner"}),
 		})
 	case isExtensionRequested || hold.ToDo == partner.ToExtend:
 		forms = append(forms, holdForm{
 			Action:      partner.Refused,
-			Title:       l.Translate("Refuse the later end"),
-			Explanation: l.Translate("The money stays held until %s, as before.", web.FormatTime(hold.HeldUntilMs)),
-			Button:      l.Translate("Refuse the later end"),
-			Fields:      prefixFields(l, partner.Refused, values, web.Field{Name: "words", Label: "Words for the partner"}),
+			Title:       l.Translate("Refuse the extension"),
+			Explanation: l.Translate("The funds remain held until %s, as before.", web.FormatTime(hold.HeldUntilMs)),
+			Button:      l.Translate("Refuse the extension"),
+			Fields:      prefixFields(l, partner.Refused, values, web.Field{Name: "words", Label: "Message to the partner"}),
 		})
 	}
 	if partner.WentToMerchant(hold) { // the hold has ended, but the money can still be returned
 		forms = append(forms, holdForm{
 			Action:      partner.Returned,
-			Title:       l.Translate("Return the money to the payer"),
-			Button:      l.Translate("It is returned"),
-			Explanation: l.Translate("The hold has ended. Press this only if the whole amount has since been returned to the payer."),
-			Fields:      prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Words for the partner"}),
+			Title:       l.Translate("Return funds to the payer"),
+			Button:      l.Translate("Mark as returned"),
+			Explanation: l.Translate("The hold has ended. Use this only if the full amount has since been returned to the payer."),
+			Fields:      prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Message to the partner"}),
 		})
 	}
 	if fields.IsHeld(hold) {
 		forms = append(forms,
 			holdForm{
 				Action:      partner.Released,
-				Title:       l.Translate("Release the money"),
-				Explanation: l.Translate("Press this when the merchant can have the money."),
-				Button:      l.Translate("It is released"),
+				Title:       l.Translate("Release the funds"),
+				Explanation: l.Translate("Use this once the funds are available to the merchant."),
+				Button:      l.Translate("Mark as released"),
 				Fields: prefixFields(l, partner.Released, values, reasonField(l, fields.ReleaseReasons),
-					web.Field{Name: "words", Label: "Words for the partner"}),
+					web.Field{Name: "words", Label: "Message to the partner"}),
 			},
 			holdForm{
 				Action:      partner.Returned,
-				Title:       l.Translate("Return the money to the payer"),
-				Explanation: l.Translate("Press this when the money is on its way back. That ends the hold."),
-				Button:      l.Translate("It is returned"),
+				Title:       l.Translate("Return funds to the payer"),
+				Explanation: l.Translate("Use this once the refund has been initiated. This ends the hold."),
+				Button:      l.Translate("Mark as returned"),
 				Fields: prefixFields(l, partner.Returned, values,
-					web.Field{Name: "words", Label: "Words for the partner"}),
+					web.Field{Name: "words", Label: "Message to the partner"}),
 			})
 	}
 	return forms
 }
 
 func allowForm(l web.Locale, hold *apiv1.Hold) holdForm {
-	f := holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow it")}
+	f := holdForm{Action: partner.Allow, Title: l.Translate("Approve the hold"), Button: l.Translate("Approve hold")}
 	amount, until := partner.Amount(hold.Amount, hold.Currency), web.FormatTime(hold.WantedUntilMs)
 	switch {
 	case fields.IsHeld(hold):
-		f.Explanation = l.Translate("Police or a court want the money held until %s. Reference: %s", until, hold.Reference)
+		f.Explanation = l.Translate("The police or a court require the funds to be held until %s. Reference: %s", until, hold.Reference)
 	case hold.WantedUntilMs != 0:
-		f.Explanation = l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, until %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
+		f.Explanation = l.Translate("If you approve, your settlement system immediately holds up to %s of order %s, until %s. The merchant does not receive these funds in the meantime. If no system is connected, hold the funds yourself, then confirm here.",
 			amount, hold.Order, until)
 	default:
-		f.Explanation = l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, for %d hours at most. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
+		f.Explanation = l.Translate("If you approve, your settlement system immediately holds up to %s of order %s, for up to %d hours. The merchant does not receive these funds in the meantime. If no system is connected, hold the funds yourself, then confirm here.",
 			amount, hold.Order, hold.Hours)
 	}
 	return f
@@ -114,11 +114,11 @@ func confirmHeldForm(l web.Locale, h *apiv1.Hold, values url.Values) holdForm {
 	return holdForm{
 		Action:      partner.Held,
 		Title:       l.Translate("Confirm that the money is held"),
-		Button:      l.Translate("It is held"),
-		Explanation: l.Translate("Press this when your settlement system holds the money. Look up the order first: you may hold the money only if a customer of %s paid it.", h.Partner),
+		Button:      l.Translate("Mark as held"),
+		Explanation: l.Translate("Use this once your settlement system holds the funds. Look up the order first: you may hold the funds only if a customer of %s paid them.", h.Partner),
 		Fields: prefixFields(l, partner.Held, values,
 			web.Field{Name: "amount", Label: "Amount held", Value: figures.Money(cmp.Or(h.Held, h.Amount), h.Currency)},
-			web.Field{Name: "whole", Label: "Whole amount of the order", Example: "500.00"},
+			web.Field{Name: "whole", Label: "Order total", Example: "500.00"},
 			web.Field{
 				Name:  "payer",
 				Label: "Whose customer paid the order?",
@@ -128,8 +128,8 @@ func confirmHeldForm(l web.Locale, h *apiv1.Hold, values url.Values) holdForm {
 					{Value: "another", Text: l.Translate("another institution's")},
 				},
 			},
-			web.Field{Name: "until", Label: "Held until, if that is earlier than asked for", Type: "datetime-local"},
-			web.Field{Name: "words", Label: "Words for the partner"}),
+			web.Field{Name: "until", Label: "Held until (if earlier than requested)", Type: "datetime-local"},
+			web.Field{Name: "words", Label: "Message to the partner"}),
 	}
 }
 
@@ -141,8 +141,8 @@ func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []
 		forms = append(forms, holdForm{
 			Action: partner.Extend,
 			Title:  l.Translate("Extend the hold"),
-			Button: l.Translate("Ask for a later end"),
-			Explanation: l.Translate("Only police or a court can have money held for more than %d hours. A person at %s decides.",
+			Button: l.Translate("Request extension"),
+			Explanation: l.Translate("A hold longer than %d hours requires a police or court order. A person at %s decides.",
 				partner.MaxHoldHours, hold.Partner),
 			Fields: prefixFields(l, partner.Extend, values,
 				web.Field{Name: "reference", Label: "Reference of police or court"},
@@ -151,9 +151,9 @@ func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []
 	}
 	return append(forms, holdForm{
 		Action:      partner.Withdraw,
-		Title:       l.Translate("Take the request back"),
-		Button:      l.Translate("It is not needed any more"),
-		Explanation: l.Translate("Do this as soon as the suspicion is gone. The money is then released."),
+		Title:       l.Translate("Withdraw the request"),
+		Button:      l.Translate("Withdraw request"),
+		Explanation: l.Translate("Withdraw the request as soon as the suspicion is cleared. The funds are then released."),
 	})
 }
 
@@ -161,7 +161,7 @@ func reasonField(l web.Locale, reasons fields.EnumValues) web.Field {
 	return web.Field{
 		Name:    "reason",
 		Label:   "The reason",
-		Options: l.EnumOptions(reasons, web.Option{Value: "", Text: l.Translate("Choose one")}),
+		Options: l.EnumOptions(reasons, web.Option{Value: "", Text: l.Translate("Select one")}),
 	}
 }
 
@@ -223,8 +223,8 @@ func (h *Handlers) planSubmittedAct(pc *web.Page, hold *apiv1.Hold) (_ *usecase.
 // "payer: is missing" reads as a sentence.
 var (
 	errInvalidDate              = web.Errorf("until: invalid date; use the format 2026-12-31")
-	errNoOrderAmount            = web.Errorf("whole: is missing; enter the order's total amount")
-	errNoPayer                  = web.Errorf("payer: is missing; look up the order and select the payer's institution")
+	errNoOrderAmount            = web.Errorf("whole: required; enter the order's total amount")
+	errNoPayer                  = web.Errorf("payer: required; look up the order and select the payer's institution")
 	errPayerNotPartnersCustomer = web.Errorf("payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
 )
 

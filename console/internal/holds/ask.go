@@ -38,7 +38,7 @@ func renderAskHold(pc *web.Page, page *holdRequestView, formErr error) error {
 	}
 	page.Fields = partnerFormFields(pc.Locale, fields.HoldRequestForm, pc.Input(), partners)
 	page.Error = pc.ExplainError(formErr)
-	return pc.Render(web.StatusOf(formErr), "holdask.html", "Ask for a hold", "holds/ask", page)
+	return pc.Render(web.StatusOf(formErr), "holdask.html", "Request a hold", "holds/ask", page)
 }
 
 func partnerWarnings(pc *web.Page, name string) ([]string, error) {
@@ -88,23 +88,23 @@ func (h *Handlers) planHoldRequest(pc *web.Page) (*usecase.HoldRequestPlan, erro
 // requestSummary describes a request's effects, for confirmation.
 func requestSummary(l web.Locale, request *apiv1.AskHoldRequest) []string {
 	texts := []string{
-		l.Translate("%s is asked to hold %s of order %s.", request.Partner,
+		l.Translate("You are asking %s to hold %s of order %s.", request.Partner,
 			partner.Amount(request.Amount, request.Currency), request.Order),
 		l.Translate("Risk type: %s", cmp.Or(l.RiskTypeName(request.Code), strconv.Itoa(int(request.Code)))),
 	}
 	if request.Merchant != "" {
-		texts = append(texts, l.Translate("Merchant: %s. The partner gets only its token.", request.Merchant))
+		texts = append(texts, l.Translate("Merchant: %s. The partner receives only its token.", request.Merchant))
 	}
 	if request.Words != "" {
-		texts = append(texts, l.Translate("Words for the partner: %s", request.Words))
+		texts = append(texts, l.Translate("Message to the partner: %s", request.Words))
 	}
 	if request.Reference != "" {
 		texts = append(texts,
-			l.Translate("The money is to be held until %s, for police or a court: %s", web.FormatTime(request.UntilMs),
+			l.Translate("The funds are to be held until %s, under a police or court order: %s", web.FormatTime(request.UntilMs),
 				request.Reference))
 	} else {
-		texts = append(texts, l.Translate("The money is held for %d hours at most.", request.Hours))
+		texts = append(texts, l.Translate("The funds are held for up to %d hours.", request.Hours))
 	}
-	return append(texts, l.Translate("The request lapses if nobody answers within %d hours.", int(partner.AnswerWithin.Hours())),
-		l.Translate("The merchant waits for the money as long as it is held. The partner sees how many of your requests have proved wrong."))
+	return append(texts, l.Translate("The request expires if there is no response within %d hours.", int(partner.AnswerWithin.Hours())),
+		l.Translate("The merchant does not receive the funds while they are held. The partner sees how many of your requests have proved wrong."))
 }

@@ -47,7 +47,7 @@ type escrowOrderRow struct {
 
 const escrowOrdersPerPage = 100
 
-var errNoEscrow = web.Errorf("id: there is no such escrow; choose one under Escrows")
+var errNoEscrow = web.Errorf("id: escrow not found; select one under Escrows")
 
 func (h *Handlers) escrowFromURL(pc *web.Page) (escrowNode, *apiv1.Escrow, error) {
 	node, hasEscrows := h.Node.(escrowNode)
@@ -122,7 +122,7 @@ func (h *Handlers) previewEscrowDecision(pc *web.Page) error {
 		return err
 	}
 	return pc.ShowPlan(web.Confirmation{
-		Plan: plan, Title: "Decide about money in escrow", BackURL: "escrows/" + pc.PathValue("id"),
+		Plan: plan, Title: "Decide on escrowed funds", BackURL: "escrows/" + pc.PathValue("id"),
 		ButtonText: pc.Translate("{escrow}Decide"),
 	})
 }

@@ -16,17 +16,17 @@ import (
 
 // escrowOrderForm has the fields of one order. They also fill the missing columns of a file.
 var escrowOrderForm = []web.Field{
-	{Name: "order", Label: "Or one order"},
+	{Name: "order", Label: "Or a single order"},
 	{Name: "amount", Label: "Amount", Example: "12.50"},
 	{Name: "currency", Label: "Currency", Value: "CNY"},
-	{Name: "paid_by", Label: "The buyer's institution, if the file has none"},
+	{Name: "paid_by", Label: "Buyer's institution (if not in the file)"},
 }
 
 func escrowOrderFields(pc *web.Page) ([]web.Field, error) {
 	form := pc.Filled(escrowOrderForm...)
 	partners, err := pc.PartnerChoices("")
 	own := pc.Session.Node.Profile().Institution
-	others := []web.InstitutionChoice{{Value: own, Name: own}, {Value: "other", Name: "other", Aliases: pc.Translate("It has no node")}}
+	others := []web.InstitutionChoice{{Value: own, Name: own}, {Value: "other", Name: "other", Aliases: pc.Translate("Institution without a node")}}
 	form[len(form)-1].Institutions = slices.Concat(partners, others)
 	return form, err
 }
@@ -37,19 +37,19 @@ func readEscrowOrders(pc *web.Page) (request usecase.EscrowOrders, notes []strin
 	number, amount := strings.TrimSpace(pc.PostForm.Get("order")), strings.TrimSpace(pc.PostForm.Get("amount"))
 	switch {
 	case (number == "") == (len(pc.File.Content) == 0):
-		return request, nil, web.Errorf("file: choose a file or type one order, but not both")
+		return request, nil, web.Errorf("file: choose a file or enter a single order, but not both")
 	case number != "":
 		order, err := table.ParseOrder(fields.Texts{"order": number, "amount": amount})
 		request.Orders = []*apiv1.NewEscrowOrder{order}
 		return request, nil, err
 	case amount != "":
-		return request, nil, web.Errorf("amount: applies only to a typed order; leave it empty, and put the amounts in the file")
+		return request, nil, web.Errorf("amount: applies only to a single order entered here; leave it empty, and put the amounts in the file")
 	}
 	rows, err := pc.OpenTable(table.OpenRows)
 	if err != nil && table.PaidBy == "" {
 		table.PaidBy = "other"
 		if _, err := pc.OpenTable(table.OpenRows); err == nil {
-			return request, nil, web.Errorf("paid_by: the file does not name it; choose it in the form")
+			return request, nil, web.Errorf("paid_by: not in the file; select it in the form")
 		}
 	}
 	if err != nil {
@@ -90,9 +90,9 @@ func (h *Handlers) planSubmittedOrders(pc *web.Page) (*usecase.EscrowOrdersPlan,
 	if len(request.Orders) > maxPlannedOrders {
 		view.Lines = append(view.Lines, "…")
 	}
-	view.Add(pc.Translate("{field}A file"), pc.File.Name)
+	view.Add(pc.Translate("{field}File"), pc.File.Name)
 	view.Add(pc.Translate("New orders"), explain.FormatNumber(int(plan.Expected.Added)))
-	view.Add(pc.Translate("Already in the escrow"), explain.FormatNumber(int(plan.Expected.Known)))
+	view.Add(pc.Translate("Already in escrow"), explain.FormatNumber(int(plan.Expected.Known)))
 	view.Add(pc.Translate("Amount"), strings.Join(pc.FormatSums(plan.Sums), " + "))
 	return plan, view, nil
 }
@@ -109,7 +109,7 @@ func (h *Handlers) previewEscrowOrders(pc *web.Page) error {
 	}
 	return pc.ShowPlan(web.Confirmation{
 		Plan: plan, Title: "Add orders to an escrow", BackURL: "escrows/" + pc.PathValue("id"),
-		ButtonText: pc.Translate("Withhold the money of these orders"),
+		ButtonText: pc.Translate("Add these orders to escrow"),
 	})
 }
 

@@ -25,7 +25,7 @@ type escrowRow struct {
 
 var escrowForm = []web.Field{
 	{Name: "value", Label: "Merchant", Example: "0102/4711"},
-	{Name: "clause", Label: "The clause of your contract that permits it"},
+	{Name: "clause", Label: "Contract clause that permits the escrow"},
 }
 
 func newEscrowRow(pc *web.Page, record *apiv1.Escrow) escrowRow {
@@ -63,9 +63,9 @@ func (h *Handlers) planEscrowStart(pc *web.Page) (plan *web.Plan, err error) {
 	}
 	clause := strings.TrimSpace(pc.PostForm.Get("clause"))
 	if clause == "" {
-		return nil, web.Errorf("clause: is missing; name the part of your contract with the merchant")
+		return nil, web.Errorf("clause: required; enter the relevant clause of your contract with the merchant")
 	}
-	plan.Add(pc.Translate("The clause of your contract that permits it"), clause)
+	plan.Add(pc.Translate("Contract clause that permits the escrow"), clause)
 	return plan, nil
 }
 

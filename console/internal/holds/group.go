@@ -52,10 +52,10 @@ func (h *Handlers) newHoldGroupView(pc *web.Page, id string, values url.Values) 
 		ID:       id,
 		RiskType: pc.RiskTypeName(first.Code),
 		Note:     first.Words, // Words is a free-text note
-		Summary:  pc.Translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group)),
+		Summary:  pc.Translate("You have asked %s to hold a group of orders from one merchant. Orders: %d.", first.Partner, len(group)),
 	}
 	if first.Received {
-		page.Summary = pc.Translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
+		page.Summary = pc.Translate("%s has asked you to hold a group of orders from one merchant. Orders: %d.", first.Partner, len(group))
 	}
 	if _, canAnswer := h.Node.(usecase.HoldGroupNode); !canAnswer || !h.CanWrite() {
 		return page, nil
@@ -72,8 +72,8 @@ func holdGroupForms(l web.Locale, group []*apiv1.Hold, values url.Values) (forms
 	if pending := partner.Answerable(group, partner.Allow); len(pending) > 0 {
 		sum, currency := partner.Sum(pending)
 		forms = append(forms, holdGroupForm{
-			holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow all %d", len(pending)),
-				Explanation: l.Translate("If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.",
+			holdForm{Action: partner.Allow, Title: l.Translate("Approve the hold"), Button: l.Translate("Approve all %d", len(pending)),
+				Explanation: l.Translate("If you approve, your settlement system holds up to %s for at most %d hours, and confirms each order. The merchant does not receive these funds in the meantime.",
 					partner.Amount(sum, currency), pending[0].Hours)},
 			len(pending),
 			sum,
@@ -86,9 +86,9 @@ func holdGroupForms(l web.Locale, group []*apiv1.Hold, values url.Values) (forms
 				Action:      partner.Refused,
 				Title:       l.Translate("Refuse"),
 				Button:      l.Translate("Refuse all %d", len(pending)),
-				Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."),
+				Explanation: l.Translate("If you refuse, no funds are held, and the partner sees your reason."),
 				Fields: prefixFields(l, "all", values, reasonField(l, fields.RefusalReasons),
-					web.Field{Name: "words", Label: "Words for the partner"}),
+					web.Field{Name: "words", Label: "Message to the partner"}),
 			},
 			len(pending),
 			sum,

@@ -54,18 +54,18 @@ type partnerStep struct {
 }
 
 var messageLabels = []web.Field{
-	{Name: partner.Ask, Label: "asks for the hold"},
-	{Name: partner.Withdraw, Label: "does not need the hold any more"},
-	{Name: partner.Extend, Label: "asks for a later end"},
-	{Name: partner.Allow, Label: "allows it"},
-	{Name: partner.Held, Label: "holds the money"},
+	{Name: partner.Ask, Label: "requested the hold"},
+	{Name: partner.Withdraw, Label: "withdrew the request"},
+	{Name: partner.Extend, Label: "requested an extension"},
+	{Name: partner.Allow, Label: "approved the hold"},
+	{Name: partner.Held, Label: "held the funds"},
 	{Name: partner.Refused, Label: "refuses"},
-	{Name: partner.Released, Label: "has released the money"},
-	{Name: partner.Returned, Label: "has returned the money to the payer"},
+	{Name: partner.Released, Label: "released the funds"},
+	{Name: partner.Returned, Label: "returned the funds to the payer"},
 	{Name: partner.Warn, Label: "warns"},
-	{Name: partner.Seen, Label: "is looking into it"},
-	{Name: partner.Confirmed, Label: "has done something about it"},
-	{Name: partner.NotConfirmed, Label: "has found nothing wrong"},
+	{Name: partner.Seen, Label: "is investigating"},
+	{Name: partner.Confirmed, Label: "took action"},
+	{Name: partner.NotConfirmed, Label: "found nothing wrong"},
 }
 
 // partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns
@@ -245,5 +245,5 @@ func (h *Handlers) holdNotice(pc *web.Page) error {
 		"in":      {noticeLocale.OtherLanguage().LanguageTag()},
 		"contact": {request.Contact},
 	})
-	return pc.Render(web.StatusOf(err), "holdnotice.html", "Notice for the merchant", web.URL(noticeURL, query), page)
+	return pc.Render(web.StatusOf(err), "holdnotice.html", "Merchant notice", web.URL(noticeURL, query), page)
 }

@@ -173,12 +173,12 @@ var holdFilters = []struct {
 	matches     func(*apiv1.Hold) bool
 }{
 	{"{hold filter}All open", "", func(*apiv1.Hold) bool { return true }},
-	{"{hold filter}Waiting for you", "ours", func(h *apiv1.Hold) bool { return holdRank(h) < 2 }},
+	{"{hold filter}Needs your action", "ours", func(h *apiv1.Hold) bool { return holdRank(h) < 2 }},
 	{
-		"{hold filter}Waiting for the partner", "partners",
+		"{hold filter}Awaiting the partner", "partners",
 		func(h *apiv1.Hold) bool { return holdRank(h) == 2 && h.State == partner.Asked },
 	},
-	{"{hold filter}Money held", "held", fields.IsHeld},
+	{"{hold filter}Funds held", "held", fields.IsHeld},
 }
 
 // filterHolds returns the quick filter links and the holds that match the selected filter. When the

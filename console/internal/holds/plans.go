@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var errHoldChanged = web.Errorf("hold: has changed meanwhile, so nothing was done; open it, and decide again")
+var errHoldChanged = web.Errorf("hold: has changed in the meantime, so nothing was done; reopen it and decide again")
 
 func (h *Handlers) planHoldAct(pc *web.Page) (*web.Plan, error) {
 	hold, err := h.holdByID(pc, pc.PathValue("id"))
@@ -60,13 +60,13 @@ func (h *Handlers) planEscrowDecision(pc *web.Page) (*web.Plan, error) {
 	plan.Subject = merchantOf(planned.Escrow)
 	switch request.Decision {
 	case escrow.End:
-		plan.Lines = []string{pc.Translate("The escrow ends, and the merchant gets the money. That cannot be undone.")}
+		plan.Lines = []string{pc.Translate("The escrow ends, and the funds are paid to the merchant. This cannot be undone.")}
 	case escrow.Pay:
-		plan.Lines = []string{pc.Translate("The merchant gets the money. That cannot be undone.")}
+		plan.Lines = []string{pc.Translate("The funds are paid to the merchant. This cannot be undone.")}
 	case escrow.Return:
-		plan.Lines = []string{pc.Translate("The buyers get the money back. That cannot be undone.")}
+		plan.Lines = []string{pc.Translate("The funds are returned to the buyers. This cannot be undone.")}
 	default:
-		plan.Lines = []string{pc.Translate("The money stays in escrow until %s.", web.FormatTime(request.UntilMs))}
+		plan.Lines = []string{pc.Translate("The funds remain in escrow until %s.", web.FormatTime(request.UntilMs))}
 		plan.Fields = []string{"decision", "until"}
 	}
 	plan.Add(pc.Translate("Orders in escrow"), strconv.Itoa(planned.Withheld.Orders))
@@ -93,12 +93,12 @@ func (h *Handlers) planAutoApproval(pc *web.Page) (*web.Plan, error) {
 		return nil, err
 	}
 	if !slices.ContainsFunc(partners, func(p web.InstitutionChoice) bool { return p.Value == request.Partner }) {
-		return nil, web.Errorf("partner: is not an institution of the network; choose one")
+		return nil, web.Errorf("partner: not an institution in this network; select one from the list")
 	}
 	plan := &web.Plan{Fields: []string{"partner", "currency", "amount", "hours"}}
 	plan.Add(pc.Translate("Partner"), request.Partner)
-	plan.Add(pc.Translate("Up to this amount"), partner.Amount(request.Amount, request.Currency))
-	plan.Add(pc.Translate("For so many hours at most"), strconv.Itoa(cmp.Or(int(request.Hours), partner.MaxHoldHours)))
-	plan.Lines = []string{pc.Translate("Within these limits, this partner's requests for holds are allowed without a person. An amount of 0 ends that.")}
+	plan.Add(pc.Translate("Maximum amount"), partner.Amount(request.Amount, request.Currency))
+	plan.Add(pc.Translate("Maximum hours"), strconv.Itoa(cmp.Or(int(request.Hours), partner.MaxHoldHours)))
+	plan.Lines = []string{pc.Translate("Within these limits, this partner's hold requests are approved automatically. An amount of 0 turns automatic approval off.")}
 	return plan, nil
 }

@@ -166,7 +166,7 @@ func (h *Handlers) sendWarning(pc *web.Page) error {
 	return pc.Redirect("warnings/" + warning.Id)
 }
 
-var errNoOrder = web.Errorf("order: no order number was entered; use the order number from the partner's system")
+var errNoOrder = web.Errorf("order: required; enter the order number from the partner's system")
 
 // warningView is the page that shows one warning and its answer. A warning notifies a partner
 // institution of orders that look fraudulent.
@@ -221,18 +221,18 @@ func (h *Handlers) showWarning(pc *web.Page, formErr error) error {
 			Label: "What was done",
 			Value: values.Get("result"),
 			Options: append(append([]web.Option{
-				{Value: "", Text: pc.Translate("Choose one")},
+				{Value: "", Text: pc.Translate("Select one")},
 			}, pc.HandlingOptions()[1:]...), web.Option{
 				Value: partner.NotConfirmed,
-				Text:  pc.Translate("Nothing, because nothing is wrong"),
+				Text:  pc.Translate("No action: nothing wrong found"),
 			}),
 		},
-			{Name: "words", Label: "Words for the partner", Value: values.Get("words")}}
+			{Name: "words", Label: "Message to the partner", Value: values.Get("words")}}
 	}
 	return pc.Render(web.StatusOf(formErr), "warning.html", "Warning", "warnings/"+warning.Id, page)
 }
 
-var errNoResult = web.Errorf("result: no result was selected; choose what was done")
+var errNoResult = web.Errorf("result: required; select what was done")
 
 // answerWarning sends the partner either a final answer or an acknowledgement. The user must
 // acknowledge explicitly, because opening the page does not mean that anyone is handling the warning.

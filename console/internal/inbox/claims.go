@@ -36,7 +36,7 @@ func (h *Handlers) resolveUserName(entered string) string {
 func (h *Handlers) changeUserName(pc *web.Page) error {
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	if name == "" {
-		return web.Errorf("name: the field is empty; enter your name")
+		return web.Errorf("name: required; enter your name")
 	}
 	h.SetUserName(name)
 	return pc.Redirect("inbox?all=no")
@@ -62,17 +62,17 @@ func claimSummary(l web.Locale, entries []*apiv1.InboxEntry) string {
 	case takenCount == 0:
 		return ""
 	case len(names) == 0:
-		return l.WithCount(web.Phrase("Colleagues have taken %d of them"), takenCount)
+		return l.WithCount(web.Phrase("%d assigned to colleagues"), takenCount)
 	case len(names) == 1:
-		return l.Translate("%s has taken %s of them", names[0], i18n.Number(takenCount))
+		return l.Translate("%s is assigned %s of them", names[0], i18n.Number(takenCount))
 	}
 	slices.Sort(names)
 	if len(names) > maxNamedColleagues {
 		colleagues := strings.Join(names[:maxNamedColleagues], l.Translate("{cases}, "))
-		return l.Translate("%s and others have taken %s of them", colleagues, i18n.Number(takenCount))
+		return l.Translate("%s and others are assigned %s of them", colleagues, i18n.Number(takenCount))
 	}
 	colleagues := strings.Join(names, l.Translate("{username} and "))
-	return l.Translate("%s have taken %s of them", colleagues, i18n.Number(takenCount))
+	return l.Translate("%s are assigned %s of them", colleagues, i18n.Number(takenCount))
 }
 
 // inboxLinkTargets lists the top-level paths that an inbox entry can link to; see [entryURL].

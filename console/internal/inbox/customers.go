@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var errInvalidCustomerLines = web.Errorf("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
+var errInvalidCustomerLines = web.Errorf("values: some lines cannot be read, so nothing was changed; fix them, or check the box below to skip them")
 
 // watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
 // gets an entry whenever a listing of a watched customer begins or ends.
@@ -35,7 +35,7 @@ func (h *Handlers) watchCustomers(pc *web.Page) error {
 		return err
 	}
 	h.Identifiers.Add(identifiers)
-	page := &View{Confirmation: pc.Translate("Customers of this kind that the inbox watches now: %d.", n)}
+	page := &View{Confirmation: pc.Translate("Customers of this kind now being watched: %d.", n)}
 	if kind == risk.KindMerchant {
 		return h.watchCreditCodes(pc, page)
 	}
@@ -86,18 +86,18 @@ func linkChoices(l web.Locale, link *apiv1.MerchantLink) (choices []web.Option) 
 	no := web.Option{Value: "no", Text: l.Translate("No, it does not")}
 	switch state := link.GetState(); {
 	case link.GetInstitution() != "" && state == "yes": // only the hub's copy names the requesting institution
-		choices = []web.Option{{Value: "enter", Text: l.Translate("Enter the link")}}
+		choices = []web.Option{{Value: "enter", Text: l.Translate("Record the link")}}
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
 			choices = append(choices, web.Option{
 				Value: reason,
-				Text:  l.Translate("Refuse: %s", l.Format(explain.LinkReason(reason))),
+				Text:  l.Translate("Reject: %s", l.Format(explain.LinkReason(reason))),
 			})
 		}
 	case link.GetInstitution() != "": // the hub has nothing to decide
 	case state == "asked":
 		choices = []web.Option{yes, no}
 	case state == "yes":
-		choices = []web.Option{{Value: "no", Text: l.Translate("Withdraw the answer")}}
+		choices = []web.Option{{Value: "no", Text: l.Translate("Withdraw the response")}}
 	case state == "no" || state == "refused":
 		choices = []web.Option{yes}
 	}

@@ -59,8 +59,8 @@ var (
 	mineTopic      = &entryTopic{mineFilter, web.Phrase("Mine"), ""}
 
 	decideButton = web.Phrase("Decide")
-	viewButton   = web.Phrase("Look")
-	answerButton = web.Phrase("{entrykinds}Answer")
+	viewButton   = web.Phrase("View")
+	answerButton = web.Phrase("{entrykinds}Respond")
 	openButton   = web.Phrase("{entrykinds}Open")
 )
 
@@ -75,14 +75,14 @@ const (
 var entryKinds = []entryKind{
 	{
 		name: "payments_stopped", topic: paymentTopic,
-		singular: web.Phrase("More payments are stopped than usual"),
-		plural:   web.Phrase("More payments are stopped than usual"),
+		singular: web.Phrase("More payments stopped than usual"),
+		plural:   web.Phrase("More payments stopped than usual"),
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{
 		name: "data_lost", topic: otherTopic,
 		singular: web.Phrase("A node has lost your own data"),
-		plural:   web.Phrase("Your nodes have lost own data %d times"),
+		plural:   web.Phrase("Your nodes have lost your own data %d times"),
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{
@@ -99,32 +99,32 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "hold_asked", topic: holdTopic,
-		singular: web.Phrase("Hold the money of an order"),
-		plural:   web.Phrase("Hold the money of %d orders"),
+		singular: web.Phrase("Hold the funds for an order"),
+		plural:   web.Phrase("Hold the funds for %d orders"),
 		button:   decideButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "hold_longer", topic: holdTopic,
-		singular: web.Phrase("Police or a court want a hold extended"),
-		plural:   web.Phrase("Police or a court want %d holds extended"),
+		singular: web.Phrase("Police or court request to extend a hold"),
+		plural:   web.Phrase("Police or court requests to extend %d holds"),
 		button:   decideButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "hold_allowed", topic: holdTopic,
-		singular: web.Phrase("A hold was allowed: hold the money, then confirm it"),
-		plural:   web.Phrase("%d holds were allowed: hold the money, then confirm it"),
+		singular: web.Phrase("Hold approved: hold the funds, then confirm"),
+		plural:   web.Phrase("%d holds approved: hold the funds, then confirm"),
 		button:   openButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "hold_withdrawn", topic: holdTopic,
-		singular: web.Phrase("A hold is not needed any more: release the money"),
-		plural:   web.Phrase("%d holds are not needed any more: release the money"),
+		singular: web.Phrase("Hold request withdrawn: release the funds"),
+		plural:   web.Phrase("%d hold requests withdrawn: release the funds"),
 		button:   openButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "hold_ending", topic: holdTopic,
-		singular: web.Phrase("A hold ends soon"),
-		plural:   web.Phrase("%d holds end soon"),
+		singular: web.Phrase("A hold expires soon"),
+		plural:   web.Phrase("%d holds expire soon"),
 		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
 	},
 	{
@@ -159,14 +159,14 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "warning_received", topic: warningTopic,
-		singular: web.Phrase("A partner warns of %d orders"),
-		plural:   web.Phrase("%d warnings from partners await an answer"),
+		singular: web.Phrase("A partner sent a warning about %d orders"),
+		plural:   web.Phrase("%d partner warnings need your response"),
 		button:   answerButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "holds_not_theirs", topic: holdTopic,
-		singular: web.Phrase("A partner asks for holds on orders that were not paid by its customers"),
-		plural:   web.Phrase("%d partners ask for holds on orders that were not paid by their customers"),
+		singular: web.Phrase("A partner requested holds on orders that its customers did not pay for"),
+		plural:   web.Phrase("%d partners requested holds on orders that their customers did not pay for"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
@@ -177,26 +177,26 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "escrow_decide", topic: escrowTopic,
-		singular: web.Phrase("Decide about %d orders in an escrow"),
+		singular: web.Phrase("Decide on %d orders in escrow"),
 		plural:   web.Phrase("%d escrows await your decision"),
 		button:   decideButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "escrow_expiring", topic: escrowTopic,
-		singular: web.Phrase("An escrow ends soon, because its listings expire"),
-		plural:   web.Phrase("%d escrows end soon, because their listings expire"),
+		singular: web.Phrase("An escrow expires soon, along with its listings"),
+		plural:   web.Phrase("%d escrows expire soon, along with their listings"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
 		name: "escrow_due", topic: escrowTopic,
-		singular: web.Phrase("Pay out or return the funds for %d orders in an escrow"),
+		singular: web.Phrase("Pay out or return the funds for %d orders in escrow"),
 		plural:   web.Phrase("%d escrows have orders to pay out or return"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
 		name: "escrow_ended", topic: escrowTopic,
-		singular: web.Phrase("An escrow has ended: the merchant gets its money"),
-		plural:   web.Phrase("%d escrows have ended: the merchants get their money"),
+		singular: web.Phrase("An escrow has ended: the funds are due to the merchant"),
+		plural:   web.Phrase("%d escrows have ended: the funds are due to the merchants"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
@@ -207,8 +207,8 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "escrow_needs_merchant", topic: escrowTopic,
-		singular: web.Phrase("The token key has changed: enter an escrow's merchant again"),
-		plural:   web.Phrase("The token key has changed: enter the merchants of %d escrows again"),
+		singular: web.Phrase("Token key rotated: re-enter the merchant for an escrow"),
+		plural:   web.Phrase("Token key rotated: re-enter the merchants for %d escrows"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
@@ -261,8 +261,8 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "link_refused", topic: linkTopic,
-		singular: web.Phrase("The hub has refused to link a merchant to a case"),
-		plural:   web.Phrase("The hub has refused to link %d merchants to cases"),
+		singular: web.Phrase("The hub declined to link a merchant to a case"),
+		plural:   web.Phrase("The hub declined to link %d merchants to cases"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
@@ -286,13 +286,13 @@ var entryKinds = []entryKind{
 	{
 		name: "suspension_open", topic: reportTopic,
 		singular: web.Phrase("Suspended listings await a decision"),
-		plural:   web.Phrase("%d suspensions of listings await a decision"),
+		plural:   web.Phrase("%d listing suspensions await a decision"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
 		name: "member_takes_back", topic: reportTopic,
-		singular: web.Phrase("A member often takes back its imports"),
-		plural:   web.Phrase("%d members often take back their imports"),
+		singular: web.Phrase("A member frequently undoes its imports"),
+		plural:   web.Phrase("%d members frequently undo their imports"),
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
@@ -363,38 +363,38 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "hold_answered", topic: holdTopic,
-		singular: web.Phrase("A partner has answered your request"),
-		plural:   web.Phrase("Partners have answered %d of your requests"),
+		singular: web.Phrase("A partner responded to your request"),
+		plural:   web.Phrase("Partners responded to %d of your requests"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
 		name: "hold_lapsed", topic: holdTopic,
-		singular: web.Phrase("Your request was not answered in time"),
-		plural:   web.Phrase("%d of your requests were not answered in time"),
+		singular: web.Phrase("Your request got no response in time"),
+		plural:   web.Phrase("%d of your requests got no response in time"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
 		name: "hold_ended", topic: holdTopic,
-		singular: web.Phrase("A hold that you have asked for has ended"),
+		singular: web.Phrase("A hold that you requested has ended"),
 		plural:   web.Phrase("%d holds that you requested have ended"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
 		name: "warning_answered", topic: warningTopic,
-		singular: web.Phrase("A partner has answered your warning"),
-		plural:   web.Phrase("Partners have answered %d of your warnings"),
+		singular: web.Phrase("A partner responded to your warning"),
+		plural:   web.Phrase("Partners responded to %d of your warnings"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
 		name: "complaint_moved", topic: complaintTopic,
-		singular: web.Phrase("A complaint has a new step"),
-		plural:   web.Phrase("%d complaints have new steps"),
+		singular: web.Phrase("A complaint was updated"),
+		plural:   web.Phrase("%d complaints were updated"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
 		name: "complaint_ended", topic: complaintTopic,
-		singular: web.Phrase("A complaint has ended"),
-		plural:   web.Phrase("%d complaints have ended"),
+		singular: web.Phrase("A complaint was closed"),
+		plural:   web.Phrase("%d complaints were closed"),
 		button:   viewButton, defaultDeadline: sevenDays,
 	},
 	{
@@ -405,8 +405,8 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "product_asked", topic: productTopic,
-		singular: web.Phrase("You have asked the hub for a product"),
-		plural:   web.Phrase("You have asked the hub for %d products"),
+		singular: web.Phrase("You requested a product from the hub"),
+		plural:   web.Phrase("You requested %d products from the hub"),
 		button:   viewButton, defaultDeadline: thirtyDays,
 	},
 	{
@@ -417,14 +417,14 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "own_control_ending", topic: otherTopic,
-		singular: web.Phrase("An own list or a strict exception ends soon"),
-		plural:   web.Phrase("%d own lists or strict exceptions end soon"),
+		singular: web.Phrase("One of your own lists or strict exceptions expires soon"),
+		plural:   web.Phrase("%d of your own lists or strict exceptions expire soon"),
 		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
 	},
 	{
 		name: "own_control_ended", topic: otherTopic,
-		singular: web.Phrase("An own list or a strict exception has ended"),
-		plural:   web.Phrase("%d own lists or strict exceptions have ended"),
+		singular: web.Phrase("One of your own lists or strict exceptions has expired"),
+		plural:   web.Phrase("%d of your own lists or strict exceptions have expired"),
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{
@@ -435,8 +435,8 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "rule_refuses_good_customers", topic: ruleTopic,
-		singular: web.Phrase("A rule is refusing mostly legitimate customers"),
-		plural:   web.Phrase("%d rules are refusing mostly legitimate customers"),
+		singular: web.Phrase("A rule is stopping mostly legitimate customers"),
+		plural:   web.Phrase("%d rules are stopping mostly legitimate customers"),
 		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
 	},
 	// In the next two names, "braked" means that nodes automatically reverted new rules.
@@ -448,20 +448,20 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "rules_braked", topic: ruleTopic,
-		singular: web.Phrase("New rules stopped too many legitimate payments and were reverted"),
-		plural:   web.Phrase("New rules stopped too many legitimate payments and were reverted"),
+		singular: web.Phrase("New rules stopped too many legitimate payments and were rolled back"),
+		plural:   web.Phrase("New rules stopped too many legitimate payments and were rolled back"),
 		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "own_rules_braked", topic: ruleTopic,
-		singular: web.Phrase("Your own rules stopped too many payments and were reverted"),
-		plural:   web.Phrase("Your own rules stopped too many payments and were reverted"),
+		singular: web.Phrase("Your own rules stopped too many payments and were rolled back"),
+		plural:   web.Phrase("Your own rules stopped too many payments and were rolled back"),
 		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
 		name: "own_rules_lost", topic: ruleTopic,
-		singular: web.Phrase("Two nodes have published own rule sets, and one set has lost"),
-		plural:   web.Phrase("Two nodes have published own rule sets, and one set has lost"),
+		singular: web.Phrase("Two nodes each published your own rules, and one rule set was superseded"),
+		plural:   web.Phrase("Two nodes each published your own rules, and one rule set was superseded"),
 		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
 	},
 	{
@@ -472,14 +472,14 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "token_key_closed", topic: otherTopic,
-		singular: web.Phrase("Own lists or exceptions no longer act, because their token key is closed"),
-		plural:   web.Phrase("Own lists or exceptions no longer act, because their token key is closed"),
+		singular: web.Phrase("Own lists or exceptions are no longer in force, because their token key is closed"),
+		plural:   web.Phrase("Own lists or exceptions are no longer in force, because their token key is closed"),
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{
 		name: "token_key_new", topic: otherTopic,
-		singular: web.Phrase("The token key is being replaced, so import your lists again"),
-		plural:   web.Phrase("The token key is being replaced, so import your lists again"),
+		singular: web.Phrase("Key rotation in progress: import your lists again"),
+		plural:   web.Phrase("Key rotation in progress: import your lists again"),
 		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
 	},
 	{
@@ -572,16 +572,16 @@ func (h *Handlers) SplitNotices(entries []*apiv1.InboxEntry) (tasks, notices []*
 // partnerEntryTitles holds the titles of inbox entries about partners. A partner is another
 // institution with which this one exchanges fraud warnings and hold requests.
 var partnerEntryTitles = []web.Field{
-	{Name: "hold_asked", Label: "A partner asks for a hold: decide"},
-	{Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"},
-	{Name: "hold_longer", Label: "Police or a court want a hold extended: decide"},
-	{Name: "hold_withdrawn", Label: "A hold is not needed any more: release the money"},
-	{Name: "hold_answered", Label: "Your hold request was answered"},
-	{Name: "hold_lapsed", Label: "Nobody has answered your hold request"},
-	{Name: "hold_ended", Label: "A hold that you have asked for has ended"},
-	{Name: "holds_not_theirs", Label: "A partner asks for holds on orders that its customers have not paid"},
-	{Name: "warning_received", Label: "A partner warns of orders"},
-	{Name: "warning_answered", Label: "Your warning was answered"},
+	{Name: "hold_asked", Label: "Hold request from a partner: decision needed"},
+	{Name: "hold_allowed", Label: "Hold approved: hold the funds, then confirm"},
+	{Name: "hold_longer", Label: "Police or court request to extend a hold: decision needed"},
+	{Name: "hold_withdrawn", Label: "Hold request withdrawn: release the funds"},
+	{Name: "hold_answered", Label: "Your hold request got a response"},
+	{Name: "hold_lapsed", Label: "Your hold request got no response"},
+	{Name: "hold_ended", Label: "A hold that you requested has ended"},
+	{Name: "holds_not_theirs", Label: "A partner requested holds on orders not paid for by its customers"},
+	{Name: "warning_received", Label: "A partner sent a warning about orders"},
+	{Name: "warning_answered", Label: "Your warning got a response"},
 }
 
 // partnerLink returns the URL for an entry about a hold, a warning or a partner, and "" for other
@@ -615,7 +615,7 @@ func fillPartnerTexts(l web.Locale, entry *inboxEntry) {
 	}
 	switch {
 	case entry.Warning != "" && entry.Count > 1:
-		about = append(about, l.Translate("and more orders: %d", entry.Count-1))
+		about = append(about, l.Translate("additional orders: %d", entry.Count-1))
 	case entry.Warning == "" && entry.Group == "" && entry.Count != 0:
 		about = append(about, l.Translate("requests: %d", entry.Count))
 	}
@@ -632,8 +632,8 @@ func fillPartnerTexts(l web.Locale, entry *inboxEntry) {
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer holds the answer to an extension request
 			extension := l.LookupLabel([]web.Field{
-				{Name: partner.Granted, Label: "for as long as police or a court want it"},
-				{Name: partner.Refused, Label: "a later end was refused"},
+				{Name: partner.Granted, Label: "extended as the police or a court requested"},
+				{Name: partner.Refused, Label: "extension refused"},
 			}, entry.Longer)
 			entry.OutcomeText = l.JoinWords(entry.OutcomeText, extension)
 		}
@@ -643,7 +643,7 @@ func fillPartnerTexts(l web.Locale, entry *inboxEntry) {
 	switch {
 	case entry.DueMs == 0:
 	case isPendingHoldRequest(entry.InboxEntry):
-		entry.DueText = l.Translate("answer by %s", l.FormatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
+		entry.DueText = l.Translate("respond by %s", l.FormatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	case entry.Hold != "", entry.Group != "":
 		entry.DueText = l.Translate("held until %s", l.FormatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	}

@@ -18,21 +18,21 @@ func entryHints(e *apiv1.InboxEntry) []i18n.Text {
 	var lastHint i18n.Text
 	switch {
 	case e.What == "members_braked":
-		lastHint = i18n.Textf("bring the earlier rule set back on the Rules page; if the new set is meant to stop that many payments, raise its limit with risknet rules activate")
+		lastHint = i18n.Textf("roll back to the previous rule set on the Rules page; if the new set is meant to stop that many payments, raise its limit with risknet rules activate")
 	case e.What == "own_rules_braked" && len(e.Rules) > 0:
-		lastHint = i18n.Textf("if the rules are wrong, correct them on the page of your own rules; if they are right, turn the brake off there, write brake: off in these rules, or let the set stop more payments")
+		lastHint = i18n.Textf("if the rules are wrong, fix them on the Own rules page; if they are right, turn off the brake there, add brake: off to these rules, or raise the rule set's limit on stopped payments")
 	case e.What == "member_takes_back":
-		lastHint = i18n.Textf("%[1]s has taken back %[2]d imports in %[3]d days; ask it why; if it lists subjects to harm them, undo its imports as abuse with risknet list undo",
+		lastHint = i18n.Textf("%[1]s has undone %[2]d imports in %[3]d days; ask it why; if it is listing subjects maliciously, undo its imports as abuse with risknet list undo",
 			e.Reporter, e.Count, risk.TakenBackImportDays)
 	case isSuspendedImport(e):
-		lastHint = i18n.Textf("still suspended, and so without effect: %[1]s of one import; ask the reporter to undo the import, or resume it if it was right",
+		lastHint = i18n.Textf("still suspended and not in force: %[1]s from one import; ask the reporter to undo the import, or resume it if it was correct",
 			i18n.Count(int(e.Count), "listing"))
 	case e.What == "escrow_possible" && isOpen:
 		lastHint = i18n.Textf("two independent sources or an authority report that prepaid money is at risk; if this is your merchant, you can withhold payment for its orders until they are delivered")
 	case e.What == "escrow_decide" && isOpen:
-		lastHint = i18n.Textf("pay the money out, return it, or keep it longer, on the escrow's page")
+		lastHint = i18n.Textf("pay out the funds, return them, or keep them longer on the escrow's page")
 	case e.What == "escrow_due" && isOpen:
-		lastHint = i18n.Textf("pay out or return the money for %[1]s; the escrow's page lists the orders",
+		lastHint = i18n.Textf("pay out or return the funds for %[1]s; the escrow's page lists the orders",
 			i18n.Count(int(e.Count), "order"))
 	default:
 		return hints

@@ -70,9 +70,9 @@ func HubTodoRows(pc *web.Page, todos *HubTodos) (rows []TodoRow) {
 		if since := network.DownSinceText(pc.Locale, &down[0]); since != "" {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
-		row.Text = pc.Translate("The node of %s does not answer", down[0].Institution)
+		row.Text = pc.Translate("The node of %s is not responding", down[0].Institution)
 		if len(down) > 1 {
-			row.Text = pc.Translate("%s nodes are not answering, including a node of %s", explain.FormatNumber(len(down)),
+			row.Text = pc.Translate("%s nodes are not responding, including a node of %s", explain.FormatNumber(len(down)),
 				down[0].Institution)
 		}
 		rows = append(rows, TodoRow{Todo: row})

@@ -430,7 +430,7 @@ func (h *Handlers) filterEntries(
 	}
 	if noticeCount > 0 {
 		choices = append(choices, web.FilterLink{
-			Text:       pc.Translate("Good to know"),
+			Text:       pc.Translate("Updates"),
 			URL:        link(showAll, noticeFilter),
 			Count:      explain.FormatNumber(noticeCount),
 			IsSelected: filter == noticeFilter,

@@ -28,7 +28,7 @@ func (h *Handlers) handleMany(pc *web.Page) error {
 	form := pc.PostForm
 	request := &apiv1.HandleEntryRequest{State: form.Get("state"), By: h.resolveUserName(form.Get("by"))}
 	if request.State == "taken" && request.By == "" {
-		return web.Errorf("by: is missing; colleagues see your name beside the entries that you take")
+		return web.Errorf("by: required; colleagues see your name next to the tasks assigned to you")
 	}
 	entries, err := h.chosenEntries(pc)
 	if err != nil {
@@ -71,7 +71,7 @@ func (h *Handlers) chosenEntries(pc *web.Page) ([]*apiv1.InboxEntry, error) {
 		return !isOneOfAll && !slices.Contains(pc.PostForm["entry"], e.Id)
 	})
 	if len(entries) == 0 {
-		return nil, web.Errorf("entry: no open entry is chosen; tick the entries, and then press the button")
+		return nil, web.Errorf("entry: no open task is selected; select the tasks, then click the button")
 	}
 	return entries, nil
 }
@@ -110,12 +110,12 @@ func (h *Handlers) manyResultPage(pc *web.Page) error {
 	if result == nil {
 		return err
 	}
-	page := &View{Confirmation: pc.Translate("Entries changed: %d.", result.changed), Error: pc.ExplainError(result.err)}
+	page := &View{Confirmation: pc.Translate("Tasks updated: %d.", result.changed), Error: pc.ExplainError(result.err)}
 	if result.takenByOthers > 0 {
-		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Left to the colleagues who have them: %d.", result.takenByOthers))
+		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Skipped because they are assigned to colleagues: %d.", result.takenByOthers))
 	}
 	if result.needAnswer > 0 {
-		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Still open until you answer on their own pages: %d.", result.needAnswer))
+		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Still open until you respond on each task's page: %d.", result.needAnswer))
 	}
 	return h.Show(pc, web.StatusOf(result.err), page)
 }

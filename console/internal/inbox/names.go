@@ -23,7 +23,7 @@ func (h *Handlers) showNames(pc *web.Page, formErr error) error { return renderN
 
 func renderNames(pc *web.Page, confirmation string, formErr error) error {
 	page := namesView{confirmation, pc.Filled(web.ColumnsField, web.SheetField), pc.ExplainError(formErr)}
-	return pc.Render(web.StatusOf(formErr), "names.html", "Show our merchants' numbers", "", page)
+	return pc.Render(web.StatusOf(formErr), "names.html", "Show our merchant numbers", "", page)
 }
 
 // loadNames makes the session remember the merchants of a file. No node learns of them.
@@ -53,6 +53,6 @@ func (h *Handlers) loadNames(pc *web.Page) error {
 	}
 	h.Identifiers.Add(identifiers)
 	distinct := slices.Compact(slices.Sorted(maps.Values(identifiers)))
-	confirmation := pc.Translate("Merchants whose numbers the pages now show: %d. Lines left out: %d.", len(distinct), unreadable)
+	confirmation := pc.Translate("Merchant numbers now shown: %d. Lines skipped: %d.", len(distinct), unreadable)
 	return renderNames(pc, confirmation, firstFault)
 }

@@ -45,13 +45,13 @@ func (h *Handlers) planLinkAnswer(pc *web.Page) (*web.Plan, error) {
 	choices := linkChoices(pc.Locale, link)
 	chosen := slices.IndexFunc(choices, func(o web.Option) bool { return o.Value == pc.PostForm.Get("choice") })
 	if chosen < 0 {
-		return nil, web.Errorf("link: has changed meanwhile, so nothing was done; open the inbox, and decide again")
+		return nil, web.Errorf("link: has changed in the meantime, so nothing was done; open the inbox and decide again")
 	}
 	plan := &web.Plan{Fields: []string{"choice"}, Lines: []string{describeEntry(pc.Locale, entries[found])}}
 	if link.Merchant != nil {
 		plan.Subject = &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: []*apiv1.AskedToken{link.Merchant}}
 	}
 	plan.Add(pc.Translate("Listing"), link.CaseListing+" · "+pc.RiskTypeName(link.Code))
-	plan.Add(pc.Translate("Your answer"), choices[chosen].Text)
+	plan.Add(pc.Translate("Your response"), choices[chosen].Text)
 	return plan, nil
 }

@@ -57,9 +57,9 @@ func (h *Handlers) Area() web.Area {
 }
 
 var labels = web.Labels{
-	"inbox":       {"to": "Give it to", "action": "What was done", "result": "{inbox}Result"},
+	"inbox":       {"to": "Assign to", "action": "What was done", "result": "{inbox}Result"},
 	"inbox-name":  {"name": "{inbox}Name"},
-	"inbox-many":  {"entry": "Choose", "action": "What was done", "result": "{inbox}Result"},
-	"names":       {"file": "{field}A file"},
+	"inbox-many":  {"entry": "Select", "action": "What was done", "result": "{inbox}Result"},
+	"names":       {"file": "{field}File"},
 	"inbox-watch": {"kind": "Kind", "values": "Identifiers"},
 }

@@ -39,7 +39,7 @@ func (h *Handlers) taskLinkText(pc *web.Page, e *apiv1.InboxEntry) string {
 	if count := len(h.Desk.Tasks.Get(e.Id).Notes); count > 0 {
 		return pc.Translate("Notes: %d", count)
 	}
-	return pc.Translate("Notes and hand-over")
+	return pc.Translate("Notes and assignment")
 }
 
 func (h *Handlers) entryFromURL(pc *web.Page) (entry *apiv1.InboxEntry, all []*apiv1.InboxEntry, err error) {
@@ -71,7 +71,7 @@ func (h *Handlers) showTask(pc *web.Page, formErr error) error {
 	task, officers := h.Desk.Tasks.Get(entry.Id), h.Desk.Officers()
 	page := &taskView{
 		inboxEntry: h.newEntry(pc, entry, subjects), NoteText: pc.PostForm.Get("note"), Error: pc.ExplainError(formErr),
-		To: web.Field{Name: "to", Label: "Give it to", Value: pc.PostForm.Get("to")},
+		To: web.Field{Name: "to", Label: "Assign to", Value: pc.PostForm.Get("to")},
 	}
 	if tasks.Owner(h.Session, entry).ID != "" {
 		page.Giver = uniqueName(task.Giver, officers)
@@ -97,7 +97,7 @@ func uniqueName(person team.Person, officers []team.Person) string {
 
 func (h *Handlers) colleagueOptions(pc *web.Page) []web.Option {
 	officers := h.Desk.Officers()
-	options := []web.Option{{Text: pc.Translate("nobody else")}}
+	options := []web.Option{{Text: pc.Translate("no change")}}
 	for _, officer := range officers {
 		if officer.ID != h.Desk.Person().ID {
 			options = append(options, web.Option{Value: officer.ID, Text: uniqueName(officer, officers)})
@@ -118,9 +118,9 @@ func (h *Handlers) noteAndGive(pc *web.Page) error {
 	case err != nil:
 		return err
 	case len(note) > maxTaskNoteBytes:
-		return web.Errorf("%s: is longer than %d bytes; shorten it", "note", maxTaskNoteBytes)
+		return web.Errorf("%s: exceeds %d bytes; shorten it", "note", maxTaskNoteBytes)
 	case note == "" && colleague.ID == "":
-		return web.Errorf("note: is empty; write a note, or choose a colleague")
+		return web.Errorf("note: required; write a note or select a colleague")
 	}
 	if note != "" {
 		note = h.Desk.MaskNote(note, h.Identifiers.Lookup(h.subjectsOf(pc, all)[entry.Id]))
@@ -148,11 +148,11 @@ func (h *Handlers) chosenColleague(pc *web.Page, entry *apiv1.InboxEntry) (colle
 	case id == "":
 		return colleague, nil
 	case chosen < 0:
-		return colleague, web.Errorf("to: has not signed in as an officer within 30 days; choose another colleague")
+		return colleague, web.Errorf("to: this person has not signed in as an officer in the last 30 days; select another colleague")
 	case entry.State == "done":
-		return colleague, web.Errorf("to: the task is done, so nothing was changed; open it again in the inbox first")
+		return colleague, web.Errorf("to: the task is closed, so nothing was changed; reopen it in the inbox first")
 	case tasks.IsColleagues(h.Session, entry) && entry.By != pc.PostForm.Get("from"):
-		return colleague, web.Errorf("to: %s has taken the task meanwhile, so nothing was changed; send the form again to give it anyway", entry.By)
+		return colleague, web.Errorf("to: the task was assigned to %s in the meantime, so nothing was changed; submit the form again to reassign it anyway", entry.By)
 	}
 	return officers[chosen], nil
 }

@@ -113,11 +113,11 @@ func formatWaitingTime(l web.Locale, since int64, now time.Time) string {
 	d := now.Sub(time.UnixMilli(since))
 	switch hours := int(d.Hours()); {
 	case hours >= 48:
-		return l.WithCount(web.Phrase("for %d days now"), hours/24)
+		return l.WithCount(web.Phrase("open for %d days"), hours/24)
 	case hours >= 1:
-		return l.WithCount(web.Phrase("for %d h now"), hours)
+		return l.WithCount(web.Phrase("open for %d h"), hours)
 	case d >= time.Minute:
-		return l.WithCount(web.Phrase("for %d min now"), int(d.Minutes()))
+		return l.WithCount(web.Phrase("open for %d min"), int(d.Minutes()))
 	}
 	return l.Translate("just now")
 }
@@ -125,7 +125,7 @@ func formatWaitingTime(l web.Locale, since int64, now time.Time) string {
 // AllEntriesText returns the text of the link to the full inbox.
 func AllEntriesText(l web.Locale, openCount int) string {
 	if openCount == 0 {
-		return l.Translate("Finished tasks")
+		return l.Translate("Closed tasks")
 	}
 	return l.WithCount(web.Phrase("All tasks: %d open"), openCount)
 }

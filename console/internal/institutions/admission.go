@@ -40,16 +40,16 @@ func (h *Handlers) showAdmission(pc *web.Page, formErr error) error {
 			Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()},
 		},
 	}
-	return pc.Render(web.StatusOf(formErr), "newcomer.html", "Take in an institution", "institutions/new", page)
+	return pc.Render(web.StatusOf(formErr), "newcomer.html", "Onboard an institution", "institutions/new", page)
 }
 
 func (h *Handlers) admitInstitution(pc *web.Page) error {
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	switch {
 	case name == "":
-		return web.Errorf("name: is missing; give the name under which the institution applies. The auditor sees this name too")
+		return web.Errorf("name: required; enter the name under which the institution is applying. The auditor also sees this name")
 	case len(pc.File.Content) == 0:
-		return web.Errorf("file: is missing; choose the file that the institution has sent")
+		return web.Errorf("file: required; choose the file that the institution sent")
 	case pc.PostForm.Get("do") == "send":
 		return h.sendApplication(pc, name, pc.File.Content)
 	}
@@ -112,7 +112,7 @@ func (h *Handlers) sendApplication(pc *web.Page, name string, text []byte) error
 		return err
 	}
 	if !application.CommitsToName(name) {
-		return web.Errorf("name: the application is not one of %q; give the name under which it was written", name)
+		return web.Errorf("name: the application does not belong to %q; enter the name it was created with", name)
 	}
 	author, err := pc.Author()
 	if err != nil {

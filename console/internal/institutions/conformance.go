@@ -52,7 +52,7 @@ func (h *Handlers) runConformance(
 	author *client.Author,
 	candidate usecase.AdmissionCandidate,
 ) (*client.Conformance, error) {
-	t.SetProgress(web.Progress{Text: l.Translate("Identifiers that only the test uses are being listed.")})
+	t.SetProgress(web.Progress{Text: l.Translate("Listing identifiers that are used only for the test.")})
 	keys, err := h.Node.FreshKeyring(ctx)
 	if err != nil {
 		return nil, err
@@ -60,13 +60,13 @@ func (h *Handlers) runConformance(
 	if _, err := client.PublishConformance(ctx, author, keys); err != nil {
 		return nil, err
 	}
-	t.SetProgress(web.Progress{Text: l.Translate("The node of the institution is catching up.")})
+	t.SetProgress(web.Progress{Text: l.Translate("The institution's node is catching up.")})
 	candidate.Patience = conformanceTimeout
 	node, err := candidate.FindNode(ctx, h.Node)
 	if err != nil {
 		return nil, err
 	}
-	t.SetProgress(web.Progress{Text: l.Translate("The node of the institution is being tested.")})
+	t.SetProgress(web.Progress{Text: l.Translate("Testing the institution's node.")})
 	return candidate.Test(ctx, h.Node, node)
 }
 

@@ -53,7 +53,7 @@ func (h *Handlers) showInstitution(pc *web.Page, formErr error) error {
 	reporter := pc.PathValue("reporter")
 	index := slices.IndexFunc(rows, func(r institutionRow) bool { return r.Reporter == reporter })
 	if index < 0 {
-		return web.Errorf("reporter: there is no such institution; choose one from the list")
+		return web.Errorf("reporter: institution not found; select one from the list")
 	}
 	stage, _ := risk.ParseStage(rows[index].Stage)
 	hasNode := len(rows[index].Nodes) > 0
@@ -137,11 +137,11 @@ func (h *Handlers) buildStageCommand(pc *web.Page, values url.Values) (*signing.
 	}
 	institutionURL := "institutions/" + reporter.String()
 	cmd := &signing.Command{
-		Title:          "Move an institution",
+		Title:          "Change admission stage",
 		FormURL:        institutionURL + "/move",
 		ResultURL:      institutionURL,
 		HiddenFields:   []web.Field{{Name: "to", Value: request.To.String()}, {Name: "comment", Value: comment}},
-		EditableFields: []web.Field{{Name: "comment", Label: "Comment for the ledger", Value: comment}},
+		EditableFields: []web.Field{{Name: "comment", Label: "Ledger comment", Value: comment}},
 	}
 	if request.To == risk.StageSigned && institution.Stage == risk.StageShadow.String() {
 		request.Purposes = values["purposes"]
@@ -209,7 +209,7 @@ func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *column
 		// "stop" and "all" are CSS classes.
 		weekColumn := columnchart.Column{
 			Parts: []columnchart.ColumnPart{{Class: "stop", Count: week.Errors}, {Class: "all", Count: week.Reported}},
-			Tooltip: pc.Translate("week of %s: %d reported, %d withdrawn as false reports", pc.FormatDay(weekStart, thisWeek),
+			Tooltip: pc.Translate("week of %s: %d reported, %d lifted as errors", pc.FormatDay(weekStart, thisWeek),
 				week.Reported, week.Errors),
 		}
 		if i%3 == 0 {
@@ -217,6 +217,6 @@ func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *column
 		}
 		result.Columns = append(result.Columns, weekColumn)
 	}
-	result.Label = pc.Translate("Last 12 weeks: %d reported, %d withdrawn as false reports", reported, falseReports)
+	result.Label = pc.Translate("Last 12 weeks: %d reported, %d lifted as errors", reported, falseReports)
 	return result, counts.ReachedOldest && counts.ReachedNewest
 }

@@ -55,28 +55,28 @@ func describeMissingRequirements(l web.Locale, institution *apiv1.Institution, h
 	nodeProblem := ""
 	switch {
 	case !hasName:
-		nodeProblem = l.Translate("Its name is not in openings.txt, so its node is not known.")
+		nodeProblem = l.Translate("Its name is not in openings.txt, so its node is unknown.")
 	case len(nodes) == 0:
 		nodeProblem = l.Translate("It has no node yet. Ask an operator to invite one (risknet node invite).")
 	case nodes[0].IsDown:
-		nodeProblem = l.Translate("Its node %s does not answer.", nodes[0].Name)
+		nodeProblem = l.Translate("Its node %s is not responding.", nodes[0].Name)
 	case nodes[0].ReporterMissing:
 		nodeProblem = l.Translate("Its node %s has no reporting id. Ask the node's operator to add the id to node.yaml.", nodes[0].Name)
 	}
 	switch stage {
 	case risk.StageApplied:
-		return l.Translate("Check its licence and papers, and approve them.")
+		return l.Translate("Review and approve its license and documents.")
 	case risk.StageVetted:
-		return l.JoinSentences(l.Translate("Open the conformance test for it."), nodeProblem)
+		return l.JoinSentences(l.Translate("Enable its conformance test."), nodeProblem)
 	case risk.StageSandbox:
-		return l.JoinSentences(l.Translate("Its node has to pass the conformance test."), nodeProblem)
+		return l.JoinSentences(l.Translate("Its node must pass the conformance test."), nodeProblem)
 	case risk.StageShadow:
-		return strings.TrimSpace(l.Translate("A contract that says what the institution may use the data for. Two persons have to sign.") +
+		return strings.TrimSpace(l.Translate("A contract that specifies what the institution may use the data for. Two people must sign.") +
 			" " + nodeProblem)
 	case risk.StageSigned:
-		return l.Translate("Two persons have to sign. The institution is then live.")
+		return l.Translate("Two people must sign. The institution then goes live.")
 	case risk.StageQuarantined:
-		return l.Translate("In quarantine, it can report nothing new. To end the quarantine, two persons have to sign.")
+		return l.Translate("In quarantine, it cannot submit new reports. Two people must sign to end the quarantine.")
 	case risk.StageSuspended:
 		return l.Translate("The suspension can be undone within a day.")
 	}

@@ -135,14 +135,14 @@ func permitRows(pc *web.Page, permits []*apiv1.Permit, product string) (rows []p
 		}
 		switch day := formatLastDay(permit.UntilMs); permit.State {
 		case risk.PermitGranted.String():
-			row.StateText = pc.Translate("open until %s", day)
+			row.StateText = pc.Translate("enabled until %s", day)
 			if permit.Reason != "" {
-				row.StateText = pc.Translate("open until %s, and not extended", day)
+				row.StateText = pc.Translate("enabled until %s, with no extension", day)
 			}
 		case risk.PermitExpired.String():
-			row.StateText = pc.Translate("was open until %s", day)
+			row.StateText = pc.Translate("expired on %s", day)
 		case risk.PermitRevoked.String():
-			row.StateText = pc.Translate("taken away")
+			row.StateText = pc.Translate("access revoked")
 		default:
 			row.StateText = pc.Translate("refused")
 		}
@@ -201,7 +201,7 @@ func (h *Handlers) planPermitRequest(pc *web.Page) (*web.Plan, error) {
 	}
 	product := pc.PostForm.Get("product")
 	if !slices.ContainsFunc(known.Products, func(p *apiv1.Product) bool { return p.Id == product }) {
-		return nil, web.Errorf("product: the network has no such product; choose one")
+		return nil, web.Errorf("product: not found in this network; select one from the list")
 	}
 	plan := &web.Plan{Fields: []string{"product", "acquirer"}}
 	plan.Add(pc.Translate("Product"), product)
@@ -218,10 +218,10 @@ func (h *Handlers) warnAboutRemainingPermits(pc *web.Page, reporter string) ([]s
 	case err != nil || len(products) == 0:
 		return nil, err
 	case code == "":
-		return []string{pc.Translate("The directory of institution codes has no code for this institution, so its products cannot be shown here. If any are open to it, take them away on the Products page.")}, nil
+		return []string{pc.Translate("This institution has no code in the institution code directory, so its products cannot be shown here. If any are enabled for it, revoke them on the Products page.")}, nil
 	}
 	return []string{
-		pc.Translate("The institution (code %s) can still use these products until you take them away on the Products page: %s", code, strings.Join(products, ", ")),
+		pc.Translate("The institution (code %s) can still use these products until you revoke them on the Products page: %s", code, strings.Join(products, ", ")),
 	}, nil
 }
 
@@ -278,13 +278,13 @@ func (h *Handlers) buildPermitCommand(pc *web.Page, values url.Values) (*signing
 func permitTitle(l web.Locale, act risk.PermitAct, isGranted bool) string {
 	switch {
 	case act == risk.RefusePermit:
-		return l.Translate("Refuse a product")
+		return l.Translate("Decline a product request")
 	case act == risk.RevokePermit:
-		return l.Translate("Take a product away")
+		return l.Translate("Revoke a product")
 	case isGranted:
-		return l.Translate("Change the last day")
+		return l.Translate("Change the expiry date")
 	}
-	return l.Translate("Open a product")
+	return l.Translate("Enable a product")
 }
 
 // parseAcquirer returns the code of the acquirer entered in a form.
@@ -297,9 +297,9 @@ func (h *Handlers) parseAcquirer(pc *web.Page, values url.Values) (string, error
 	code, err := client.FindAcquirer(directory, name)
 	switch {
 	case name == "":
-		return "", web.Errorf("acquirer: is missing; give its code, such as 0102")
+		return "", web.Errorf("acquirer: required; enter its code, such as 0102")
 	case err != nil:
-		return "", web.Errorf("acquirer: no institution has the code or name %q for its merchants; the hub enters it with the command `risknet institution code add`", name)
+		return "", web.Errorf("acquirer: no institution uses the code or name %q for its merchants; the hub can add it with `risknet institution code add`", name)
 	}
 	return code, nil
 }
@@ -318,7 +318,7 @@ func lastDayField(pc *web.Page, cmd *signing.Command, change *risk.PermitChange,
 	}
 	until, err := client.ParseUntil(input.Value)
 	if err != nil {
-		cmd.Err = web.Errorf("until: must be a future day, within three years; write it as 2027-12-31")
+		cmd.Err = web.Errorf("until: must be a future date within three years; use the format 2027-12-31")
 		return input
 	}
 	change.Until = until
@@ -333,7 +333,7 @@ func permitReasonField(pc *web.Page, cmd *signing.Command, change *risk.PermitCh
 		Name:    "reason",
 		Label:   "What the acquirer has to do",
 		Value:   text,
-		Options: []web.Option{{Value: "", Text: pc.Translate("Choose one")}},
+		Options: []web.Option{{Value: "", Text: pc.Translate("Select one")}},
 	}
 	for _, reason := range risk.PermitReasons() {
 		english, chinese := reason.NextStep()
@@ -343,7 +343,7 @@ func permitReasonField(pc *web.Page, cmd *signing.Command, change *risk.PermitCh
 	if err == nil {
 		change.Reason = reason
 	} else if text != "" || pc.Method == http.MethodPost {
-		cmd.Err = web.Errorf("reason: choose what the acquirer has to do")
+		cmd.Err = web.Errorf("reason: select what the acquirer has to do")
 	}
 	return input
 }

@@ -50,7 +50,7 @@ func (h *Handlers) buildPurposesCommand(pc *web.Page, values url.Values) (*signi
 	}
 	institutionURL := "institutions/" + reporter.String()
 	cmd := &signing.Command{
-		Title:        "Change the purposes",
+		Title:        "Change data purposes",
 		FormURL:      institutionURL + "/purposes",
 		ResultURL:    institutionURL,
 		NeedsQuorum:  true,
@@ -59,7 +59,7 @@ func (h *Handlers) buildPurposesCommand(pc *web.Page, values url.Values) (*signi
 	addPurposeFields(cmd, chosen)
 	cmd.EditableFields = append(cmd.EditableFields, web.Field{
 		Name:  "comment",
-		Label: "Comment for the ledger",
+		Label: "Ledger comment",
 		Value: comment,
 	})
 	opening, _ := h.candidate(reporter.String()).Opening() // without a name, the plan warns about all nodes

@@ -19,9 +19,9 @@ import (
 func requestForm(l web.Locale) []web.Field {
 	votes := []web.Option{{Text: l.Translate("no")}, {Value: "yes", Text: l.Translate("yes")}}
 	return []web.Field{
-		{Name: "fingerprint", Label: "The 32 digits that its sender has read to you"},
-		{Name: "vetted", Label: "How a new institution was vetted"},
-		{Name: "voter", Label: "A new node gets a vote", Options: votes},
+		{Name: "fingerprint", Label: "The 32 digits that the sender read to you"},
+		{Name: "vetted", Label: "How the new institution was vetted"},
+		{Name: "voter", Label: "Make the new node a voter", Options: votes},
 	}
 }
 
@@ -48,7 +48,7 @@ func (h *Handlers) showRequest(pc *web.Page, formErr error) error {
 
 func renderRequest(pc *web.Page, page requestView, formErr error) error {
 	page.Error = pc.ExplainError(formErr)
-	return pc.Render(web.StatusOf(formErr), "request.html", "An institution's request", "", page)
+	return pc.Render(web.StatusOf(formErr), "request.html", "Institution request", "", page)
 }
 
 func submittedRequest(pc *web.Page) (*joining.Request, error) {
@@ -63,20 +63,20 @@ func submittedRequest(pc *web.Page) (*joining.Request, error) {
 }
 
 var requestKinds = map[joining.Kind]web.Phrase{
-	joining.NewInstitution: web.Phrase("To join the network"),
-	joining.NewNode:        web.Phrase("A further node"),
-	joining.NewProgram:     web.Phrase("A certificate for a desk or a program"),
-	joining.Renewal:        web.Phrase("Another year for a certificate"),
+	joining.NewInstitution: web.Phrase("Network membership"),
+	joining.NewNode:        web.Phrase("Additional node"),
+	joining.NewProgram:     web.Phrase("Certificate for a desk or program"),
+	joining.Renewal:        web.Phrase("One-year certificate renewal"),
 }
 
 func describeRequest(pc *web.Page, r *joining.Request) *web.Plan {
 	plan := &web.Plan{}
-	plan.Add(pc.Translate("It calls itself"), r.Institution)
-	plan.Add(pc.Translate("It asks for"), pc.JoinWords(pc.Translate(string(requestKinds[r.Kind])), r.Program))
+	plan.Add(pc.Translate("Stated name"), r.Institution)
+	plan.Add(pc.Translate("Request type"), pc.JoinWords(pc.Translate(string(requestKinds[r.Kind])), r.Program))
 	plan.Add(pc.Translate("Addresses"), pc.JoinWords(append([]string{r.Raft, r.API, r.HTTP}, r.Hosts...)...))
 	for _, certificate := range r.Certificates {
 		grant := joining.GrantOf(certificate)
-		plan.Add(pc.Translate("It gets the certificate"), strings.Join(append([]string{grant.String()}, grant.Hosts...), " "))
+		plan.Add(pc.Translate("Certificate to be issued"), strings.Join(append([]string{grant.String()}, grant.Hosts...), " "))
 	}
 	return plan
 }
@@ -108,11 +108,11 @@ func (h *Handlers) previewRequest(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	plan.Add(pc.Translate("How a new institution was vetted"), approval.Vetted)
+	plan.Add(pc.Translate("How the new institution was vetted"), approval.Vetted)
 	if node := approval.Node; node != nil {
-		line := pc.Translate("The node %s gets the token key and every listing, but no vote.", node.Name)
+		line := pc.Translate("Node %s receives the token key and all listings, but no vote.", node.Name)
 		if node.Suffrage == risk.Voter {
-			line = pc.Translate("The node %s gets the token key, every listing and a vote.", node.Name)
+			line = pc.Translate("Node %s receives the token key, all listings and a vote.", node.Name)
 		}
 		plan.Lines = []string{line}
 	}
@@ -123,8 +123,8 @@ func (h *Handlers) previewRequest(pc *web.Page) error {
 		plan.Lines = append(plan.Lines, pc.Translate("this request was approved before, and its node stays as it is"))
 	}
 	return pc.ShowPlan(web.Confirmation{
-		Plan: plan, Title: "An institution's request", BackURL: "institutions",
-		ButtonText: pc.Translate("Approve it, and hand this out"),
+		Plan: plan, Title: "Institution request", BackURL: "institutions",
+		ButtonText: pc.Translate("Approve and issue"),
 	})
 }
 
@@ -153,7 +153,7 @@ func (h *Handlers) approveRequest(pc *web.Page) error {
 }
 
 func (h *Handlers) answerPage(pc *web.Page) error {
-	answered, err := web.TaskResult[*answeredRequest](pc, "number", "An institution's request")
+	answered, err := web.TaskResult[*answeredRequest](pc, "number", "Institution request")
 	switch {
 	case answered == nil:
 		return err

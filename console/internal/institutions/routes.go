@@ -83,18 +83,18 @@ func (h *Handlers) Area() web.Area {
 
 var labels = web.Labels{
 	"institutions": {
-		"file":    "{field}Upload the report that the institution has sent",
-		"comment": "Comment for the ledger",
+		"file":    "{field}Test report from the institution",
+		"comment": "Ledger comment",
 	},
 	"institutions/new": {
 		"name":        "Name",
 		"key":         "Public key",
-		"same":        "The same name",
+		"same":        "Same name",
 		"application": "Signed application",
 		"file":        "Signed application",
 		"role":        "Institution's role",
 	},
-	"institutions/request": {"file": "{field}A file", "request": "{field}A file"},
+	"institutions/request": {"file": "{field}File", "request": "{field}File"},
 	"permits": {
 		"product":  "Product",
 		"acquirer": "Acquirer's code",

@@ -33,7 +33,7 @@ type AdviceNow struct {
 
 // ReadAdviceNow never guesses: without the node's answer, it says that the advice is not known.
 func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject) AdviceNow {
-	now := AdviceNow{Verdict: web.Verdict{Badge: "?", Text: pc.Translate("Your node cannot say what a check would answer now.")}}
+	now := AdviceNow{Verdict: web.Verdict{Badge: "?", Text: pc.Translate("Your node cannot determine the current advice.")}}
 	node, canPreview := h.Node.(previewNode)
 	if !canPreview {
 		return now
@@ -91,11 +91,11 @@ func (h *Handlers) previewAdvice(pc *web.Page, node previewNode, subject *apiv1.
 func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResponse) web.Verdict {
 	verdict := web.Verdict{Advice: preview.Advice, Text: causeOf(pc, preview)}
 	if preview.Settlement != "" && preview.Settlement != preview.Advice {
-		verdict.Explanation = pc.Translate("For its money: %s.", pc.TermLabel(preview.Settlement))
+		verdict.Explanation = pc.Translate("Settlement advice: %s.", pc.TermLabel(preview.Settlement))
 	}
 	verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("Rules can make the advice for a payment stricter."))
 	if slices.Contains([]string{"ip", "domain", "url", "email"}, kind) {
-		verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("A range or parent domain is not looked up here; check a payment for that."))
+		verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("Ranges and parent domains are not looked up here; check a payment to include them."))
 	}
 	return verdict
 }
@@ -115,7 +115,7 @@ func causeOf(pc *web.Page, preview *apiv1.PreviewAdviceResponse) string {
 		return pc.Translate("Your institution has set this advice until %s: %s", pc.FormatDay(time.UnixMilli(reason.ExpiresAtMs), pc.Now()), text)
 	}
 	if len(preview.Reasons) == 0 {
-		return pc.Translate("No listing acts on its payments now.")
+		return pc.Translate("No listing currently affects its payments.")
 	}
-	return pc.Translate("Its listings give this advice now, by the number and weight of independent reports.")
+	return pc.Translate("This is the current advice from its listings, based on the number and weight of independent reports.")
 }

@@ -206,11 +206,11 @@ func exceptionForm(l web.Locale) []web.Field {
 		{Name: "advice", Label: "Advice at your own nodes", Terms: web.AdviceNames()},
 		{
 			Name:  "until",
-			Label: "Until the end of",
+			Label: "Valid through",
 			Type:  "date",
 			Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly),
 		},
-		{Name: "comment", Label: "Reason; shown with the answer"},
+		{Name: "comment", Label: "Reason (shown in the decision)"},
 	}
 }
 
@@ -263,7 +263,7 @@ func (h *Handlers) exceptionFromURL(pc *web.Page) (*apiv1.Override, error) {
 	}
 	index := slices.IndexFunc(exceptions, func(o *apiv1.Override) bool { return exceptionSubject(o) == subject })
 	if index < 0 {
-		return nil, web.Errorf("exception: this exception has already ended; no action is needed")
+		return nil, web.Errorf("exception: this exception has already expired; no action is needed")
 	}
 	return exceptions[index], nil
 }
@@ -279,18 +279,18 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 		Title: "Extend an exception",
 		Texts: []string{
 			pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
-			pc.Translate("The exception ends on %s. If you extend it, all nodes of your institution give this advice until the day that you choose, whether the subject is listed or not.",
+			pc.Translate("The exception expires on %s. If you extend it, all your institution's nodes give this advice until the date you choose, whether or not the subject is listed.",
 				web.FormatTime(exception.ExpiresAtMs)),
 		},
 		Fields: []web.Field{
 			{
 				Name:  "until",
-				Label: "Until the end of",
+				Label: "Valid through",
 				Type:  "date",
 				Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly),
 			},
 		},
-		ButtonText: pc.Translate("Extend it"),
+		ButtonText: pc.Translate("Confirm extension"),
 		BackURL:    "exceptions",
 	}, formErr)
 }
@@ -324,12 +324,12 @@ func (h *Handlers) endExceptionPage(pc *web.Page) error {
 		return err
 	}
 	return pc.ShowConfirm(&web.ConfirmView{
-		Title: "Take back an exception",
+		Title: "Remove an exception",
 		Texts: []string{
 			pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
-			pc.Translate("Without the exception, the nodes of your institution use the listings for this subject again, as they do for all others."),
+			pc.Translate("Without the exception, your institution's nodes apply the listings to this subject again, as they do for all others."),
 		},
-		ButtonText: pc.Translate("Take it back"),
+		ButtonText: pc.Translate("Remove exception"),
 		BackURL:    "exceptions",
 	}, nil)
 }

@@ -34,7 +34,7 @@ func (h *Handlers) startListingSearch(pc *web.Page) error {
 			readCount += uint64(page.Read)
 			result.listings = append(result.listings, page.Listings...)
 			t.SetProgress(web.Progress{
-				Text: lang.Translate("The records are being searched. Listings found so far: %d.", len(result.listings)),
+				Text: lang.Translate("Searching records. Listings found so far: %d.", len(result.listings)),
 				Done: readCount,
 			})
 			return nil

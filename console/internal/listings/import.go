@@ -84,11 +84,11 @@ func (r *importResult) watcher(l web.Locale, t *web.Task, lines int) usecase.Imp
 	return usecase.ImportWatcher{
 		Reject: r.addReject,
 		Progress: func(read int) {
-			t.SetProgress(web.Progress{Text: l.Translate("The lines are being read."), Done: uint64(read), Total: uint64(lines)})
+			t.SetProgress(web.Progress{Text: l.Translate("Reading lines."), Done: uint64(read), Total: uint64(lines)})
 		},
 		Stage: func(_ string, total int) func(int) {
 			return func(done int) {
-				t.SetProgress(web.Progress{Text: l.Translate("Earlier listings are being compared."), Done: uint64(done), Total: uint64(total)})
+				t.SetProgress(web.Progress{Text: l.Translate("Comparing with existing listings."), Done: uint64(done), Total: uint64(total)})
 			}
 		},
 	}
@@ -130,7 +130,7 @@ func describeCommonValues(l web.Locale, r *importResult) string {
 		{"level", l.Translate("{preview}Risk level %d", r.Item.Level)},
 		{"tier", l.TierText(uint32(r.Tier))},
 		{"list", l.TermLabel(r.Item.List.String())},
-		{"expires", l.Translate("{preview}Ends %s", web.FormatTime(r.Item.Expiry))},
+		{"expires", l.Translate("{preview}Expires %s", web.FormatTime(r.Item.Expiry))},
 	} {
 		if !slices.ContainsFunc(r.Columns, func(c client.Column) bool { return c.Field == value.field }) {
 			texts = append(texts, value.text)
@@ -147,23 +147,23 @@ func importNotes(l web.Locale, result *importResult) []string {
 	}
 	if len(result.UnusedColumns) > 0 {
 		notes = append(notes,
-			l.Translate("Columns that are not used: %s. To use one, assign it to a field under “Columns”, such as %s=note.",
+			l.Translate("Unused columns: %s. To use one, map it to a field under “Columns”, such as %s=note.",
 				strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
 	}
 	if len(result.SkippedSheets) > 0 {
 		notes = append(notes,
-			l.Translate("Sheets that were not read: %s. To read one, enter its name under “Sheet of the workbook”.",
+			l.Translate("Sheets not read: %s. To read one, enter its name under “Worksheet”.",
 				strings.Join(result.SkippedSheets, ", ")))
 	}
 	if len(result.Preview) > 0 {
-		notes = append(notes, l.Translate("The first rows are understood as: %s.", strings.Join(result.Preview, l.Translate("; "))))
+		notes = append(notes, l.Translate("The first rows were read as: %s.", strings.Join(result.Preview, l.Translate("; "))))
 	}
 	if result.Masked > 0 {
 		notes = append(notes, l.Translate("Personal numbers are masked in the notes of %d records, because every member can read the notes.", result.Masked))
 	}
 	if result.Ended+result.Lifted > 0 {
 		notes = append(notes,
-			l.Translate("Records that the source of the list has withdrawn: %d. Listings that end as a result: %d.", result.Ended, result.Lifted))
+			l.Translate("Records withdrawn by the list's source: %d. Listings lifted as a result: %d.", result.Ended, result.Lifted))
 	}
 	return notes
 }

@@ -43,7 +43,7 @@ func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 			sent.Rejects[i].Reason = pc.RejectReason(&sent.Rejects[i])
 		}
 	}
-	return pc.Render(web.StatusOf(formErr), "inspections.html", "Inspections of merchants", "inspections", page)
+	return pc.Render(web.StatusOf(formErr), "inspections.html", "Merchant inspections", "inspections", page)
 }
 
 // addInspections is the equivalent of `risknet attest add --inspection`.
@@ -74,7 +74,7 @@ func inspectionsRequest(pc *web.Page, typed client.Inspection) (request usecase.
 	request.Typed = typed
 	file := pc.File.Content
 	if len(file) == 0 && typed.Merchant == "" {
-		return request, web.Errorf("file: is missing; choose a file or enter a merchant number")
+		return request, web.Errorf("file: required; choose a file or enter a merchant number")
 	}
 	if len(file) == 0 {
 		return request, nil
@@ -93,7 +93,7 @@ func (h *Handlers) importInspections(pc *web.Page, page *inspectionsView, isDryR
 	request.DryRun = isDryRun
 	plan, err := request.Plan()
 	if problem.FieldOf(err) == "column" {
-		return web.Errorf("%w. A file of inspections has the headers merchant, result, next and note", err)
+		return web.Errorf("%w. An inspection file has the headers merchant, result, next and note", err)
 	}
 	if err != nil {
 		return err

@@ -50,7 +50,7 @@ func (h *Handlers) listingFromURL(pc *web.Page) (*apiv1.Listing, error) {
 	}
 	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == pc.PathValue("id") })
 	if index < 0 {
-		return nil, web.Errorf("listing: this listing no longer exists; listings are deleted half a year after they end")
+		return nil, web.Errorf("listing: this listing no longer exists; listings are deleted six months after they end")
 	}
 	return listings[index], nil
 }
@@ -86,10 +86,10 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	}
 	for _, f := range []web.Field{
 		{Label: "Note", Value: listingNote(pc.Locale, listing)},
-		{Label: "Number of the case", Value: listing.Reference},
+		{Label: "Case number", Value: listing.Reference},
 		{Label: "Category", Value: listing.Category},
 		{Label: "Legal basis", Value: listing.LegalBasis},
-		{Label: "Other identifiers of the same case", Value: OtherIdentifiers(pc.Locale, listing)},
+		{Label: "Other identifiers in this case", Value: OtherIdentifiers(pc.Locale, listing)},
 	} {
 		if f.Value != "" {
 			page.ReportTexts = append(page.ReportTexts, f)
@@ -136,12 +136,12 @@ func (h *Handlers) redirectToListing(pc *web.Page) error {
 func (h *Handlers) withdrawalMessage(pc *web.Page, listing *apiv1.Listing) string {
 	switch listing.State {
 	case risk.Withdrawn.String():
-		return pc.Translate("Taken back: the listing is no longer in force at any institution.")
+		return pc.Translate("Lifted: the listing is no longer in force at any institution.")
 	case risk.LiftedError.String():
 		if weight, _ := usecase.ReportWeights(pc.Context(), h.Node, 0); weight != "" {
-			return pc.Translate("Taken back as an error: the listing is no longer in force at any institution. The weight of your reports is now %s.", weight)
+			return pc.Translate("Lifted as an error: the listing is no longer in force at any institution. The weight of your reports is now %s.", weight)
 		}
-		return pc.Translate("Taken back as an error: the listing is no longer in force at any institution.")
+		return pc.Translate("Lifted as an error: the listing is no longer in force at any institution.")
 	}
 	return ""
 }
@@ -168,14 +168,14 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 	until := time.UnixMilli(max(listing.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
 	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend a listing", Texts: []string{
 		pc.Translate("%s, listing %s: %s.", pc.SubjectLabel("", listing.Kind), listing.Id, pc.RiskTypeName(listing.Code)),
-		pc.Translate("The listing ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", web.FormatTime(listing.ExpiresAtMs)),
+		pc.Translate("The listing expires on %s. If you extend it, it stays in force at all institutions until the date you choose. Its content does not change.", web.FormatTime(listing.ExpiresAtMs)),
 	}, Fields: []web.Field{{
 		Name:  "until",
-		Label: "Listed until the end of",
+		Label: "Listed through",
 		Type:  "date",
 		Value: until.Format(time.DateOnly),
 	}},
-		ButtonText: pc.Translate("Extend it"), BackURL: h.NewListingRow(pc, listing, nil).URL}, formErr)
+		ButtonText: pc.Translate("Confirm extension"), BackURL: h.NewListingRow(pc, listing, nil).URL}, formErr)
 }
 
 // readExtension plans the extension that the form asks for.
@@ -228,17 +228,17 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 	texts := []string{pc.Translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+
 		row.Identifier), listing.Id, row.RiskType)}
 	if withdrawal.CanUndo {
-		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. If you choose “the case is over”, you can restore the listing within 7 days; the next page says how. If you choose “it was a mistake”, you cannot restore it."))
+		texts = append(texts, pc.Translate("Lifting the listing ends it at all institutions. If you choose “case closed”, you can restore the listing within 7 days; the next page explains how. If you choose “reported in error”, you cannot restore it."))
 	} else {
-		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. That cannot be undone, but the subject can be reported again."))
+		texts = append(texts, pc.Translate("Lifting the listing ends it at all institutions. This cannot be undone, but the subject can be reported again."))
 	}
 	texts = append(texts, pc.WarningLines(mistake.Warnings)...) // they include those of a withdrawal
-	texts = append(texts, pc.Translate("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence."),
-		pc.Translate("If you choose “the case is over” and later import a file that still names the subject, the subject is listed again."))
+	texts = append(texts, pc.Translate("If you choose “reported in error”, later imports cannot relist the subject without new evidence."),
+		pc.Translate("If you choose “case closed” and later import a file that still contains the subject, the subject is listed again."))
 	return pc.ShowConfirm(&web.ConfirmView{
-		Title:         "Take back a listing",
+		Title:         "Lift a listing",
 		Texts:         texts,
-		Fields:        []web.Field{{Name: "note", Label: "Note; personal numbers are masked"}},
+		Fields:        []web.Field{{Name: "note", Label: "Note (personal numbers are masked)"}},
 		ReasonButtons: liftReasons(pc.Locale),
 		BackURL:       row.URL,
 	}, formErr)
@@ -253,9 +253,9 @@ func liftReasons(l web.Locale) (options []web.Option) {
 
 func liftReasonText(l web.Locale, reason risk.LiftReason) string {
 	if reason == risk.LiftWrongReport {
-		return l.Translate("Take it back: it was a mistake")
+		return l.Translate("Lift: reported in error")
 	}
-	return l.Translate("Take it back: the case is over")
+	return l.Translate("Lift: case closed")
 }
 
 // readLift plans the lift that the form asks for.
@@ -344,11 +344,11 @@ func (h *Handlers) MissingListingReason(pc *web.Page, text string) string {
 	case err != nil:
 		return ""
 	case int(id.Item) < len(bodies) && bodies[id.Item].Erased():
-		return pc.Translate("The text of this listing is deleted. Either the listing was withdrawn, or it ended at least six months ago. Search for its subject to see the remaining information. If this number belongs to a renewal, search for the number of the original listing instead.")
+		return pc.Translate("This listing's content has been deleted, because the listing was withdrawn or ended at least six months ago. Search for its subject to see the remaining information. If this number belongs to a renewal, search for the original listing's number instead.")
 	}
-	return pc.Translate("Entry %d of the ledger has no listing with this number.", id.Leaf)
+	return pc.Translate("Ledger entry %d has no listing with this number.", id.Leaf)
 }
 
 func LastEntryText(l web.Locale, size uint64) string {
-	return l.Translate("The last entry of the ledger is %d.", size-1)
+	return l.Translate("The latest ledger entry is %d.", size-1)
 }

@@ -102,8 +102,8 @@ func listingSubject(l *apiv1.Listing) string {
 func listingViews(pc *web.Page, current string) (links []web.ViewLink) {
 	for _, view := range []struct{ name, title string }{
 		{uploadsView, pc.Translate("By upload")},
-		{"ending", pc.Translate("Ending within 7 days")},
-		{"newest", pc.Translate("Newest reports")},
+		{"ending", pc.Translate("Expiring within 7 days")},
+		{"newest", pc.Translate("Latest reports")},
 		{"review", pc.Translate("Review due")},
 		{"suspended", pc.Translate("Suspended")},
 		{"all", pc.Translate("All current listings")},
@@ -332,7 +332,7 @@ func (h *Handlers) searchListings(pc *web.Page) error {
 	row := pc.SubmittedSubject()
 	kind, err := risk.ParseKind(row.Kind)
 	if err == nil && row.Value == "" {
-		err = web.Errorf("value: is missing; enter the identifier to search for")
+		err = web.Errorf("value: required; enter the identifier to search for")
 	}
 	var s *apiv1.Subject
 	if err == nil {

@@ -14,12 +14,12 @@ func (h *Handlers) planException(pc *web.Page) (*web.Plan, error) {
 	}
 	plan := &web.Plan{Subject: exception.Subject, Fields: []string{"kind", "advice", "until"}, Notes: []string{"comment"}}
 	plan.Add(pc.Translate("Advice at your own nodes"), pc.TermLabel(exception.Advice.String()))
-	plan.Add(pc.Translate("Until the end of"), pc.PostForm.Get("until"))
+	plan.Add(pc.Translate("Valid through"), pc.PostForm.Get("until"))
 	plan.Add(pc.Translate("Why"), exception.Comment)
-	plan.Lines = []string{pc.Translate("With an exception, your own nodes give the advice that you choose for this identifier, whether it is listed or not. Other institutions do not see the exception.")}
+	plan.Lines = []string{pc.Translate("With an exception, your own nodes give the advice you choose for this identifier, whether or not it is listed. Other institutions cannot see the exception.")}
 	plan.Lines = append(plan.Lines, pc.WarningLines(exception.Warnings)...)
 	for _, other := range exception.Replaced {
-		plan.Add(pc.Translate("The exception until now"), describeException(pc.Locale, other))
+		plan.Add(pc.Translate("Current exception"), describeException(pc.Locale, other))
 	}
 	return plan, nil
 }
@@ -35,7 +35,7 @@ func (h *Handlers) planOfException(pc *web.Page) (*web.Plan, *apiv1.Override, er
 		return nil, nil, err
 	}
 	plan := &web.Plan{}
-	plan.Add(pc.Translate("The exception until now"), describeException(pc.Locale, exception))
+	plan.Add(pc.Translate("Current exception"), describeException(pc.Locale, exception))
 	plan.Subject, err = web.ParseSubject(exceptionSubject(exception))
 	return plan, exception, err
 }
@@ -49,7 +49,7 @@ func (h *Handlers) planExceptionExtension(pc *web.Page) (*web.Plan, error) {
 		return nil, err
 	}
 	plan.Fields = []string{"until"}
-	plan.Add(pc.Translate("Until the end of"), pc.PostForm.Get("until"))
+	plan.Add(pc.Translate("Valid through"), pc.PostForm.Get("until"))
 	return plan, nil
 }
 
@@ -58,7 +58,7 @@ func (h *Handlers) planExceptionEnd(pc *web.Page) (*web.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan.Lines = []string{pc.Translate("Without the exception, the nodes of your institution use the listings for this subject again, as they do for all others.")}
+	plan.Lines = []string{pc.Translate("Without the exception, your institution's nodes apply the listings to this subject again, as they do for all others.")}
 	return plan, nil
 }
 
@@ -66,8 +66,8 @@ func (h *Handlers) planExceptionEnd(pc *web.Page) (*web.Plan, error) {
 func planOfListing(pc *web.Page, listing *apiv1.Listing) (plan *web.Plan, err error) {
 	plan = &web.Plan{}
 	plan.Add(pc.Translate("Listing"), listing.Id+" · "+pc.RiskTypeName(listing.Code))
-	plan.Add(pc.Translate("Number of the case"), listing.Reference)
-	plan.Add(pc.Translate("Other identifiers of the same case"), OtherIdentifiers(pc.Locale, listing))
+	plan.Add(pc.Translate("Case number"), listing.Reference)
+	plan.Add(pc.Translate("Other identifiers in this case"), OtherIdentifiers(pc.Locale, listing))
 	plan.Subject, err = web.ParseSubject(listingSubject(listing))
 	return plan, err
 }
@@ -83,7 +83,7 @@ func (h *Handlers) planExtension(pc *web.Page) (*web.Plan, error) {
 	}
 	plan, err := planOfListing(pc, listing)
 	plan.Fields = []string{"until"}
-	plan.Add(pc.Translate("Listed until the end of"), pc.PostForm.Get("until"))
+	plan.Add(pc.Translate("Listed through"), pc.PostForm.Get("until"))
 	return plan, err
 }
 
@@ -96,7 +96,7 @@ func (h *Handlers) planLift(pc *web.Page) (*web.Plan, error) {
 	plan.Fields, plan.Notes = []string{"reason"}, []string{"note"}
 	plan.Add(pc.Translate("The reason"), liftReasonText(pc.Locale, lift.Reason))
 	plan.Add(pc.Translate("Note"), pc.PostForm.Get("note"))
-	plan.Lines = []string{pc.Translate("The listing ends at all institutions.")}
+	plan.Lines = []string{pc.Translate("The listing is lifted at all institutions.")}
 	plan.Lines = append(plan.Lines, pc.WarningLines(slices.Concat(lift.Warnings, lift.Afterwards))...)
 	return plan, err
 }

@@ -120,7 +120,7 @@ func (h *Handlers) reportPage(pc *web.Page) error {
 
 var errNoRecords = web.Errorf("file: the file has no records; check that you chose the right file and saved your changes")
 
-var errNoFile = web.Errorf("file: no file was selected; choose a file or enter a single identifier")
+var errNoFile = web.Errorf("file: required; choose a file or enter a single identifier")
 
 // startReportDryRun starts a dry run of the submitted report.
 func (h *Handlers) startReportDryRun(pc *web.Page) error {
@@ -175,7 +175,7 @@ func (h *Handlers) triedReport(pc *web.Page) (*report, error) {
 	return r, nil
 }
 
-var errNotTried = web.Errorf("path: the trial of this report has not succeeded; go back to its page")
+var errNotTried = web.Errorf("path: the preview of this report has not succeeded; go back to its page")
 
 // sendReport starts the import, unless it has already started.
 func (h *Handlers) sendReport(pc *web.Page) error {
@@ -236,7 +236,7 @@ func (h *Handlers) reportResultPage(pc *web.Page) error {
 		return errReportExpired
 	}
 	t, isSent := r.newestTask()
-	title := pc.Translate("Trial of a report")
+	title := pc.Translate("Report preview")
 	if isSent {
 		title = pc.Translate("Reporting")
 	}

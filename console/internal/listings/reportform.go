@@ -28,7 +28,7 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 			Label: "Risk level",
 			Value: "2",
 			Options: []web.Option{
-				{Value: "1", Text: l.Translate("1, the most severe")},
+				{Value: "1", Text: l.Translate("1 (most severe)")},
 				{Value: "2", Text: "2"},
 				{Value: "3", Text: "3"},
 			},
@@ -36,7 +36,7 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 		{Name: "list", Label: "List", Value: "black", Options: listOptions(l)},
 		{
 			Name:  "tier",
-			Label: "How well it is proven",
+			Label: "Strength of evidence",
 			Value: "2",
 			Options: []web.Option{
 				{Value: "0", Text: l.Translate("suspicion")},
@@ -47,19 +47,19 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 		},
 		{
 			Name:  "expires",
-			Label: "Listed until the end of",
+			Label: "Listed through",
 			Type:  "date",
 			Value: now.Add(defaultListingPeriod).Format(time.DateOnly),
 		},
-		{Name: "note", Label: "Note; personal numbers are masked"},
-		{Name: "reference", Label: "Number of the case"},
+		{Name: "note", Label: "Note (personal numbers are masked)"},
+		{Name: "reference", Label: "Case number"},
 	}
 	otherFields = []web.Field{
 		{
 			Name:  "format",
-			Label: "Layout of the file",
+			Label: "File format",
 			Options: []web.Option{
-				{Value: "", Text: l.Translate("detect it automatically")},
+				{Value: "", Text: l.Translate("detect automatically")},
 				{Value: "ipsum", Text: "IPsum"},
 				{Value: "un-xml", Text: l.Translate("UN Security Council, XML")},
 				{Value: "ofac-sdn", Text: l.Translate("US Treasury, sdn.csv")},
@@ -69,45 +69,45 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 		web.SheetField,
 		{
 			Name:  "code_table",
-			Label: "Numbers of risk types in the file",
+			Label: "Risk type codes in the file",
 			Options: []web.Option{
-				{Value: "", Text: l.Translate("ask me if the file lists persons")},
-				{Value: risk.MerchantTable.String(), Text: l.Translate("are those of merchants")},
-				{Value: risk.PersonTable.String(), Text: l.Translate("are those of persons")},
+				{Value: "", Text: l.Translate("ask me if the file lists individuals")},
+				{Value: risk.MerchantTable.String(), Text: l.Translate("merchant codes")},
+				{Value: risk.PersonTable.String(), Text: l.Translate("codes for individuals")},
 			},
 		},
 		{
 			Name:  "origin",
-			Label: "Source of the information",
+			Label: "Information source",
 			Options: []web.Option{
-				{Value: "", Text: l.Translate("an own case")},
+				{Value: "", Text: l.Translate("our own case")},
 				{Value: "authority", Text: l.Translate("an authority")},
 				{Value: "copy", Text: l.Translate("a copy of another list")},
 			},
 		},
-		{Name: "source", Label: "Name of that authority or list"},
+		{Name: "source", Label: "Name of the authority or list"},
 		{Name: "advice", Label: "Advice to all institutions", Terms: web.AdviceNames()},
 		{Name: "here", Label: "Advice at your own nodes only", Terms: web.AdviceNames()[1:]},
 		{Name: "role", Label: "Role in the case", Value: "suspect", Terms: []string{"suspect", "victim", "linked"}},
 		{Name: "category", Label: "Category"},
 		{Name: "channel", Label: "Source channel", Options: channelOptions(l)},
-		{Name: "handling", Label: "What your institution did", Options: l.HandlingOptions()},
+		{Name: "handling", Label: "Action your institution took", Options: l.HandlingOptions()},
 		{Name: "legal_basis", Label: "Legal basis"},
-		{Name: "occurred_from", Label: "It began on", Type: "date"},
-		{Name: "occurred_to", Label: "It ended on", Type: "date"},
-		{Name: "found", Label: "It was found on", Type: "date"},
+		{Name: "occurred_from", Label: "Incident start date", Type: "date"},
+		{Name: "occurred_to", Label: "Incident end date", Type: "date"},
+		{Name: "found", Label: "Discovery date", Type: "date"},
 		{Name: "effective", Label: "In force from", Type: "date"},
-		{Name: "review", Label: "To be reviewed on", Type: "date"},
+		{Name: "review", Label: "Review date", Type: "date"},
 		{Name: "exit_how", Label: "How to appeal"},
-		{Name: "exit_papers", Label: "Papers for an appeal"},
-		{Name: "exit_whom", Label: "Contact for an appeal"},
-		{Name: "exit_days", Label: "Days to answer an appeal", Example: "7"},
+		{Name: "exit_papers", Label: "Documents for an appeal"},
+		{Name: "exit_whom", Label: "Appeal contact"},
+		{Name: "exit_days", Label: "Days to respond to an appeal", Example: "7"},
 		{
 			Name:  "exact",
 			Label: "Long numbers that end in zeros",
 			Options: []web.Option{
-				{Value: "", Text: l.Translate("were rounded by a spreadsheet: refuse them")},
-				{Value: "yes", Text: l.Translate("are real")},
+				{Value: "", Text: l.Translate("were rounded by a spreadsheet: reject them")},
+				{Value: "yes", Text: l.Translate("are genuine")},
 			},
 		},
 	}
@@ -116,7 +116,7 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 
 func listOptions(l web.Locale) []web.Option {
 	return []web.Option{
-		{Value: "black", Text: l.Translate("black list")},
+		{Value: "black", Text: l.Translate("blacklist")},
 		{Value: "hint", Text: l.Translate("hint: verify the person again")},
 		{Value: "watch", Text: l.Translate("watch list: observe")},
 	}
@@ -236,7 +236,7 @@ func formatOrigin(kind, source string, format client.Format) (string, error) {
 	case kind == "":
 		return "own:" + source, nil
 	case source == "":
-		return "", web.Errorf("source: no source was entered; enter the name of the authority or list that supplied the information")
+		return "", web.Errorf("source: required; enter the name of the authority or list that supplied the information")
 	}
 	return kind + ":" + source, nil
 }

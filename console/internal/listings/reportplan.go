@@ -36,7 +36,7 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 			return nil, err
 		}
 	} else {
-		plan.Add(pc.Translate("{field}A file"), r.file.Name)
+		plan.Add(pc.Translate("{field}File"), r.file.Name)
 	}
 	describeImport(pc.Locale, plan, tried)
 	describeReportForm(pc, plan, r)
@@ -51,8 +51,8 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 
 func describeImport(l web.Locale, plan *web.Plan, tried *importResult) {
 	plan.Add(l.Translate("Lines read"), strconv.Itoa(tried.Read))
-	plan.Add(l.Translate("Would be listed"), strconv.Itoa(tried.Accepted))
-	plan.Add(l.Translate("Left out because of errors"), strconv.Itoa(tried.Rejected))
+	plan.Add(l.Translate("To be listed"), strconv.Itoa(tried.Accepted))
+	plan.Add(l.Translate("Skipped because of errors"), strconv.Itoa(tried.Rejected))
 	plan.Lines = importNotes(l, tried)
 }
 
@@ -62,7 +62,7 @@ func describeReportForm(pc *web.Page, plan *web.Plan, r *report) {
 	for _, field := range slices.Concat(mainFields, otherFields) {
 		text := pc.ValueText(field, r.values.Get(field.Name))
 		if slices.ContainsFunc(columns, func(c client.Column) bool { return c.Field == field.Name }) {
-			text = strings.TrimSpace(text + " " + pc.Translate("(unless the file says otherwise)"))
+			text = strings.TrimSpace(text + " " + pc.Translate("(unless the file specifies otherwise)"))
 		}
 		plan.Add(pc.Translate(field.Label), text)
 	}
@@ -91,11 +91,11 @@ func (h *Handlers) planInspections(pc *web.Page) (plan *web.Plan, err error) {
 	page := submittedInspection(pc)
 	plan = &web.Plan{Upload: pc.WholeForm()}
 	if len(pc.File.Content) > 0 {
-		plan.Add(pc.Translate("{field}A file"), pc.File.Name)
+		plan.Add(pc.Translate("{field}File"), pc.File.Name)
 		err = pc.CountUpload()
 	} else if page.Merchant != "" {
 		plan.Add(pc.Translate("Result"), pc.TermLabel(page.Result))
-		plan.Add(pc.Translate("Next inspection, if the merchant failed"), page.Next)
+		plan.Add(pc.Translate("Next inspection (if the merchant failed)"), page.Next)
 		plan.Subject, err = pc.TypedSubject(risk.KindMerchant.String(), page.Merchant)
 	}
 	plan.Add(pc.Translate("Note"), page.Note)

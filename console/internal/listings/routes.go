@@ -90,21 +90,21 @@ var labels = web.Labels{
 	"exceptions": {
 		"kind":    "Kind",
 		"advice":  "Advice at your own nodes",
-		"until":   "Until the end of",
-		"expires": "Until the end of",
+		"until":   "Valid through",
+		"expires": "Valid through",
 		"comment": "{field}Reason",
 	},
 	"found": {"kind": "Kind"},
-	"undo":  {"range": "Entries of the ledger"},
+	"undo":  {"range": "Ledger entries"},
 	"inspections": {
 		"merchant": "Merchant",
 		"result":   "Result",
-		"next":     "Next inspection, if the merchant failed",
-		"note":     "Note, for all institutions to read",
-		"file":     "{field}A file with the columns merchant, result, next and note",
+		"next":     "Next inspection (if the merchant failed)",
+		"note":     "Note (visible to all institutions)",
+		"file":     "{field}File with the columns merchant, result, next and note",
 	},
-	"listings": {"kind": "Kind", "list": "List", "until": "Listed until the end of"},
-	"report":   {"file": "{field}A file", "value": "{field}One identifier", "note": "{field}Note"},
+	"listings": {"kind": "Kind", "list": "List", "until": "Listed through"},
+	"report":   {"file": "{field}File", "value": "{field}Single identifier", "note": "{field}Note"},
 }
 
 // CloseUploads deletes the uploaded files, which also stops the tasks that read them.

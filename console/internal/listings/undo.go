@@ -37,7 +37,7 @@ func (h *Handlers) findUndo(ctx context.Context, l web.Locale, request usecase.U
 	if err != nil {
 		return nil, err
 	}
-	text := l.Translate("The listings of the upload are being read.")
+	text := l.Translate("Reading the upload's listings.")
 	return request.Plan(ctx, node, func(found int) {
 		if task != nil {
 			task.SetProgress(web.Progress{Text: text, Done: uint64(found)})
@@ -107,7 +107,7 @@ func (h *Handlers) planUndo(pc *web.Page) (*web.Plan, error) {
 	case undo.Obstacle != nil:
 		return nil, undo.Obstacle
 	case undo.Count == 0 || undo.IsForeign || undo.Action != usecase.UndoRevert: // a proposal keeps only the range
-		return nil, web.Errorf("range: has no change of yours that can still be undone; check the numbers")
+		return nil, web.Errorf("range: contains none of your changes that can still be undone; check the numbers")
 	}
 	pc.PostForm.Set("range", undo.Range())
 	return describeUndo(pc, undo), nil
@@ -115,27 +115,27 @@ func (h *Handlers) planUndo(pc *web.Page) (*web.Plan, error) {
 
 func describeUndo(pc *web.Page, undo *usecase.UndoPlan) *web.Plan {
 	plan := &web.Plan{Fields: []string{"range"}, Lines: pc.WarningLines(slices.Concat(undo.Warnings, undo.Skips))}
-	plan.Add(pc.Translate("New listings that end"), strconv.Itoa(undo.NewListings.Total()))
-	plan.Add(pc.Translate("Listings that get their earlier content"), strconv.Itoa(undo.RevisedListings.Total()))
-	plan.Add(pc.Translate("Lifted listings that return"), strconv.Itoa(undo.LiftedListings.Total()))
+	plan.Add(pc.Translate("New listings to be ended"), strconv.Itoa(undo.NewListings.Total()))
+	plan.Add(pc.Translate("Listings to be reverted"), strconv.Itoa(undo.RevisedListings.Total()))
+	plan.Add(pc.Translate("Lifted listings to be reinstated"), strconv.Itoa(undo.LiftedListings.Total()))
 	if !undo.IsEstimate {
 		plan.Add(pc.Translate("Listings that cannot be undone"), strconv.Itoa(len(undo.Refusals)))
 	}
-	plan.Add(pc.Translate("Entries of the ledger"), undo.Range())
+	plan.Add(pc.Translate("Ledger entries"), undo.Range())
 	for _, upload := range undo.Imports[:min(len(undo.Imports), web.RowsPerPage)] {
-		plan.Lines = append(plan.Lines, pc.Translate("Listings that were changed on %s: %d.", web.FormatTime(upload.At.UnixMilli()), upload.ChangedReports))
+		plan.Lines = append(plan.Lines, pc.Translate("Listings changed on %s: %d.", web.FormatTime(upload.At.UnixMilli()), upload.ChangedReports))
 	}
 	for _, later := range undo.ImportsToUndoFirst {
-		plan.Lines = append(plan.Lines, pc.Translate("The upload of %s has changed the same listings again. Undo it first.", web.FormatTime(later.At.UnixMilli())))
+		plan.Lines = append(plan.Lines, pc.Translate("The upload of %s changed the same listings again. Undo it first.", web.FormatTime(later.At.UnixMilli())))
 	}
 	if undo.RepeatedReports > 0 {
-		plan.Lines = append(plan.Lines, pc.Translate("A later upload has repeated %d of them. They end too; if that upload was right, send it again afterwards.", undo.RepeatedReports))
+		plan.Lines = append(plan.Lines, pc.Translate("A later upload repeated %d of them. These will also end; if that upload was correct, send it again afterward.", undo.RepeatedReports))
 	}
 	if undo.Precision != undo.PrecisionAfter {
 		plan.Add(pc.Translate("Weight of its reports"), fmt.Sprintf("%.1f%% → %.1f%%", float64(undo.Precision)/10, float64(undo.PrecisionAfter)/10))
 	}
 	if undo.Silenced > 0 {
-		plan.Lines = append(plan.Lines, pc.Translate("Other listings that stop no payment with the lower weight: %d.", undo.Silenced))
+		plan.Lines = append(plan.Lines, pc.Translate("Other listings that will no longer stop payments at the lower weight: %d.", undo.Silenced))
 	}
 	return plan
 }

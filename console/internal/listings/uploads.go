@@ -83,9 +83,9 @@ func (h *Handlers) showUploads(pc *web.Page, request *apiv1.FindListingsRequest)
 
 // newUploadRow has no links while the ledger is being read, because the upload may begin earlier.
 func newUploadRow(pc *web.Page, u *ledgercount.Upload, isLoading bool) uploadRow {
-	row := uploadRow{Upload: u, Title: pc.WithCount(web.Phrase("An upload of %d records"), u.Changes())}
+	row := uploadRow{Upload: u, Title: pc.WithCount(web.Phrase("Upload of %d records"), u.Changes())}
 	if u.IsSingles {
-		row.Title = pc.WithCount(web.Phrase("%d records, sent one by one"), u.Changes())
+		row.Title = pc.WithCount(web.Phrase("%d records, sent individually"), u.Changes())
 	}
 	var words []string
 	for _, kind := range u.Kinds {

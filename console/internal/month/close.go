@@ -18,7 +18,7 @@ import (
 const maxShownFaults = 10
 
 func closeForm(l web.Locale) []web.Field {
-	units := []web.Option{{Text: l.Translate("as the file says")}, {Value: "yuan", Text: l.Translate("{unit}yuan")}, {Value: "fen", Text: l.Translate("{unit}fen")}}
+	units := []web.Option{{Text: l.Translate("as specified in the file")}, {Value: "yuan", Text: l.Translate("{unit}yuan")}, {Value: "fen", Text: l.Translate("{unit}fen")}}
 	rails := []web.Option{
 		{},
 		{Value: "unionpay", Text: l.Translate("{rail}UnionPay")},
@@ -28,10 +28,10 @@ func closeForm(l web.Locale) []web.Field {
 		{Value: "own", Text: l.Translate("{rail}Within the institution")},
 	}
 	return []web.Field{
-		{Name: "amounts", Label: "Unit of the amounts", Options: units},
-		{Name: "rail", Label: "Clearing network, if the file has none", Options: rails},
+		{Name: "amounts", Label: "Amount unit", Options: units},
+		{Name: "rail", Label: "Clearing network (if not in the file)", Options: rails},
 		{Name: "currency", Label: "Currency", Example: "CNY"},
-		{Name: "none", Label: "A day without payments", Type: "date"},
+		{Name: "none", Label: "Day with no payments", Type: "date"},
 		web.ColumnsField,
 		web.SheetField,
 	}
@@ -82,7 +82,7 @@ func addFile(pc *web.Page, totals *usecase.DayTotals) (notes []string, err error
 	if err := totals.AddPayments(pc.File.Name, rows); err != nil {
 		return nil, err
 	}
-	notes = append(notes, pc.Translate("Rows read: %d. Left out: %d duplicates, %d declined, %d refunds.",
+	notes = append(notes, pc.Translate("Rows read: %d. Skipped: %d duplicates, %d declined, %d refunds.",
 		totals.Read, totals.Book.Twice, totals.Declined, totals.Refunds))
 	if zone := rows.AssumedZone(); zone != nil {
 		notes = append(notes, pc.Translate("times without a zone are assumed to be in %s", client.ZoneName(zone)))
@@ -147,7 +147,7 @@ func (h *Handlers) previewClosing(pc *web.Page) error {
 	}
 	button := pc.WithCount(web.Phrase("Close %d days"), len(plan.Facts))
 	if pc.PostForm.Has("correct") {
-		button = pc.Translate("Replace the earlier totals")
+		button = pc.Translate("Replace previous totals")
 	}
 	return pc.ShowPlan(web.Confirmation{Plan: plan, Title: "Close a day", ButtonText: button, BackURL: "month/close"})
 }

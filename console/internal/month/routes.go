@@ -50,5 +50,5 @@ func (h *Handlers) Area() web.Area {
 }
 
 var labels = web.Labels{
-	"month": {"month": "Month of the report", "file": "{field}A file"},
+	"month": {"month": "Report month", "file": "{field}File"},
 }

@@ -101,7 +101,7 @@ func (h *Handlers) networkPage(pc *web.Page) error {
 		}
 		if institution.Stage != risk.StageLive.String() {
 			page.Notices = append(page.Notices,
-				pc.Translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", pc.TermLabel(institution.Stage)))
+				pc.Translate("Your institution is not live (%s), so its nodes' decisions must not be used to stop payments.", pc.TermLabel(institution.Stage)))
 		}
 	}
 	for _, n := range page.Nodes {
@@ -115,19 +115,19 @@ func (h *Handlers) networkPage(pc *web.Page) error {
 // NodeNotices describes the problems of a node.
 func NodeNotices(l web.Locale, n *NodeView) (notices []string) {
 	if n.IsDown {
-		text := l.Translate("%s (%s) does not answer.", n.Name, n.Institution)
+		text := l.Translate("%s (%s) is not responding.", n.Name, n.Institution)
 		if since := DownSinceText(l, n); since != "" {
-			text = l.Translate("%s (%s) does not answer, %s.", n.Name, n.Institution, since)
+			text = l.Translate("%s (%s) has not responded %s.", n.Name, n.Institution, since)
 		}
 		return []string{text}
 	}
 	if n.IsStale {
 		notices = append(notices,
-			l.Translate("%s (%s) has lost contact with the other nodes, so its answers may be out of date.", n.Name, n.Institution))
+			l.Translate("%s (%s) has lost contact with the other nodes, so its decisions may be out of date.", n.Name, n.Institution))
 	}
 	if n.CertExpiresSoon {
 		notices = append(notices,
-			l.Translate("The certificate of %s (%s) ends at %s. Ask the node's operator to renew it before then.", n.Name,
+			l.Translate("The certificate of %s (%s) expires at %s. Ask the node's operator to renew it before then.", n.Name,
 				n.Institution, web.FormatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
@@ -183,7 +183,7 @@ func DescribeRulesOff(l web.Locale, nodes []NodeView) (sentences []string) {
 				until = l.FormatDayTimeMillis(untilTime.UnixMilli())
 			}
 			isDescribed[rule] = true
-			sentences = append(sentences, l.Translate("The hub has turned rule %s off until %s.", rule, until))
+			sentences = append(sentences, l.Translate("The hub has turned off rule %s until %s.", rule, until))
 		}
 	}
 	return sentences

@@ -114,7 +114,7 @@ func (t *outageTracker) describePastOutages(l web.Locale, nodes []NodeView) (sen
 		if latest.recoveredMs == 0 {
 			continue
 		}
-		format := l.Translate("%s (%s) did not answer from %s to %s (%s).")
+		format := l.Translate("%s (%s) did not respond from %s to %s (%s).")
 		if latest.wasDownAtFirstPoll {
 			format = l.Translate("%s (%s) was already down at %s and came back at %s. The observed outage lasted %s.")
 		}

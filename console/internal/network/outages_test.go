@@ -16,7 +16,7 @@ func TestOutageEndsAtFirstSuccessfulPoll(t *testing.T) {
 		tracker.record([]*apiv1.StatusRow{{Name: "n3", Role: role}}, start.Add(time.Duration(2*i)*time.Minute))
 	}
 	got := tracker.describePastOutages(web.Locale{}, []NodeView{{StatusRow: &apiv1.StatusRow{Name: "n1"}}, {StatusRow: &apiv1.StatusRow{Name: "n3", Institution: "acme"}}})
-	if want := []string{"n3 (acme) did not answer from 4 Mar 2020 18:52 to 4 Mar 2020 18:56 (about 4 minutes)."}; !slices.Equal(got, want) {
+	if want := []string{"n3 (acme) did not respond from 4 Mar 2020 18:52 to 4 Mar 2020 18:56 (about 4 minutes)."}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -45,7 +45,7 @@ func (h *Handlers) recordResults(pc *web.Page, group *AlertGroup) (string, error
 			return "", fmt.Errorf("%s:\n%w", transactions[i], errors.New(r.Error))
 		}
 	}
-	return pc.Translate("Noted. Payments: %d.", len(selected)), nil
+	return pc.Translate("Outcomes recorded: %d.", len(selected)), nil
 }
 
 // outcomesForAlert addresses the alert's own payment. The transaction id alone could select another card of
@@ -61,7 +61,7 @@ func (h *Handlers) outcomesForAlert(ctx context.Context, alert *apiv1.Alert, res
 	}
 	candidates = paymentsOfAlert(alert, candidates)
 	if !haveOneCustomer(candidates) {
-		return nil, web.Errorf("transaction: several payments have this number; open the right one, and note the outcome there")
+		return nil, web.Errorf("transaction: several payments have this number; open the right one and record the outcome there")
 	}
 	reported := &apiv1.PaymentOutcome{Result: result}
 	p := payment.Assign(candidates, stored.OutcomeOf(reported)).Payment

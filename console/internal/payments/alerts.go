@@ -137,7 +137,7 @@ func (h *Handlers) alertsPage(pc *web.Page) error {
 	page := &alertsView{NodeEndpoint: h.Node.Profile().Endpoint}
 	if !isComplete {
 		page.Notes = append(page.Notes,
-			pc.Translate("There are many alerts, so this page shows only those up to %s. Reload it to see newer ones.",
+			pc.Translate("There are many alerts, so this page shows only those up to %s. Reload to see newer ones.",
 				web.FormatTime(alerts[len(alerts)-1].AtMs)))
 	}
 	if lostAlerts > 0 {
@@ -233,7 +233,7 @@ func (h *Handlers) handleAlert(pc *web.Page) error {
 	if isDealtWith := pc.PostForm.Has("action") || len(pc.PostForm["transaction"]) >= len(group.Payments); isDealtWith {
 		var closed int
 		if closed, err = h.closeLookBackTasks(pc, group.Newest); closed > 0 {
-			confirmation = pc.JoinSentences(confirmation, pc.Translate("Its task in the inbox is closed."))
+			confirmation = pc.JoinSentences(confirmation, pc.Translate("The related inbox task is closed."))
 		}
 	}
 	return h.showAlert(pc, confirmation, err)
@@ -245,7 +245,7 @@ func (h *Handlers) showAlertFault(pc *web.Page, formErr error) error {
 
 func (h *Handlers) reportAction(pc *web.Page, listing string) (confirmation string, err error) {
 	if pc.PostForm.Get("action") == "" {
-		return "", web.Errorf("action: is missing; select the action that your institution took")
+		return "", web.Errorf("action: required; select the action that your institution took")
 	}
 	action, err := risk.ParseAdvice(pc.PostForm.Get("action"))
 	if err != nil {
@@ -259,7 +259,7 @@ func (h *Handlers) reportAction(pc *web.Page, listing string) (confirmation stri
 	if err == nil {
 		_, err = client.SendFeedback(pc.Context(), author, action, id)
 	}
-	return pc.Translate("Noted. The listing now shows that one more institution took this measure, but not which institution."), err
+	return pc.Translate("Recorded. The listing now shows that one more institution took this action, but not which one."), err
 }
 
 func (h *Handlers) alertsCSV(pc *web.Page) error {

@@ -133,7 +133,7 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 // describeLimit sets LimitText. The answer does not have the currency of its payment.
 func (a *AnswerView) describeLimit(pc *web.Page, currency string) {
 	if a.LimitAmount != nil {
-		a.LimitText = pc.Translate("At most %s may go on.", pc.FormatMoney(*a.LimitAmount, currency))
+		a.LimitText = pc.Translate("Up to %s may proceed.", pc.FormatMoney(*a.LimitAmount, currency))
 	}
 }
 

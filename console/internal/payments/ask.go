@@ -39,8 +39,8 @@ func PaymentForm() []web.Field {
 		{Name: "scene", Label: "Scene", Terms: risk.Scenes.Words()}, // such as domestic or inbound
 		{Name: "mcc", Label: "Merchant category code", Example: "5411"},
 		{Name: "country", Label: "Country of acceptance", Example: "CN"},
-		{Name: "payer_country", Label: "Country of the payer's account", Example: "CN"},
-		{Name: "time", Label: "Time of the payment", Example: "2026-01-31 12:00"},
+		{Name: "payer_country", Label: "Payer's account country", Example: "CN"},
+		{Name: "time", Label: "Payment time", Example: "2026-01-31 12:00"},
 		{Name: "purpose", Label: "Purpose", Terms: []string{"transaction_screening", "onboarding", "aml", "investigation"}},
 	}
 }
@@ -94,10 +94,10 @@ func (f *CheckForm) ToCheckRequest() (*client.Question, error) {
 		}
 	}
 	if values["amount_decimal"] != "" && values["currency"] == "" {
-		return nil, web.Errorf("currency: is missing; an amount requires a currency, such as CNY")
+		return nil, web.Errorf("currency: required with an amount; enter a currency such as CNY")
 	}
 	if len(f.FilledRows()) == 0 && !f.NoSubjects {
-		return nil, web.Errorf("subject: is missing; enter at least one identifier, or check the box if the payment has no subjects. To find an earlier answer by transaction id, open the Decisions page")
+		return nil, web.Errorf("subject: required; enter at least one identifier, or check the box if the payment has no subjects. To find a decision by transaction id, open the Decisions page")
 	}
 	for _, s := range f.FilledRows() {
 		if err := question.SetLenient(s.FieldName(), s.Value); err != nil {
@@ -155,7 +155,7 @@ func showCheckForm(pc *web.Page, status int, form *CheckForm, permalink string, 
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, SubjectView{s, web.AllSubjectOptions})
 	}
-	return pc.Render(status, "ask.html", "Ask about a payment", permalink, page)
+	return pc.Render(status, "ask.html", "Payment check", permalink, page)
 }
 
 func (h *Handlers) checkFormPage(pc *web.Page) error {
@@ -208,7 +208,7 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 	return showCheckForm(pc, http.StatusOK, check.Form, permalink, answer, nil)
 }
 
-var ErrCheckExpired = web.Errorf("path: this answer is no longer stored in the console; look the payment up again")
+var ErrCheckExpired = web.Errorf("path: this result is no longer stored in the console; check the payment again")
 
 // recentCheck is a payment check submitted through the form, with its answer or error.
 type recentCheck struct {

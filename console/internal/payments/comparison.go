@@ -48,7 +48,7 @@ func (h *Handlers) showComparisonFault(pc *web.Page, formErr error) error {
 }
 
 func showComparison(pc *web.Page, status int, view *comparisonView) error {
-	return pc.Render(status, "comparison.html", "Frauds and good payments", "", view)
+	return pc.Render(status, "comparison.html", "Fraud and false positives", "", view)
 }
 
 func (h *Handlers) startComparison(pc *web.Page) error {
@@ -58,7 +58,7 @@ func (h *Handlers) startComparison(pc *web.Page) error {
 	}
 	request := comparison.Request{FromMs: period.FromMs, ToMs: period.ToMs, Now: pc.Now()}
 	form := comparisonForm(pc.PostForm)
-	text := pc.Translate("The stored answers are being read.")
+	text := pc.Translate("Reading decisions.")
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
 		t.SetProgress(web.Progress{Text: text})
 		request.OnProgress = func(answers int) { t.SetProgress(web.Progress{Text: text, Done: uint64(answers)}) }
@@ -70,7 +70,7 @@ func (h *Handlers) startComparison(pc *web.Page) error {
 
 // waitForComparison returns nil if it has shown the progress instead.
 func waitForComparison(pc *web.Page) (*finishedComparison, error) {
-	return web.TaskResult[*finishedComparison](pc, "number", "Frauds and good payments")
+	return web.TaskResult[*finishedComparison](pc, "number", "Fraud and false positives")
 }
 
 func (h *Handlers) comparisonPage(pc *web.Page) error {

@@ -116,7 +116,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		{Label: "Phase", Value: p.GetPhase()},
 		{Label: "Merchant category code", Value: p.GetMcc()},
 		{Label: "Country of acceptance", Value: p.GetCountry()},
-		{Label: "Country of the payer's account", Value: p.GetPayerCountry()},
+		{Label: "Payer's account country", Value: p.GetPayerCountry()},
 		{Label: "Purpose", Value: p.GetPurpose()},
 	} {
 		if f.Value != "" {
@@ -163,7 +163,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	page.SimilarRefusals = similarRefusals(pc, decision.Id)
 	page.Related, err = relatedPayments(pc, decision, sameOrderDecisions)
 	page.RelatedError = pc.ExplainError(err)
-	return pc.Render(web.StatusOf(formErr), "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
+	return pc.Render(web.StatusOf(formErr), "decision.html", "Decision details", "decisions/"+decision.Id, page)
 }
 
 // paymentParties returns the payment's subjects, each with its number of listings.
@@ -290,7 +290,7 @@ func verdictSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) web.
 // If the payment's advice is step_up or limit, reasons with exactly that advice are preferred. A
 // stricter reason may concern only the settlement with the payee, not the payment itself.
 func mainReasonSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) web.Verdict {
-	result := web.Verdict{Advice: a.Advice, Text: l.Translate("Nothing was found against this payment.")}
+	result := web.Verdict{Advice: a.Advice, Text: l.Translate("No risk was found for this payment.")}
 	if len(a.Reasons) == 0 {
 		return result
 	}
@@ -393,7 +393,7 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 	if pc.Chinese {
 		info.Appeal = &appeal.ZH
 	}
-	info.Text = pc.Translate("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get an answer within %d days.", info.Appeal.Days)
+	info.Text = pc.Translate("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get a response within %d days.", info.Appeal.Days)
 	return info
 }
 
@@ -422,7 +422,7 @@ func paymentTimeline(l web.Locale, decision *apiv1.Decision, p *stored.Payment, 
 		}
 		events = append(events, e)
 	}
-	addAnswer(decision, web.Phrase("{timeline}Answer: %s"))
+	addAnswer(decision, web.Phrase("{timeline}Decision: %s"))
 	for _, answer := range related {
 		switch {
 		case answer.Id == decision.Id || len(events) >= 20:
@@ -434,7 +434,7 @@ func paymentTimeline(l web.Locale, decision *apiv1.Decision, p *stored.Payment, 
 	}
 	slices.SortStableFunc(events, func(a, b web.TimelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	if len(outcomes) == 0 {
-		events = slices.Insert(events, 0, web.TimelineEvent{Tone: "warn", Text: l.Translate("No outcome was noted yet.")})
+		events = slices.Insert(events, 0, web.TimelineEvent{Tone: "warn", Text: l.Translate("No outcome recorded yet.")})
 	}
 	return events
 }
@@ -531,7 +531,7 @@ func (h *Handlers) recordOutcome(pc *web.Page) error {
 	note := strings.TrimSpace(pc.PostForm.Get("note"))
 	err = errors.Join(client.SetOutcome(outcome, "result", pc.PostForm.Get("result")), client.SetOutcome(outcome, "note", note))
 	if err == nil && outcome.Result == "" {
-		err = web.Errorf("result: an outcome is required; select how the payment ended")
+		err = web.Errorf("result: required; select the payment's outcome")
 	}
 	if err == nil {
 		err = h.saveOutcome(pc.Context(), decision, outcome)

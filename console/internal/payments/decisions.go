@@ -150,7 +150,7 @@ const stoppedQuery = "advice=step_up"
 func showDecisions(pc *web.Page, page *decisionsView, err error) error {
 	for _, view := range []web.Option{
 		{Value: stoppedQuery, Text: pc.Translate("Stopped payments")},
-		{Value: "advice=deny", Text: pc.Translate("{decisions}Refused")},
+		{Value: "advice=deny", Text: pc.Translate("{decisions}Denied")},
 		{Value: stoppedQuery + "&outcome=none", Text: pc.Translate("Stopped, outcome unknown")},
 		{Value: "all=yes", Text: pc.Translate("All")},
 	} {
@@ -164,11 +164,11 @@ func showDecisions(pc *web.Page, page *decisionsView, err error) error {
 // explainMissingDecisions returns the reasons why a list of decisions may be incomplete.
 func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
 	if names := results.lastResponse.Unreachable; len(names) > 0 {
-		gaps = append(gaps, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
+		gaps = append(gaps, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(names, ", ")))
 	}
 	if results.lastResponse.LeftOut > 0 {
 		gaps = append(gaps,
-			pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
+			pc.Translate("Decisions from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
 	}
 	if from := results.lastResponse.SearchedFromMs; from > 0 {
 		gaps = append(gaps, pc.OtherKeyCaveat(from))
@@ -178,13 +178,13 @@ func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, 
 	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowKeptSince > 0 && othersKeptSince > 0:
 		gaps = append(gaps,
-			pc.Translate("Stored answers with the advice “allow” go back to %s, and all other answers to %s.",
+			pc.Translate("Decisions with the advice “allow” go back to %s, and all other decisions to %s.",
 				web.FormatTime(allowKeptSince), web.FormatTime(othersKeptSince)))
 	case allowKeptSince > 0:
 		gaps = append(gaps,
-			pc.Translate("Stored answers with the advice “allow” go back to %s. No other answers have been deleted.", web.FormatTime(allowKeptSince)))
+			pc.Translate("Decisions with the advice “allow” go back to %s. No other decisions have been deleted.", web.FormatTime(allowKeptSince)))
 	default:
-		gaps = append(gaps, pc.Translate("Stored answers go back to %s.", web.FormatTime(results.lastResponse.KeptFromMs)))
+		gaps = append(gaps, pc.Translate("Decisions go back to %s.", web.FormatTime(results.lastResponse.KeptFromMs)))
 	}
 	return gaps
 }
@@ -281,10 +281,10 @@ func DecisionFilterForm() []web.Field {
 		{Name: "transaction", Label: "Transaction id"},
 		{Name: "from", Label: "From", Type: "datetime-local"},
 		{Name: "to", Label: "Until", Type: "datetime-local"},
-		{Name: "advice", Label: "This advice or a stricter one", Terms: adviceNames},
+		{Name: "advice", Label: "This advice or stricter", Terms: adviceNames},
 		{Name: "outcome", Label: "Outcome", Terms: append([]string{"none"}, client.PaymentResults...)},
 		{Name: "phase", Label: "Phase", Terms: phases},
-		{Name: "rule", Label: "Rule that matched, also in shadow mode"},
+		{Name: "rule", Label: "Matched rule (including shadow mode)"},
 		{Name: "listing", Label: "Listing among the reasons", Example: "41.7"},
 	}
 }
@@ -373,7 +373,7 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 		total := web.Stat{
 			Label:  period.label,
 			Number: explain.FormatNumber(stopped),
-			Note: pc.Translate("including %s refused; %s checks in total", explain.FormatNumber(refused),
+			Note: pc.Translate("including %s denied; %s checks in total", explain.FormatNumber(refused),
 				explain.FormatNumber(checked)),
 		}
 		if since.After(period.from) {

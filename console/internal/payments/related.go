@@ -85,7 +85,7 @@ func relatedPayments(pc *web.Page, decision *apiv1.Decision, withSameID []*apiv1
 		title   string
 		subject *apiv1.Subject
 	}{
-		{pc.Translate("Other payments of this payer"), activity.PayerOf(decision)},
+		{pc.Translate("Other payments by this payer"), activity.PayerOf(decision)},
 		{pc.Translate("Other payments from this device"), activity.DeviceOf(decision)},
 	} {
 		if party.subject == nil {

@@ -64,7 +64,7 @@ func (h *Handlers) Area() web.Area {
 }
 
 var labels = web.Labels{
-	"alerts":    {"result": "How the chosen payments ended", "action": "What your institution did on this listing"},
-	"ask":       {"kind": "Kind", "amount": "Amount", "role": "Role in the payment"},
-	"decisions": {"kind": "Kind", "role": "Role in the payment"},
+	"alerts":    {"result": "Outcome of the selected payments", "action": "Action your institution took on this listing"},
+	"ask":       {"kind": "Kind", "amount": "Amount", "role": "Payment role"},
+	"decisions": {"kind": "Kind", "role": "Payment role"},
 }

@@ -31,8 +31,8 @@ func scoreTables(l web.Locale, card *scorecard.Card) []scoreTable {
 
 func stoppedTable(l web.Locale, card *scorecard.Card) scoreTable {
 	table := scoreTable{Title: l.Translate("Stopped by risknet"), TextColumns: 1, Head: []string{
-		l.Translate("{score}Turned out as"), l.Translate("{score}Stopped"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
-		l.Translate("{score}Stopped amount"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
+		l.Translate("{score}Finding"), l.Translate("{score}Stopped"), l.Translate("{score}Total"), l.Translate("{score}Share"),
+		l.Translate("{score}Stopped amount"), l.Translate("{score}Total"), l.Translate("{score}Share"),
 	}}
 	stopped := card.NetStopped()
 	table.Rows = slices.Concat(
@@ -41,15 +41,15 @@ func stoppedTable(l web.Locale, card *scorecard.Card) scoreTable {
 	)
 	if card.All.Neither.Payments > 0 {
 		table.Rows = append(table.Rows, stoppedRows(l, l.Translate("{score}Neither"), stopped.Neither, card.All.Neither)...)
-		table.Note = l.Translate("A declined payment without a finding is neither a fraud nor a good payment.")
+		table.Note = l.Translate("A declined payment with no finding counts as neither fraud nor legitimate.")
 	}
 	return table
 }
 
 func passedTable(l web.Locale, card *scorecard.Card) scoreTable {
 	table := scoreTable{Title: l.Translate("Stopped, but passed after verification"), TextColumns: 1, Head: []string{
-		l.Translate("{score}Turned out as"), l.Translate("{score}Payments"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
-		l.Translate("Amount"), l.Translate("{score}Of all"), l.Translate("{score}Share"),
+		l.Translate("{score}Finding"), l.Translate("{score}Payments"), l.Translate("{score}Total"), l.Translate("{score}Share"),
+		l.Translate("Amount"), l.Translate("{score}Total"), l.Translate("{score}Share"),
 	}}
 	table.Rows = slices.Concat(
 		stoppedRows(l, l.Translate("{score}Frauds"), card.Passed.Frauds, card.All.Frauds),
@@ -79,7 +79,7 @@ func ruleTable(l web.Locale, card *scorecard.Card) scoreTable {
 		l.Translate("Rule"), l.Translate("Mode"), l.Translate("{score}Frauds"), l.Translate("{score}Good payments"),
 		l.Translate("{score}Frauds alone"), l.Translate("{score}Good alone"), l.Translate("{score}Neither"),
 	}}
-	table.Note = l.Translate("“Alone” means that nothing else stops the payment. The row “listing” has the shared list, and “local_override” our own lists and exceptions.")
+	table.Note = l.Translate("“Alone” means that nothing else stops the payment. The “listing” row covers the shared list, and “local_override” covers your own lists and exceptions.")
 	for _, row := range card.Rows {
 		table.Rows = append(table.Rows, []string{
 			row.Rule, modeText(l, row.Mode),
@@ -91,7 +91,7 @@ func ruleTable(l web.Locale, card *scorecard.Card) scoreTable {
 }
 
 func oldSystemTable(l web.Locale, card *scorecard.Card) scoreTable {
-	table := scoreTable{Title: l.Translate("The old system and risknet"), TextColumns: 1, Head: []string{
+	table := scoreTable{Title: l.Translate("Old system vs. risknet"), TextColumns: 1, Head: []string{
 		l.Translate("{score}Payments"), l.Translate("{score}Frauds"), l.Translate("{score}Good payments"), l.Translate("{score}Neither"),
 	}}
 	for _, line := range oldSystemLines(l, card.Old) {

@@ -37,14 +37,14 @@ func (h *Handlers) release(pc *web.Page) error {
 // verifySeen returns an error unless the approver's page showed what the change would do now.
 func (h *Handlers) verifySeen(pc *web.Page, p *team.Proposal) (*web.Plan, error) {
 	if lacksIdentifier(p) {
-		return nil, web.Errorf("value: is missing; ask the proposer for the identifier, and enter it")
+		return nil, web.Errorf("value: required; ask the proposer for the identifier, and enter it")
 	}
 	now, err := h.review(pc, p)
 	if err != nil {
 		return nil, err
 	}
 	if now.Digest != pc.PostForm.Get("seen") {
-		return nil, web.Errorf("proposal: its effect or the listings have changed since you opened the page, so nothing was done; read it again")
+		return nil, web.Errorf("proposal: its effect or the listings have changed since you opened the page, so nothing was done; review it again")
 	}
 	return now.Plan, nil
 }
@@ -61,10 +61,10 @@ func (h *Handlers) reject(pc *web.Page) error {
 	reason := pc.PostForm.Get("reason")
 	// The form of v0.4.0 lacks the field, and its requests must keep working.
 	if pc.PostForm.Has("reason") && strings.TrimSpace(reason) == "" {
-		return web.Errorf("reason: is missing; tell the proposer why you reject it")
+		return web.Errorf("reason: required; tell the proposer why you are rejecting it")
 	}
 	if len(reason) > web.MaxNoteBytes {
-		return web.Errorf("%s: is longer than %d bytes; shorten it", "reason", web.MaxNoteBytes)
+		return web.Errorf("%s: exceeds %d bytes; shorten it", "reason", web.MaxNoteBytes)
 	}
 	return h.end(pc, team.Decision{Step: trail.Rejected, Reason: h.Desk.MaskNote(reason, p.Identifier)})
 }
@@ -93,7 +93,7 @@ func (h *Handlers) identify(pc *web.Page) error {
 		return err
 	}
 	if !covers(typed, stored) {
-		return web.Errorf("value: is not the identifier that was proposed; ask the proposer for it")
+		return web.Errorf("value: does not match the proposed identifier; ask the proposer for it")
 	}
 	h.Desk.Proposals.Identify(p.ID, value)
 	return pc.Redirect(web.ProposalsPath + "/" + p.ID)

@@ -21,15 +21,15 @@ type stateView struct {
 }
 
 var states = map[trail.Step]stateView{
-	trail.Proposed:   {"warn", web.Phrase("{proposal}waiting"), web.Phrase("Nothing has changed yet. An approver must release this.")},
-	trail.Released:   {"info", web.Phrase("{proposal}running"), web.Phrase("The change is being made.")},
-	trail.Done:       {"good", web.Phrase("{proposal}done"), web.Phrase("The change was released and made.")},
-	trail.Failed:     {"bad", web.Phrase("{proposal}failed"), web.Phrase("The change has failed, but may be made in part. Look at the result before you propose it again.")},
-	team.Interrupted: {"bad", web.Phrase("{proposal}interrupted"), web.Phrase("The desk stopped during the change. Look at the result before you propose it again.")},
+	trail.Proposed:   {"warn", web.Phrase("{proposal}waiting"), web.Phrase("Nothing has changed yet. This proposal needs approval.")},
+	trail.Released:   {"info", web.Phrase("{proposal}running"), web.Phrase("The change is being applied.")},
+	trail.Done:       {"good", web.Phrase("{proposal}done"), web.Phrase("The change was approved and applied.")},
+	trail.Failed:     {"bad", web.Phrase("{proposal}failed"), web.Phrase("The change failed, and may have been partly applied. Check the result before you propose it again.")},
+	team.Interrupted: {"bad", web.Phrase("{proposal}interrupted"), web.Phrase("The desk stopped during the change. Check the result before you propose it again.")},
 	trail.Rejected:   {"", web.Phrase("{proposal}rejected"), web.Phrase("Nothing was changed.")},
 	trail.Withdrawn:  {"", web.Phrase("{proposal}withdrawn"), web.Phrase("Nothing was changed.")},
-	team.Expired:     {"", web.Phrase("{proposal}expired"), web.Phrase("Nobody released this within 24 hours, so nothing was changed.")},
-	team.Lost:        {"", web.Phrase("{proposal}lost"), web.Phrase("The desk was restarted, and keeps uploads only in memory. Propose this again.")},
+	team.Expired:     {"", web.Phrase("{proposal}expired"), web.Phrase("No one approved this within 24 hours, so nothing was changed.")},
+	team.Lost:        {"", web.Phrase("{proposal}lost"), web.Phrase("The desk was restarted, and it keeps uploads only in memory. Propose this again.")},
 }
 
 type proposalRow struct {

@@ -37,6 +37,6 @@ func (h *Handlers) Area() web.Area {
 			"POST /proposals/{id}/reject":     {Apply: h.reject, Show: h.showProposal},
 			"POST /proposals/{id}/withdraw":   {Apply: h.withdraw, Show: h.showProposal},
 		},
-		Labels: web.Labels{"proposals": {"value": "Identifier", "reason": "Why you reject it"}},
+		Labels: web.Labels{"proposals": {"value": "Identifier", "reason": "Reason for rejection"}},
 	}
 }

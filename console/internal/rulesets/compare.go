@@ -25,7 +25,7 @@ func parseVersion(pc *web.Page, fieldName, text string, sets *apiv1.RuleSetsResp
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil ||
 		!slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
-		return 0, web.Errorf("%s: there is no rule set %q; choose one from the history", fieldName, text)
+		return 0, web.Errorf("%s: rule set %q not found; select one from the history", fieldName, text)
 	}
 	return uint32(number), nil
 }
@@ -38,7 +38,7 @@ func (h *Handlers) readComparison(pc *web.Page) (*compareView, error) {
 		return nil, err
 	}
 	if len(sets.RuleSets) == 0 {
-		return nil, web.Errorf("version: no rule set was published yet")
+		return nil, web.Errorf("version: no rule set has been published yet")
 	}
 	view := &compareView{
 		From: web.Field{Name: "from", Label: "From rule set"},

@@ -59,15 +59,15 @@ type factGroup struct {
 }
 
 func factGroups(l web.Locale, declared []*rules.Declaration) []factGroup {
-	groups := []factGroup{{l.Translate("The payment"), []formFact{
+	groups := []factGroup{{l.Translate("Payment details"), []formFact{
 		{Name: "payment.amount", Label: l.Translate("Amount"), kind: money},
 		wordFact(l, "payment.channel", l.Translate("Channel"), risk.Channels.Words(), ""),
 		wordFact(l, "payment.scene", l.Translate("Scene"), risk.Scenes.Words(), ""),
 		{Name: "payment.mcc", Label: l.Translate("Merchant category code"), kind: word, presence: otherThan("")},
 		{Name: "payment.country", Label: l.Translate("Country of acceptance"), kind: word, presence: otherThan("")},
-		{Name: "payment.payer_country", Label: l.Translate("Country of the payer's account"), kind: word, presence: otherThan("")},
-		{Name: "payment.hour", Label: l.Translate("Hour of the day, 0 to 23"), presence: atLeast(0)},
-		{Name: "payment.weekday", Label: l.Translate("Day of the week, 1 is Monday"), presence: atLeast(0)},
+		{Name: "payment.payer_country", Label: l.Translate("Payer's account country"), kind: word, presence: otherThan("")},
+		{Name: "payment.hour", Label: l.Translate("Hour of day (0 to 23)"), presence: atLeast(0)},
+		{Name: "payment.weekday", Label: l.Translate("Day of week (1 is Monday)"), presence: atLeast(0)},
 	}},
 		subjectFacts(l, "payer", l.SubjectLabel("payer", "")),
 		subjectFacts(l, "payee", l.SubjectLabel("payee", "")),
@@ -76,7 +76,7 @@ func factGroups(l web.Locale, declared []*rules.Declaration) []factGroup {
 	if len(declared) == 0 {
 		return groups
 	}
-	own := factGroup{Label: l.Translate("Our own facts")}
+	own := factGroup{Label: l.Translate("Own facts")}
 	for _, d := range declared {
 		own.Facts = append(own.Facts, ownFact(l, d))
 	}
@@ -122,7 +122,7 @@ func boolFact(l web.Locale, name, label string) formFact {
 func subjectFacts(l web.Locale, subject, who string) factGroup {
 	facts := []formFact{
 		boolFact(l, subject+".listed", l.Translate("%s: is listed", who)),
-		{Name: subject + ".reporters", Label: l.Translate("%s: institutions that report it", who)},
+		{Name: subject + ".reporters", Label: l.Translate("%s: reporting institutions", who)},
 	}
 	for _, window := range []web.Option{
 		{Value: "10m", Text: l.Translate("{window}10 minutes")},
@@ -133,7 +133,7 @@ func subjectFacts(l web.Locale, subject, who string) factGroup {
 		facts = append(facts,
 			formFact{Name: subject + ".count_" + window.Value, Label: l.Translate("%s: payments in %s", who, window.Text)},
 			formFact{Name: subject + ".amount_" + window.Value, Label: l.Translate("%s: total amount in %s", who, window.Text), kind: money},
-			formFact{Name: subject + ".parties_" + window.Value, Label: l.Translate("%s: different counterparties in %s", who, window.Text)},
+			formFact{Name: subject + ".parties_" + window.Value, Label: l.Translate("%s: distinct counterparties in %s", who, window.Text)},
 			formFact{Name: subject + ".declined_count_" + window.Value, Label: l.Translate("%s: declined attempts in %s", who, window.Text)})
 	}
 	return factGroup{who, append(facts, fraudAndRefundFacts(l, subject, who)...)}
@@ -148,7 +148,7 @@ func fraudAndRefundFacts(l web.Locale, subject, who string) (facts []formFact) {
 		facts = append(facts,
 			formFact{Name: subject + ".fraud_count_" + window.Value, Label: l.Translate("%s: frauds and chargebacks in %s", who, window.Text)},
 			formFact{Name: subject + ".refund_count_" + window.Value, Label: l.Translate("%s: refunds in %s", who, window.Text)},
-			formFact{Name: subject + ".refund_amount_" + window.Value, Label: l.Translate("%s: total of refunds in %s", who, window.Text), kind: money})
+			formFact{Name: subject + ".refund_amount_" + window.Value, Label: l.Translate("%s: total refund amount in %s", who, window.Text), kind: money})
 	}
 	return facts
 }
@@ -192,7 +192,7 @@ func condition(rows []comparison, groups []factGroup, currency string) (string, 
 		hasMoney = hasMoney || facts[row.Fact].kind == money
 	}
 	if len(terms) == 0 {
-		return "", web.Errorf("fact: is missing; fill in at least one comparison")
+		return "", web.Errorf("fact: required; fill in at least one comparison")
 	}
 	if hasMoney { // an amount means nothing without it
 		terms = append(terms, "payment.currency == "+strconv.Quote(currency))
@@ -203,10 +203,10 @@ func condition(rows []comparison, groups []factGroup, currency string) (string, 
 func (c comparison) term(fact formFact, currency string) (string, error) {
 	isOffered := slices.ContainsFunc(operators(web.Locale{}), func(o web.Option) bool { return o.Value == c.Operator })
 	if fact.Name == "" || c.Value == "" || !isOffered {
-		return "", web.Errorf("a part is missing; choose what to compare, and type a value")
+		return "", web.Errorf("incomplete; select what to compare, and enter a value")
 	}
 	if isOrder := c.Operator != "==" && c.Operator != "!="; isOrder && fact.kind != wholeNumber && fact.kind != money {
-		return "", web.Errorf("“%s” is no number; choose “is” or “is not”", fact.Label)
+		return "", web.Errorf("“%s” is not a number; select “is” or “is not”", fact.Label)
 	}
 	literal, err := fact.literal(c.Value, currency)
 	term := fact.Name + " " + c.Operator + " " + literal

@@ -35,7 +35,7 @@ func (h *Handlers) newEditView(source []byte) *editView {
 		CanChangeRules: h.Node.Profile().Role() == web.RoleHub,
 		TrialDays: web.Field{
 			Name:  "days",
-			Label: "Payments of the last days",
+			Label: "Days of past payments",
 			Terms: trialDayOptions,
 			Value: trialDayOptions[0],
 		},
@@ -185,7 +185,7 @@ func (h *Handlers) refuseOutdatedText(pc *web.Page) error {
 	}
 	sets, err := h.Node.RuleSets(pc.Context())
 	if active := fmt.Sprint(sets.GetActive()); err == nil && active != after {
-		return web.Errorf("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active)
+		return web.Errorf("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and review it", active)
 	}
 	return err
 }

@@ -42,7 +42,7 @@ func (h *Handlers) startHitCount(pc *web.Page) error {
 		return err
 	}
 	request := &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: trialTimeoutSeconds}
-	text := pc.Translate("The nodes of the members are counting their payments.")
+	text := pc.Translate("The members' nodes are counting their payments.")
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
 		t.SetProgress(web.Progress{Text: text})
 		result, err := h.Node.AskHits(ctx, request)
@@ -75,7 +75,8 @@ func newHitsView(pc *web.Page, r *apiv1.HitsResult) *hitsView {
 			suppressedCount += rule.Live.GetAll().GetFew()
 		}
 		if isShadow || rule.Shadow.GetAll().GetPayments() > 0 {
-			row := newTallyRow(pc.Locale, pc.Translate("in shadow mode, without effect"), rule.Rule, rule.Shadow)
+			row := newTallyRow(pc.Locale, pc.Translate("in shadow mode (no effect)"), rule.Rule, rule.Shadow)
+			row.exportedEffect = pc.Translate("in shadow mode, without effect")
 			view.Rows = append(view.Rows, row)
 			suppressedCount += rule.Shadow.GetAll().GetFew()
 		}
@@ -99,15 +100,15 @@ func adviceCounts(l web.Locale, tallies []*apiv1.Tally) string {
 }
 
 func (h *Handlers) hitsPage(pc *web.Page) error {
-	result, err := web.TaskResult[*apiv1.HitsResult](pc, "number", "Hits at the members")
+	result, err := web.TaskResult[*apiv1.HitsResult](pc, "number", "Hits across members")
 	if result == nil || err != nil {
 		return err
 	}
-	return pc.Render(http.StatusOK, "hits.html", "Hits at the members", "", newHitsView(pc, result))
+	return pc.Render(http.StatusOK, "hits.html", "Hits across members", "", newHitsView(pc, result))
 }
 
 func (h *Handlers) hitsCSV(pc *web.Page) error {
-	result, err := web.TaskResult[*apiv1.HitsResult](pc, "number", "Hits at the members")
+	result, err := web.TaskResult[*apiv1.HitsResult](pc, "number", "Hits across members")
 	if result == nil || err != nil {
 		return err
 	}

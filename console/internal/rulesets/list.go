@@ -58,7 +58,7 @@ func (h *Handlers) addOwnHits(pc *web.Page, list *ruleList, set string, isOwn bo
 	if hitPeriods[period] == 0 {
 		period = "24h"
 	}
-	for _, choice := range []web.Option{{Value: "24h", Text: pc.Translate("Hits of 24 hours")}, {Value: "30d", Text: pc.Translate("Hits of 30 days")}} {
+	for _, choice := range []web.Option{{Value: "24h", Text: pc.Translate("Hits (24 hours)")}, {Value: "30d", Text: pc.Translate("Hits (30 days)")}} {
 		list.Periods = append(list.Periods, web.ViewLink{Title: choice.Text, URL: linkWith(pc, "hits", choice.Value), IsSelected: choice.Value == period})
 	}
 	request := &apiv1.CountHitsRequest{FromMs: pc.Now().Add(-hitPeriods[period]).UnixMilli(), Seconds: hitsTimeoutSeconds, Own: isOwn}
@@ -120,8 +120,8 @@ var ruleFilters = []struct {
 }{
 	{"", web.Phrase("All"), func(ruleRow) bool { return true }},
 	{"hit", web.Phrase("With hits"), func(r ruleRow) bool { return r.Hits > 0 }},
-	{"deny", web.Phrase("That refuse"), func(r ruleRow) bool { return r.Advice == risk.Deny }},
-	{"idle", web.Phrase("In shadow, or off"), func(r ruleRow) bool { return r.IsShadow || r.OffUntil != 0 }},
+	{"deny", web.Phrase("Deny rules"), func(r ruleRow) bool { return r.Advice == risk.Deny }},
+	{"idle", web.Phrase("Shadow mode or off"), func(r ruleRow) bool { return r.IsShadow || r.OffUntil != 0 }},
 }
 
 // filter keeps the rules that the URL asks for, with the most hits first.

@@ -24,11 +24,11 @@ const maxComparisons = 5
 
 var newRuleForm = []web.Field{
 	{Name: "advice", Label: "Advice", Terms: []string{"observe", "step_up", "delay_settlement", "hold_funds", "deny"}, Value: "step_up"},
-	{Name: "id", Label: "Short name, in Latin letters", Example: "large-static-qr"},
+	{Name: "id", Label: "Short name (Latin letters)", Example: "large-static-qr"},
 	{Name: "reason_zh", Label: "Reason in Chinese"},
 	{Name: "reason_en", Label: "Reason in English"},
-	{Name: "currency", Label: "Currency of the amounts", Value: "CNY"},
-	{Name: "days", Label: "Payments of the last days", Terms: trialDayOptions, Value: trialDayOptions[0]},
+	{Name: "currency", Label: "Amount currency", Value: "CNY"},
+	{Name: "days", Label: "Days of past payments", Terms: trialDayOptions, Value: trialDayOptions[0]},
 }
 
 type newRuleView struct {
@@ -115,7 +115,7 @@ func (page *newRuleView) build(pc *web.Page) (*trialInput, error) {
 	rule.Reason.English = cmp.Or(field("reason_en"), field("reason_zh"))
 	rule.Reason.Chinese = cmp.Or(field("reason_zh"), field("reason_en"))
 	if rule.ID == "" || rule.Reason.English == "" {
-		return nil, web.Errorf("id: a rule needs a short name and a reason, which answers will show; fill in both")
+		return nil, web.Errorf("id: a rule needs a short name and a reason, which appear in decisions; fill in both")
 	}
 	trial := &trialInput{IsOwn: page.IsOwn, After: page.after, Condition: page.Condition, FormURL: web.URL("rules/new", web.NormalizeQuery(pc.PostForm))}
 	source, err := page.addRule(pc.Locale, &rule)

@@ -78,7 +78,7 @@ func (h *Handlers) showOwnRules(pc *web.Page, formErr error) error {
 			page.Braked = append(page.Braked, rule.Rule)
 		}
 	}
-	return pc.Render(web.StatusOf(formErr), "own.html", "Our own rules", "", page)
+	return pc.Render(web.StatusOf(formErr), "own.html", "Own rules", "", page)
 }
 
 func (h *Handlers) planOwnChange(pc *web.Page) (plan *usecase.OwnRulesPlan, err error) {
@@ -116,7 +116,7 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 	switch call := change.Call.Change.(type) {
 	case *apiv1.OwnRulesCall_BrakeOff:
 		plan.Fields = []string{"after", "brake"}
-		plan.Lines = []string{pc.Translate("The brake reverts own rules that stop too many payments.")}
+		plan.Lines = []string{pc.Translate("The brake rolls back own rules that stop too many payments.")}
 		if call.BrakeOff {
 			plan.Lines = []string{pc.Translate("All own rules apply, however many payments they stop.")}
 		}
@@ -131,10 +131,10 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 		plan.Add(pc.Translate("Rule set"), set)
 	}
 	if limit := change.Call.MayStop; limit != 0 {
-		plan.Add(pc.Translate("Further payments that it may stop, in percent"), explain.FormatMillionths(limit))
+		plan.Add(pc.Translate("Additional payments it may stop (percent)"), explain.FormatMillionths(limit))
 	}
 	for _, warning := range change.RuleWarnings() {
-		plan.Lines = append(plan.Lines, pc.Translate("Warning about line %d: %s", warning.Line, warning))
+		plan.Lines = append(plan.Lines, pc.Translate("Warning on line %d: %s", warning.Line, warning))
 	}
 	if pc.Proposal != nil && len(change.Source) > 0 {
 		plan.Try = func() (*web.Trial, error) { return h.tryProposed(pc, change) }
@@ -155,9 +155,9 @@ func describeOwnModes(pc *web.Page, source []byte) []string {
 			inShadow = append(inShadow, r.ID)
 		}
 	}
-	lines := []string{pc.Translate("Own rules that will act on payments: %d.", len(program.Rules())-len(inShadow))}
+	lines := []string{pc.Translate("Own rules that will affect payments: %d.", len(program.Rules())-len(inShadow))}
 	if len(inShadow) > 0 {
-		lines = append(lines, pc.Translate("in shadow mode, without effect: %s", pc.JoinWords(inShadow...)))
+		lines = append(lines, pc.Translate("in shadow mode (no effect): %s", pc.JoinWords(inShadow...)))
 	}
 	return lines
 }
@@ -182,8 +182,8 @@ func (h *Handlers) previewOwnRules(pc *web.Page) error {
 		return err
 	}
 	return pc.ShowPlan(web.Confirmation{
-		Plan: plan, Title: "Change our own rules", BackURL: "own-rules",
-		ButtonText: pc.Translate("Make this change at all our nodes"),
+		Plan: plan, Title: "Change own rules", BackURL: "own-rules",
+		ButtonText: pc.Translate("Apply to all our nodes"),
 	})
 }
 

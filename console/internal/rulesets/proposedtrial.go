@@ -67,7 +67,7 @@ func (h *Handlers) tryProposed(pc *web.Page, change *usecase.OwnRulesPlan) (*web
 		}
 	}
 	if beginsInShadow {
-		shown.Lines = append(shown.Lines, pc.Translate("The trial takes the new rule as in force. The proposal runs it in shadow."))
+		shown.Lines = append(shown.Lines, pc.Translate("The trial treats the new rule as in force. The proposal runs it in shadow mode."))
 	}
 	if stopped, isKnown := explain.StoppedShare(tried.result); isKnown {
 		braked := &usecase.OwnRulesPlan{Call: change.Call, Program: change.Program}

@@ -79,9 +79,9 @@ var labels = web.Labels{
 		"to":       "To rule set",
 		"hours":    "Hours",
 		"fact":     "What to compare",
-		"may_stop": "Further payments that it may stop, in percent",
-		"days":     "Payments of the last days",
-		"file":     "{field}A file, in place of this text",
+		"may_stop": "Additional payments it may stop (percent)",
+		"days":     "Days of past payments",
+		"file":     "{field}File to use instead of this text",
 		"source":   "{field}Enter a whole rule set, or single rules to add to the set in force.",
 	},
 }

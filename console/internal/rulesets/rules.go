@@ -112,10 +112,10 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 	}
 	if staged := sets.Staged; staged != nil && staged.Version == sets.Running {
 		page.Notices = append(page.Notices,
-			pc.Translate("Rule set %d is in force at your institution first. The other institutions still run rule set %d.", sets.Running, sets.Active))
+			pc.Translate("Rule set %d is being rolled out to your institution first. The other institutions still run rule set %d.", sets.Running, sets.Active))
 	} else if sets.Running != sets.Active {
 		page.Notices = append(page.Notices,
-			pc.Translate("This node still runs rule set %d, because its program cannot read the newer set. Ask its operator to update risknet.", sets.Running))
+			pc.Translate("This node still runs rule set %d, because its version of risknet cannot read the newer set. Ask its operator to upgrade risknet.", sets.Running))
 	}
 	source, err := h.Node.RuleSource(pc.Context(), page.Version)
 	if err != nil {
@@ -123,7 +123,7 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, web.Errorf("version: this rule set requires a newer version of risknet; update the program")
+		return nil, web.Errorf("version: this rule set requires a newer version of risknet; upgrade risknet")
 	}
 	offUntil := map[string]int64{}
 	if page.IsActive {
@@ -150,7 +150,7 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 func (h *Handlers) addHits(pc *web.Page, page *rulesView) error {
 	if page.CanCountHits {
 		if last := h.memberHits.Load(); last != nil && last.version == page.Version {
-			page.HitNotes = []string{pc.Translate("Hits at the members, in the 24 hours before %s. The figures have noise.", pc.FormatDayTimeMillis(last.atMs))}
+			page.HitNotes = []string{pc.Translate("Hits across members in the 24 hours before %s. The figures include added noise.", pc.FormatDayTimeMillis(last.atMs))}
 			page.addHits(pc.Locale, last.HitsResult)
 		}
 		return nil

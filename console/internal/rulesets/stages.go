@@ -66,9 +66,9 @@ func stageSteps(pc *web.Page, version uint32, chosen risk.RulesStage) []web.View
 		return web.ViewLink{Title: title, URL: link, IsSelected: stage == chosen}
 	}
 	return []web.ViewLink{
-		step(risk.RulesInShadow, pc.Translate("1. In shadow, without effect")),
-		step(risk.RulesAtSomeInstitutions, pc.Translate("2. At some institutions")),
-		step(risk.RulesEverywhere, pc.Translate("3. Everywhere")),
+		step(risk.RulesInShadow, pc.Translate("1. Shadow mode (no effect)")),
+		step(risk.RulesAtSomeInstitutions, pc.Translate("2. Selected institutions")),
+		step(risk.RulesEverywhere, pc.Translate("3. All institutions")),
 	}
 }
 
@@ -78,7 +78,7 @@ func stopLimitField(values url.Values, version uint32, staged *apiv1.StagedRules
 	if staged.GetVersion() == version {
 		suggested = cmp.Or(staged.MayStop, suggested)
 	}
-	field := web.Field{Name: "may_stop", Label: "Further payments that it may stop, in percent"}
+	field := web.Field{Name: "may_stop", Label: "Additional payments it may stop (percent)"}
 	field.Value = cmp.Or(values.Get(field.Name), strings.TrimSuffix(explain.FormatMillionths(suggested), "%"))
 	return field
 }
@@ -86,7 +86,7 @@ func stopLimitField(values url.Values, version uint32, staged *apiv1.StagedRules
 func parseStopLimit(text string) (uint32, error) {
 	millionths, isValid := usecase.ParsePercent(text)
 	if !isValid {
-		return 0, web.Errorf("may_stop: must be a number above 0 and up to 100, with up to 4 decimals, such as 1.5")
+		return 0, web.Errorf("may_stop: must be greater than 0 and at most 100, with up to 4 decimal places, such as 1.5")
 	}
 	return millionths, nil
 }
@@ -111,7 +111,7 @@ func (h *Handlers) addInstitutions(pc *web.Page, cmd *signing.Command, ticked []
 		cmd.EditableFields = append(cmd.EditableFields, box)
 	}
 	if len(ticked) == 0 {
-		cmd.Hint = pc.Translate("Tick the institutions at which the set comes into force first.")
+		cmd.Hint = pc.Translate("Select the institutions where the rule set comes into force first.")
 	}
 	return nil
 }

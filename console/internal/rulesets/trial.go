@@ -48,6 +48,7 @@ type tallyRow struct {
 	Effect, Name                                                         string
 	Payments, Fraud, ChargedBack, Good, Approved, Declined, AdviceCounts string
 	count                                                                uint64
+	exportedEffect                                                       string // replaces Effect in the CSV file, whose values keep their released wording
 }
 
 type exampleRow struct {
@@ -121,7 +122,7 @@ func (h *Handlers) startTrial(pc *web.Page, input *trialInput) error {
 	}
 	lang := pc.Locale
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
-		t.SetProgress(web.Progress{Text: lang.Translate("The past payments are being read.")})
+		t.SetProgress(web.Progress{Text: lang.Translate("Reading past payments.")})
 		result, err := h.Node.AskTrial(ctx, request)
 		if err != nil {
 			return nil, err
@@ -150,7 +151,7 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	}
 	if leftOut := r.GetBeforeFacts(); leftOut > 0 {
 		view.Caveats = append(view.Caveats, pc.Translate(
-			"Left out: %s from before a fact was declared or a rule read a named list. To collect both, run the rule in shadow first.",
+			"Excluded: %s from before a fact was declared or a rule read a named list. To collect this data, run the rule in shadow mode first.",
 			i18n.Count(int(leftOut), "payment")))
 	}
 	if r.GetReach().GetInstitutions() == 0 {
@@ -165,7 +166,7 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	for _, b := range r.Blind { // Blind lists the rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
 			view.Caveats = append(view.Caveats,
-				pc.Translate("Rule %s may apply more often than this trial shows. It uses payment counters, which had no data yet for %s of the payments.",
+				pc.Translate("Rule %s may match more often than this trial shows. It uses velocity counters, which had no data yet for %s of the payments.",
 					b.Name, pc.Format(explain.Payments(b.All))))
 		}
 	}
@@ -199,14 +200,14 @@ func describeGaps(l web.Locale, reach *apiv1.Reach) (gaps []string) {
 	otherGaps.OutcomesCut = false
 	switch reach.Cut {
 	case "time":
-		gaps = append(gaps, l.Translate("time ran out before older answers were read"))
+		gaps = append(gaps, l.Translate("timed out before older decisions were read"))
 		otherGaps.Cut = ""
 	case "room":
-		gaps = append(gaps, l.Translate("the trial has reached its payment limit, so older payments are left out"))
+		gaps = append(gaps, l.Translate("the trial reached its payment limit, so older payments are excluded"))
 		otherGaps.Cut = ""
 	}
 	if reach.OutcomesCut {
-		gaps = append(gaps, l.Translate("time ran out before all payment outcomes were read"))
+		gaps = append(gaps, l.Translate("timed out before all payment outcomes were read"))
 	}
 	return append(gaps, l.FormatAll(explain.Gaps(otherGaps))...)
 }
@@ -251,15 +252,15 @@ func newTallyRow(l web.Locale, effect, name string, t *apiv1.Tally) tallyRow {
 }
 
 func (h *Handlers) trialPage(pc *web.Page) error {
-	result, err := web.TaskResult[*trialResult](pc, "number", "Past payments")
+	result, err := web.TaskResult[*trialResult](pc, "number", "Rule trial")
 	if result == nil || err != nil {
 		return err
 	}
-	return pc.Render(http.StatusOK, "trial.html", "Past payments", "", newTrialView(pc, result))
+	return pc.Render(http.StatusOK, "trial.html", "Rule trial", "", newTrialView(pc, result))
 }
 
 func (h *Handlers) trialCSV(pc *web.Page) error {
-	result, err := web.TaskResult[*trialResult](pc, "number", "Past payments")
+	result, err := web.TaskResult[*trialResult](pc, "number", "Rule trial")
 	if result == nil || err != nil {
 		return err
 	}
@@ -268,7 +269,7 @@ func (h *Handlers) trialCSV(pc *web.Page) error {
 
 func sendTallies(pc *web.Page, name string, rows []tallyRow) error {
 	table := web.NewTable(pc, "rules", rows)
-	table.AddColumn("What changes", func(r tallyRow) string { return r.Effect })
+	table.AddColumn("What changes", func(r tallyRow) string { return cmp.Or(r.exportedEffect, r.Effect) })
 	table.AddColumn("Which payments", func(r tallyRow) string { return r.Name })
 	table.AddColumn("Payments", func(r tallyRow) string { return r.Payments })
 	table.AddColumn("Confirmed fraud", func(r tallyRow) string { return r.Fraud })
@@ -320,7 +321,7 @@ func newTrialCharts(l web.Locale, stopped *apiv1.Change) *trialCharts {
 		Legend: []legendRow{
 			{"stop", l.Translate("fraud or charged back: %s", l.Format(explain.Payments(fraud)))},
 			{"all", l.Translate("outcome unknown: %s", explain.FormatNumber(unknown))},
-			{"main", l.Translate("good customers: %s", l.Format(explain.Payments(good)))},
+			{"main", l.Translate("legitimate customers: %s", l.Format(explain.Payments(good)))},
 		},
 	}
 	charts.OutcomeBar = sharesSVG([]columnchart.ColumnPart{

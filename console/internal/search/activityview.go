@@ -49,7 +49,7 @@ func newActivityView(pc *web.Page, subject *apiv1.Subject, records *ownRecords, 
 		Breakdown:      breakdownOf(pc, a.Tallies, query),
 		Parties:        partyGroups(pc, a),
 		OtherPayees:    newOtherPayees(pc, a),
-		Payments:       payments.NewPaymentList(pc, pc.Translate("Newest payments"), subject, a.Newest),
+		Payments:       payments.NewPaymentList(pc, pc.Translate("Latest payments"), subject, a.Newest),
 		AllPaymentsURL: web.URL("decisions", query), ExportURL: web.URL("decisions.csv", query),
 	}
 	if through := records.wentThrough; through.Count > 0 {
@@ -59,7 +59,7 @@ func newActivityView(pc *web.Page, subject *apiv1.Subject, records *ownRecords, 
 		view.DailyChart = daysChart(pc, a.Tallies, findSecondReporterListing(found))
 	}
 	if frauds.count > 0 && !slices.ContainsFunc(found, isActiveAccusation) {
-		view.FraudWarning = pc.Translate("It is not listed, but %s of its %s payments proved fraud or were charged back.",
+		view.FraudWarning = pc.Translate("It is not listed, but %s of its %s payments were confirmed as fraud or charged back.",
 			i18n.Number(frauds.count), i18n.Number(all.count))
 	}
 	return view
@@ -91,7 +91,7 @@ func wasStopped(t *apiv1.PaymentTally) bool {
 }
 
 func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
-	total := web.Stat{Label: pc.Translate("Their amount"), Number: web.PlaceholderTotal(all.count)}
+	total := web.Stat{Label: pc.Translate("Payment amount"), Number: web.PlaceholderTotal(all.count)}
 	if amounts := pc.FormatSums(all.amounts); len(amounts) > 0 {
 		total.Number, total.Unit, _ = strings.Cut(amounts[0], " ")
 		total.Note = pc.JoinWords(amounts[1:]...)
@@ -114,10 +114,10 @@ func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
 
 func gapsOf(pc *web.Page, c *apiv1.Coverage) (gaps []string) {
 	if names := c.GetUnreachable(); len(names) > 0 {
-		gaps = append(gaps, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
+		gaps = append(gaps, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(names, ", ")))
 	}
 	if from := c.GetSearchedFromMs(); from > 0 {
-		gaps = append(gaps, pc.Translate("These figures are complete only from %s on, because earlier answers were recorded under another token key, or without the journal. Type the identifier into the search, or open “All of them”.",
+		gaps = append(gaps, pc.Translate("These figures are complete only from %s onward, because earlier decisions were recorded under another token key or without the journal. Search for the identifier, or click “View all”.",
 			web.FormatTime(from)))
 	}
 	return gaps
@@ -130,16 +130,16 @@ func dayAndTime(pc *web.Page, millis int64) string {
 func periodOf(pc *web.Page, a *apiv1.SubjectActivity) (text string) {
 	switch c := a.Coverage; {
 	case a.ReadFromMs > 0:
-		text = pc.Translate("It has more payments. Only its newest %s checks were read, since %s.",
+		text = pc.Translate("There are more payments. Only the latest %s checks were read, going back to %s.",
 			i18n.Number(activity.MaxAnswers), dayAndTime(pc, a.ReadFromMs))
 	case c.GetOldestMs() > 0:
 		text = pc.Translate("Your nodes' records go back to %s.", dayAndTime(pc, c.OldestMs))
 	}
 	if from := a.Coverage.GetKeptFromMs(); from > a.ReadFromMs {
-		text = pc.JoinSentences(text, pc.Translate("Of the answers before %s, some or all are deleted, and those that passed go first.", dayAndTime(pc, from)))
+		text = pc.JoinSentences(text, pc.Translate("Some or all decisions before %s have been deleted. Those for payments that passed are deleted first.", dayAndTime(pc, from)))
 	}
 	if count := a.Coverage.GetLeftOut(); count > 0 {
-		text = pc.JoinSentences(text, pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", count))
+		text = pc.JoinSentences(text, pc.Translate("Decisions from this period that were not stored: %d. A node was too busy, or its disk was full.", count))
 	}
 	return text
 }
@@ -193,7 +193,7 @@ func daysChart(pc *web.Page, tallies []*apiv1.PaymentTally, secondReport *apiv1.
 			days[web.ActivityDays-1-max(0, before)].add(t)
 		}
 	}
-	chart := &columnchart.Chart{Label: pc.Translate("Payments of the 30 days until %s", pc.FormatDay(lastDay, today)), Height: 84, HasScale: true}
+	chart := &columnchart.Chart{Label: pc.Translate("Payments in the 30 days up to %s", pc.FormatDay(lastDay, today)), Height: 84, HasScale: true}
 	for i, counts := range days {
 		day := lastDay.AddDate(0, 0, i-web.ActivityDays+1)
 		column := columnchart.Column{Parts: columnchart.StoppedColumnParts(counts.stepUp, counts.limited, counts.refused)}
@@ -268,17 +268,17 @@ func newOtherPayees(pc *web.Page, a *apiv1.SubjectActivity) *otherPayees {
 	case a.Payers.GetCount()+a.Devices.GetCount() == 0 || !payments.SeesOtherPayees(pc.Session):
 		return nil
 	case a.OtherPayees == nil:
-		return &otherPayees{Method: pc.Translate("This part needs the journal, and the present release, at all your nodes.")}
+		return &otherPayees{Method: pc.Translate("This section requires the journal and the current release on all your nodes.")}
 	}
-	view := &otherPayees{WereSought: true, Method: pc.Translate("“In common” counts the payers who paid both, or used the same device. At most 50 payers and devices were followed, those with frauds first.")}
+	view := &otherPayees{WereSought: true, Method: pc.Translate("“In common” counts the payers who paid both payees or used the same device. Up to 50 payers and devices were traced, starting with those linked to fraud.")}
 	for _, party := range a.OtherPayees.First {
 		view.Rows = append(view.Rows, otherPayee{party, pc.LinkSubject(party.Subject.GetKind(), party.Subject.GetTokens()...)})
 	}
 	if hidden := int(a.OtherPayees.Count) - len(view.Rows); hidden > 0 {
-		view.Method = pc.JoinSentences(view.Method, pc.Translate("Further payees, with less in common: %d.", hidden))
+		view.Method = pc.JoinSentences(view.Method, pc.Translate("Other payees with less in common: %d.", hidden))
 	}
 	if leftOut := a.LargePayees + a.SharedLinks; leftOut > 0 {
-		view.Method = pc.JoinSentences(view.Method, pc.Translate("Left out, because everybody shares them: %d.", leftOut))
+		view.Method = pc.JoinSentences(view.Method, pc.Translate("Excluded because they are widely shared: %d.", leftOut))
 	}
 	return view
 }

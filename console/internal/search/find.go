@@ -327,7 +327,7 @@ func (h *Handlers) findEntry(pc *web.Page, s *client.SearchText) ([]searchHit, e
 		{
 			Badge:      pc.Translate("entry"),
 			BadgeClass: "badge",
-			Text:       pc.Translate("Entry %s of the ledger", entry),
+			Text:       pc.Translate("Ledger entry %s", entry),
 			URL:        "ledger/" + entry,
 		},
 	}, nil
@@ -454,7 +454,7 @@ var pageTopics = []struct {
 	text     web.Phrase
 	page     string
 }{
-	{"certificates keys expiry 证书到期 密钥到期", web.Phrase("Certificates and keys: what ends next"), "network#ends"},
+	{"certificates keys expiry 证书到期 密钥到期", web.Phrase("Certificates and keys: upcoming expirations"), "network#ends"},
 }
 
 // minASCIIQueryLength is the minimum length of an ASCII query. Other queries need only two

@@ -85,7 +85,7 @@ func (h *Handlers) addHistory(pc *web.Page, page *subjectPageView, records *ownR
 	}
 	for _, list := range records.activity.GetOwnLists() {
 		page.Related = append(page.Related, subjectNote{Name: pc.Translate("Own list"), Text: pc.JoinWords(list.Source, list.Id)})
-		page.Events = append(page.Events, subjectEvent{AtMS: list.AtMs, Text: pc.Translate("Put on an own list: %s", list.Source)})
+		page.Events = append(page.Events, subjectEvent{AtMS: list.AtMs, Text: pc.Translate("Added to your own list: %s", list.Source)})
 	}
 	return h.addAlerts(pc, page, listings)
 }

@@ -24,7 +24,7 @@ func (h *Handlers) findMerchants(pc *web.Page, s *client.SearchText) (hits []sea
 		})
 	}
 	if hasMore {
-		hits[len(hits)-1].Caveat = pc.Translate("More merchants have such a name. Enter more of it.")
+		hits[len(hits)-1].Caveat = pc.Translate("More merchants match this name. Enter more of the name.")
 	}
 	return hits, nil
 }

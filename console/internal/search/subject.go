@@ -163,18 +163,18 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 				Badge:       l.TermLabel("suspended"),
 				Tone:        "warn",
 				Text:        l.Translate("The listing is suspended while the hub investigates."),
-				Explanation: l.Translate("It does not stop payments now, but it may be reinstated."),
+				Explanation: l.Translate("It is not stopping payments now, but may be reinstated."),
 			}
 		case len(listings) > 0:
 			return web.Verdict{
 				Badge:       l.Translate("ended"),
-				Text:        l.Translate("It is not listed any more."),
+				Text:        l.Translate("No longer listed."),
 				Explanation: l.Translate("Its earlier listings have ended."),
 			}
 		}
 		return web.Verdict{
 			Badge:       l.Translate("{searchfind}not listed"),
-			Text:        l.Translate("It is not listed."),
+			Text:        l.Translate("Not listed."),
 			Explanation: l.Translate("No institution has reported it in the last six months."),
 		}
 	}
@@ -199,7 +199,7 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 		}
 	}
 	lastDay := l.FormatDay(time.UnixMilli(lastExpiry), wallclock.Now())
-	result.Explanation = l.JoinSentences(result.Explanation, l.Translate("The last listing ends on %s.", lastDay))
+	result.Explanation = l.JoinSentences(result.Explanation, l.Translate("The last listing expires on %s.", lastDay))
 	return result
 }
 

@@ -62,7 +62,7 @@ func (cmd *Command) url() string {
 	return web.URL(cmd.FormURL, values)
 }
 
-var errFieldsChanged = web.Errorf("You have changed the form, so nothing is signed yet; read what the command does now, then sign it")
+var errFieldsChanged = web.Errorf("You changed the form, so nothing has been signed; review the updated effects, then sign")
 
 // EffectView describes the effects of a command.
 type EffectView struct {

@@ -73,7 +73,7 @@ func (h *Handlers) FindCosignerSet(pc *web.Page, author *client.Author) (set Cos
 	set.names = signerNames(h.ProfilePath)
 	set.MissingCount = int(network.Threshold) - len(ownKeys)
 	if set.MissingCount > len(set.eligibleKeys) {
-		return CosignerSet{}, web.Errorf("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)",
+		return CosignerSet{}, web.Errorf("keys: %d more must sign, but only %d other keys are in use; add a key with risknet key add",
 			set.MissingCount, len(set.eligibleKeys))
 	}
 	return set, nil
@@ -100,7 +100,7 @@ func (h *Handlers) selectedCosigners(pc *web.Page, author *client.Author) ([]ris
 		selected = cosignerKeys.defaultKeys
 	}
 	if len(selected) != cosignerKeys.MissingCount {
-		return nil, web.Errorf("cosigner: choose who signs next: %d of the keys", cosignerKeys.MissingCount)
+		return nil, web.Errorf("cosigner: select who signs next; keys required: %d", cosignerKeys.MissingCount)
 	}
 	return selected, nil
 }

@@ -239,7 +239,7 @@ func (h *Handlers) showDraft(pc *web.Page, formErr error) error {
 		page.Effects = append(page.Effects, h.describeDraftEffect(pc, &effects[i], commands[i].Params))
 	}
 	page.HasOnlyTokens = slices.ContainsFunc(commands, func(command *risk.Command) bool { return len(command.Items) > 0 })
-	return pc.Render(web.StatusOf(formErr), "draft.html", "A command for a second signature", "drafts/"+page.ID, page)
+	return pc.Render(web.StatusOf(formErr), "draft.html", "Command awaiting a second signature", "drafts/"+page.ID, page)
 }
 
 // ExplainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
@@ -296,7 +296,7 @@ func (h *Handlers) FindDraft(pc *web.Page) (*client.CommandDraft, error) {
 	index := slices.IndexFunc(drafts, func(d client.StoredDraft) bool { return d.ID == pc.PathValue("id") })
 	switch {
 	case index < 0:
-		return nil, web.Errorf("draft: the node does not have it any more; it was sent or removed, or it has expired")
+		return nil, web.Errorf("draft: no longer on the node; it was sent or removed, or it has expired")
 	case drafts[index].Err != nil:
 		return nil, problem.Errorf("draft: it %w", drafts[index].Err)
 	}
@@ -324,7 +324,7 @@ func (h *Handlers) handleDraft(pc *web.Page) error {
 		return err
 	}
 	if pc.PostForm.Get("read") != hashCommands(draft) { // "read" is the hash of the commands that the user saw
-		return web.Errorf("draft: it has changed since you read it; read it again before you sign it")
+		return web.Errorf("draft: has changed since you reviewed it; review it again before you sign")
 	}
 	if action == "remove" {
 		if err := h.Node.RemoveDraft(pc.Context(), draft.ID().String()); err != nil {
@@ -392,7 +392,7 @@ func (h *Handlers) signOrSendDraft(
 		return size, err
 	}
 	if refusal != "" {
-		return size, web.Errorf("draft: it was sent, and the network refused a part of it: %s", pc.RefusalText(refusal))
+		return size, web.Errorf("draft: was sent, but the network rejected part of it: %s", pc.RefusalText(refusal))
 	}
 	return size, nil
 }
@@ -400,7 +400,7 @@ func (h *Handlers) signOrSendDraft(
 // uploadDraft stores an uploaded draft on the node, where others can read and sign it.
 func (h *Handlers) uploadDraft(pc *web.Page) error {
 	if len(pc.File.Content) == 0 {
-		return web.Errorf("file: is missing; choose the draft that you were given")
+		return web.Errorf("file: required; choose the draft that you received")
 	}
 	draft, err := client.ParseCommandDraft(pc.File.Content)
 	if err != nil {

@@ -62,7 +62,7 @@ func (h *Handlers) ReadRuleSet(pc *web.Page, version uint32) ([]byte, *rules.Set
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, nil, web.Errorf("version: rule set %d is written for a newer program; update risknet", version)
+		return nil, nil, web.Errorf("version: rule set %d requires a newer version of risknet; upgrade risknet", version)
 	}
 	return source, set, nil
 }
@@ -113,9 +113,9 @@ func ruleFieldLabel(l web.Locale, name string) string {
 	case "code":
 		return l.Translate("Risk type")
 	case "reason":
-		return l.Translate("Reason, in English")
+		return l.Translate("Reason (English)")
 	}
-	return l.Translate("Reason, in Chinese")
+	return l.Translate("Reason (Chinese)")
 }
 
 // modeName translates the name of a rule's mode. "shadow" is a special case, because TermLabel

@@ -43,7 +43,7 @@ func IsColleagues(s *web.Session, e *apiv1.InboxEntry) bool {
 }
 
 // ErrNamesake is the conflict that a node cannot see, because it knows only names.
-var ErrNamesake = problem.Exists.Errorf("id: a colleague with your name has taken this entry; ask your colleague, or press “Do it anyway”")
+var ErrNamesake = problem.Exists.Errorf("id: this task is assigned to a colleague with the same name as you; ask them, or click “Do it anyway”")
 
 // Change takes, gives, gives back or closes an entry.
 type Change struct {

@@ -222,12 +222,12 @@ type benefitView struct {
 
 func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 	if b == nil {
-		return &benefitView{IsLoading: true, Period: pc.Translate("The payments are being read.")}
+		return &benefitView{IsLoading: true, Period: pc.Translate("Reading payments.")}
 	}
 	if b.err != nil {
 		return &benefitView{Error: pc.ExplainError(b.err)}
 	}
-	frauds := b.frauds.Stat(pc.Locale, pc.Translate("Of these, proved fraud"))
+	frauds := b.frauds.Stat(pc.Locale, pc.Translate("Of these, confirmed fraud"))
 	if b.missedFrauds.Count > 0 {
 		frauds.Note = strings.TrimPrefix(frauds.Note+" · "+pc.Translate("excluding fraud that went through"), " · ")
 	}
@@ -235,9 +235,9 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 		Figures: []web.Stat{
 			b.stopped.Stat(pc.Locale, pc.Translate("Stopped only because others reported")),
 			frauds,
-			b.good.Stat(pc.Locale, pc.Translate("Of these, proved good")),
+			b.good.Stat(pc.Locale, pc.Translate("Of these, false positives")),
 		},
-		Period: pc.Translate("From %s to %s; counted once an hour. The others have no finding yet.",
+		Period: pc.Translate("From %s to %s; updated hourly. The other payments have no finding yet.",
 			pc.FormatDayAndTime(b.from), pc.FormatDayAndTime(b.to)),
 	}
 	if b.wentThrough.Count > 0 || b.wentThrough.IsLowerBound {
@@ -247,7 +247,7 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 		view.Figures = append(view.Figures, b.missedFrauds.Stat(pc.Locale, pc.Translate("Fraud that went through")))
 	}
 	if len(b.unreachable) > 0 {
-		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(b.unreachable, ", ")))
+		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(b.unreachable, ", ")))
 	}
 	return view
 }

@@ -101,7 +101,7 @@ func parseSince(pc *web.Page) (time.Time, error) {
 	if text := pc.URL.Query().Get("since"); text != "" {
 		day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
 		if err != nil || day.After(now) {
-			return day, web.Errorf("since: must be today or an earlier day; write it as 2026-12-31")
+			return day, web.Errorf("since: must be today or earlier; use the format 2026-12-31")
 		}
 		return day, nil
 	}
@@ -214,7 +214,7 @@ func eventText(l web.Locale, params risk.Params, names web.NamesByReporter) stri
 	case *risk.RecordApplication:
 		return l.Translate("%s has applied.", names.DisplayName(p.Reporter.String()))
 	case *risk.Admit:
-		return l.Translate("%s was taken in.", names.DisplayName(p.Reporter.String()))
+		return l.Translate("%s was onboarded.", names.DisplayName(p.Reporter.String()))
 	case *risk.ChangeStage:
 		return l.Translate("%s has reached the stage: %s.", names.DisplayName(p.Reporter.String()), l.StageTitle(p.To))
 	case *risk.SetPurposes:
@@ -222,25 +222,25 @@ func eventText(l web.Locale, params risk.Params, names web.NamesByReporter) stri
 	case *risk.AnswerComplaints:
 		return complaints.DecisionsText(l, p)
 	case *risk.ActivateRules:
-		return l.Translate("Rule set %d was put in force.", p.Version)
+		return l.Translate("Rule set %d was activated.", p.Version)
 	case *risk.SetRulesStage:
 		switch p.Stage {
 		case risk.RulesInShadow:
-			return l.Translate("Rule set %d runs in shadow.", p.Version)
+			return l.Translate("Rule set %d is running in shadow mode.", p.Version)
 		case risk.RulesAtSomeInstitutions:
-			return l.Translate("Rule set %d was put in force at %s.", p.Version,
+			return l.Translate("Rule set %d was activated at %s.", p.Version,
 				strings.Join(p.Institutions, l.Translate("{cases}, ")))
 		case risk.RulesNotStaged:
-			return l.Translate("Rule set %d does not run any more.", p.Version)
+			return l.Translate("Rule set %d is no longer running.", p.Version)
 		}
-		return l.Translate("Rule set %d was put in force.", p.Version)
+		return l.Translate("Rule set %d was activated.", p.Version)
 	case *risk.RollbackRules:
-		return l.Translate("Rule set %d was taken back.", p.From)
+		return l.Translate("Rule set %d was withdrawn.", p.From)
 	case *risk.RestoreRules:
-		return l.Translate("Rule set %d was brought back in place of %d.", p.To, p.From)
+		return l.Translate("Rolled back to rule set %d from %d.", p.To, p.From)
 	case *risk.SwitchRule:
 		if p.Millis == 0 {
-			return l.Translate("Rule %s was turned on again.", p.Rule)
+			return l.Translate("Rule %s was turned back on.", p.Rule)
 		}
 		return l.Translate("Rule %s was turned off for up to %g hours.", p.Rule,
 			(time.Duration(p.Millis) * time.Millisecond).Hours())
@@ -257,7 +257,7 @@ func eventText(l web.Locale, params risk.Params, names web.NamesByReporter) stri
 		for _, product := range p.Products {
 			names = append(names, l.Localize(product.Name, product.Chinese))
 		}
-		return l.Translate("Products that can be opened now: %s", strings.Join(names, l.Translate("{cases}, ")))
+		return l.Translate("Products that can now be enabled: %s", strings.Join(names, l.Translate("{cases}, ")))
 	}
 	return l.Translate("A rule set was published.")
 }
@@ -427,13 +427,13 @@ func hubFigures(pc *web.Page, page *todayView, yesterday *dayTotals) []web.Stat 
 	stats := []web.Stat{
 		payments,
 		{Label: pc.Translate("{hubstart}New listings"), Number: explain.FormatNumber(page.Created), Note: since},
-		{Label: pc.Translate("Listings that ended"), Number: explain.FormatNumber(page.Lifted), Note: since},
-		{Label: pc.Translate("Refused commands"), Number: explain.FormatNumber(page.RefusedCount), Note: since},
+		{Label: pc.Translate("Listings lifted"), Number: explain.FormatNumber(page.Lifted), Note: since},
+		{Label: pc.Translate("Rejected commands"), Number: explain.FormatNumber(page.RefusedCount), Note: since},
 	}
 	if page.isPartial() {
 		for i := range stats[1:] {
 			stats[i+1].Number = "–"
-			stats[i+1].Note = pc.Translate("the ledger is being read")
+			stats[i+1].Note = pc.Translate("reading the ledger")
 		}
 	}
 	if yesterday != nil && yesterday.readFailed {

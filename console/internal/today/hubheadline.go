@@ -21,13 +21,13 @@ func (h *Handlers) outageParts(pc *web.Page, nodes []network.NodeView, since int
 		parts = append(parts, web.HeadlinePart{Text: fmt.Sprintf(format, args...), Link: pc.AbsoluteURL("network")})
 	}
 	if down := network.DownNodes(nodes); len(down) == 1 {
-		add(pc.Translate("%s does not answer"),
+		add(pc.Translate("%s is not responding"),
 			auditor.FormatNode(pc.Locale, auditor.NodeIdentity{Name: down[0].Name, Institution: down[0].Institution}))
 	} else if len(down) > 1 {
-		add(pc.Translate("%s nodes are not answering"), explain.FormatNumber(len(down)))
+		add(pc.Translate("%s nodes are not responding"), explain.FormatNumber(len(down)))
 	}
 	if recovered, lastDownMs := h.network.Outages.RecoveredSince(since, nodes); len(recovered) == 1 {
-		add(pc.Translate("%s did not answer at %s"),
+		add(pc.Translate("%s did not respond at %s"),
 			auditor.FormatNode(pc.Locale,
 				auditor.NodeIdentity{Name: recovered[0].Name, Institution: recovered[0].Institution}),
 			web.FormatTimeOfDay(lastDownMs))
@@ -101,12 +101,12 @@ func (h *Handlers) hubHeadline(
 	usualParts := auditor.RuleChangeParts(pc, entryKindCounts)
 	if len(outageParts) == 0 { // the console may have missed earlier outages, so describe only the present
 		usualParts = slices.Insert(usualParts, 0, web.HeadlinePart{
-			Text: pc.Translate("all nodes are answering now"),
+			Text: pc.Translate("all nodes are responding now"),
 			Link: pc.AbsoluteURL("network"),
 		})
 	}
 	unusualParts := slices.Concat(outageParts, largeReportParts(pc, lastDay),
-		pc.PartForCount(suspectImportCount, web.Phrase("%d hints that new listings may be wrong"), "inbox?what=listings_doubted"),
+		pc.PartForCount(suspectImportCount, web.Phrase("%d alerts that new listings may be wrong"), "inbox?what=listings_doubted"),
 		auditor.UnusualEntryParts(pc, entryKindCounts))
 	if yesterday != nil && len(yesterday.institutions) > 0 {
 		if missing := institutionsWithoutFigures(pc, yesterday.institutions, page.nodes); len(missing) == 1 {

@@ -121,7 +121,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.Locale)
 		if stopped := &page.Figures[1]; summary.hasOwnRules {
-			stopped.Label = pc.Translate("Checks stopped by the network, without your own rules")
+			stopped.Label = pc.Translate("Checks stopped by the network, excluding your own rules")
 		}
 		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
 		page.StoppedChart = stoppedChart.SVG()
@@ -144,7 +144,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 
 // newDaySummary describes the unusual hours in the past day, each with its likely cause.
 func newDaySummary(pc *web.Page, hours *hourlyPaymentCounts, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
-	result := &daySummary{Text: pc.Translate("The last 24 hours were as usual.")}
+	result := &daySummary{Text: pc.Translate("The last 24 hours were normal.")}
 	switch {
 	case hours.oldestMs == 0:
 		result.Text = pc.Translate("No payments have been checked yet.")

@@ -49,5 +49,5 @@ func (h *Handlers) Area() web.Area {
 }
 
 var labels = web.Labels{
-	"today": {"since": "Since another day"},
+	"today": {"since": "Start date"},
 }

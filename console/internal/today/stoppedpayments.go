@@ -285,9 +285,9 @@ func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answ
 // missingAnswersReason explains why the page lacks the answers for some payments.
 func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
 	if !s.isComplete {
-		return pc.Translate("this page reads only the newest answers")
+		return pc.Translate("this page reads only the latest decisions")
 	}
-	return pc.Translate("the answers for the other checks were not stored or are on an unreachable node")
+	return pc.Translate("the other decisions were not stored or are on an unreachable node")
 }
 
 // figures returns the start page's figures that are computed from individual answers.
@@ -295,10 +295,10 @@ func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
 func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missingReason string) []web.Stat {
 	notes := []string{l.WithCount(web.Phrase("%d payments"), s.refused.Count)}
 	if hasMissingAnswers(s.deniedChecks, counted.Deny) {
-		notes[0] = l.Translate("covers only %s out of %s refused checks, because %s",
+		notes[0] = l.Translate("covers only %s out of %s denied checks, because %s",
 			explain.FormatNumber(s.deniedChecks), explain.FormatNumber(counted.Deny), missingReason)
 	}
-	refused := web.Stat{Label: l.Translate("Amount refused"), Number: web.PlaceholderTotal(s.refused.Count)}
+	refused := web.Stat{Label: l.Translate("Amount denied"), Number: web.PlaceholderTotal(s.refused.Count)}
 	if sums := l.FormatTotals(s.refused.Amounts); len(sums) > 0 {
 		refused.Number, refused.Unit, _ = strings.Cut(sums[0], " ")
 		notes = append(notes, sums[1:]...)
@@ -311,7 +311,7 @@ func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missi
 	}
 	refused.Note = strings.Join(notes, " · ")
 	goodCustomers := web.Stat{
-		Label:  l.Translate("Good customers stopped"),
+		Label:  l.Translate("False positives"),
 		Number: explain.FormatNumber(s.goodCustomers[0]),
 	}
 	switch change := s.goodCustomers[0] - s.goodCustomers[1]; {
@@ -320,7 +320,7 @@ func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missi
 	case change > 0:
 		goodCustomers.Note = l.WithCount(web.Phrase("%d more than the day before"), change)
 	case s.goodCustomers[0] > 0:
-		goodCustomers.Note = l.Translate("as many as the day before")
+		goodCustomers.Note = l.Translate("same as the day before")
 	default:
 		goodCustomers.Note = l.Translate("among the payments whose outcome you have recorded")
 	}

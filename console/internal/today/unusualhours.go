@@ -178,7 +178,7 @@ func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopp
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := columnchart.Column{
 			Parts: columnchart.StoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Tooltip: l.Translate("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", hour,
+			Tooltip: l.Translate("%s · sent for verification: %s · limited, delayed or held: %s · denied: %s", hour,
 				explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny())),
 		}
 		if i%6 == 0 {
@@ -227,7 +227,7 @@ func (p *hourlyPaymentCounts) figures(l web.Locale) []web.Stat {
 		change := 100 * (float64(completeHours.Payments())/float64(weekAgo.Payments()) - 1)
 		checked.Note = l.Translate("%+.0f%% compared with a week ago", change)
 		if math.Abs(change) < 0.5 {
-			checked.Note = l.Translate("as many as a week ago")
+			checked.Note = l.Translate("same as a week ago")
 		}
 	}
 	var notes []string

@@ -64,7 +64,7 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 		}
 		return strings.Join(texts, "|")
 	}
-	if got := figuresText(9); got != "24,000 as many as a week ago|240 1.0% · usual: 1.0 to 2.0%" {
+	if got := figuresText(9); got != "24,000 same as a week ago|240 1.0% · usual: 1.0 to 2.0%" {
 		t.Error(got)
 	}
 	if got := figuresText(1); got != "24,000 |240 1.0%" {

@@ -88,13 +88,13 @@ func (h Handlers) show(pc *web.Page, formErr error) error {
 		page.ContinueAt("before", next)
 	}
 	page.Error = pc.ExplainError(err)
-	return pc.Render(web.StatusOf(err), "trail.html", "The trail", "", page)
+	return pc.Render(web.StatusOf(err), "trail.html", "Audit log", "", page)
 }
 
 func (h Handlers) parseQuery(input url.Values) (q trail.Query, err error) {
 	q = trail.Query{Who: input.Get("who"), Day: input.Get("day"), About: input.Get("about"), Before: input.Get("before")}
 	if _, err := time.Parse(time.DateOnly, q.Day); err != nil && q.Day != "" {
-		return q, web.Errorf("day: is not a date; write it as 2026-12-31")
+		return q, web.Errorf("day: invalid date; use the format 2026-12-31")
 	}
 	subject, err := web.ParseSubject(input.Get("subject"))
 	if subject != nil {
@@ -144,7 +144,7 @@ func (h Handlers) fields(pc *web.Page) []web.Field {
 	return []web.Field{
 		{Name: "who", Label: "{trail}Person", Options: people, Value: input.Get("who")},
 		{Name: "day", Label: "{trail}Day", Type: "date", Value: input.Get("day")},
-		{Name: "act", Label: "{trail}Act", Options: acts, Value: input.Get("act")},
+		{Name: "act", Label: "{trail}Action", Options: acts, Value: input.Get("act")},
 		{Name: "kind", Label: "Kind", Options: kinds, Value: cmp.Or(input.Get("kind"), "merchant")},
 		{Name: "value", Label: "Identifier", Value: pc.PostForm.Get("value")},
 	}

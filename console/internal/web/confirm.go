@@ -29,7 +29,7 @@ type Confirmation struct {
 func (pc *Page) ShowPlan(page Confirmation) error {
 	page.PostURL, page.FormID = pc.URL.Path, pc.keepForm()
 	if pc.access.NeedsSecond {
-		page.ButtonText = pc.Translate("Propose it")
+		page.ButtonText = pc.Translate("Propose")
 	}
 	return pc.Render(http.StatusOK, "plan.html", page.Title, "", page)
 }
@@ -46,7 +46,7 @@ func (pc *Page) takeKeptForm(id string) (*keptForm, error) {
 	stored, _ := pc.Session.keptForms.Load(pc.Pattern)
 	kept, _ := stored.(*keptForm)
 	if kept == nil || kept.id != id || kept.path != pc.URL.Path || !pc.Session.keptForms.CompareAndDelete(pc.Pattern, kept) {
-		return nil, Errorf("form: was already sent, or a newer one has replaced it; look at the result, and fill it in again if needed")
+		return nil, Errorf("form: already submitted, or replaced by a newer one; check the result, and fill it in again if needed")
 	}
 	return kept, nil
 }

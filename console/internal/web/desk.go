@@ -96,11 +96,11 @@ func (d *Desk) authorize(pc *Page, access Access) error {
 	site := pc.Header.Get("Sec-Fetch-Site")
 	switch {
 	case access.Role == "":
-		return problem.Forbidden.Errorf("path: the desk does not have this page or action; choose one from the menu")
+		return problem.Forbidden.Errorf("path: this page or action is not available at the desk; choose one from the menu")
 	case !d.Person().Has(access.Role):
-		return problem.Forbidden.Errorf("desk: this needs the role %s; ask a colleague who has it", pc.RoleLabel(access.Role))
+		return problem.Forbidden.Errorf("desk: this requires the role %s; ask a colleague who has it", pc.RoleLabel(access.Role))
 	case access.Act == ActExport && (site == "cross-site" || site == "same-site"):
-		return problem.Forbidden.Errorf("path: another site has linked to this file; download it from its page at the desk")
+		return problem.Forbidden.Errorf("path: this file was linked from another site; download it from its page at the desk")
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ const ProposalsPath = "proposals"
 // deskMenu is a member's menu, with the pages that only a desk has.
 func deskMenu() []MenuEntry {
 	menu := slices.Clone(menus[RoleMember])
-	tabs := []Section{{Path: ProposalsPath, Title: "Proposals"}, {Path: TrailPath, Title: "The trail"}}
+	tabs := []Section{{Path: ProposalsPath, Title: "Proposals"}, {Path: TrailPath, Title: "Audit log"}}
 	return slices.Insert(menu, 1, MenuEntry{Title: "Proposals", Icon: "scales", Tabs: tabs})
 }
 
@@ -45,7 +45,7 @@ func (d *Desk) fillFrame(pc *Page, frame *layoutData) {
 		frame.Desk.Warnings = pc.FormatAll(*warnings)
 	}
 	if err := d.Merchants.Err(); err != nil && frame.path == "inbox" {
-		frame.Desk.Warnings = append(frame.Desk.Warnings, pc.Translate("The table of merchants cannot be read, so names may be old or missing. Tell your technical staff."))
+		frame.Desk.Warnings = append(frame.Desk.Warnings, pc.Translate("The merchant table cannot be read, so names may be outdated or missing. Contact your technical staff."))
 	}
 	waiting := slices.DeleteFunc(d.Proposals.All(), func(p team.Proposal) bool { return !p.WaitsFor(person) })
 	if len(waiting) > 0 {
@@ -67,14 +67,14 @@ func (d *Desk) badNews(pc *Page) (links []Option) {
 			continue
 		}
 		title := pc.Translate(d.Access[p.Route].Title)
-		text := pc.Translate("Your proposal “%s” has failed, or was interrupted.", title)
+		text := pc.Translate("Your proposal “%s” failed or was interrupted.", title)
 		switch p.State {
 		case trail.Rejected:
-			text = pc.Translate("%s has rejected your proposal “%s”: %s", p.Decider.Name, title, p.Reason)
+			text = pc.Translate("%s rejected your proposal “%s”: %s", p.Decider.Name, title, p.Reason)
 		case team.Lost:
-			text = pc.Translate("Your proposal “%s” was lost in a restart of the desk. Propose it again.", title)
+			text = pc.Translate("Your proposal “%s” was lost when the desk restarted. Propose it again.", title)
 		case team.Expired:
-			text = pc.Translate("Nobody has released your proposal “%s” in time.", title)
+			text = pc.Translate("Your proposal “%s” was not approved in time.", title)
 		}
 		links = append(links, Option{Value: ProposalsPath + "/" + p.ID, Text: text})
 	}

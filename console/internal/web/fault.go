@@ -89,11 +89,11 @@ func (l Locale) BaseErrorView(err error) *ErrorView {
 func (l Locale) callHint(call *client.CallError) string {
 	switch call.Status.Code().String() {
 	case "Unavailable":
-		return l.Translate("The node cannot answer now; check that it is running, or ask your technical staff")
+		return l.Translate("The node cannot respond right now; check that it is running, or ask your technical staff")
 	case "DeadlineExceeded":
-		return l.Translate("The node did not answer in time; try again, or ask your technical staff")
+		return l.Translate("The node did not respond in time; try again, or ask your technical staff")
 	case "PermissionDenied", "Unauthenticated":
-		return l.Translate("Your institution or certificate may not do this; open the console with a profile that may")
+		return l.Translate("Your institution or certificate is not permitted to do this; open the console with a profile that has permission")
 	}
 	return client.CallInChinese(call)
 }

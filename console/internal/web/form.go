@@ -169,11 +169,11 @@ func (pc *Page) Filled(fields ...Field) []Field {
 // The fields that say how to read a table.
 var (
 	ColumnsField = Field{Name: "columns", Label: "Columns", Example: "手机号=phone; why=note"}
-	SheetField   = Field{Name: "sheet", Label: "Sheet of the workbook"}
+	SheetField   = Field{Name: "sheet", Label: "Worksheet"}
 )
 
 // ErrNoFile is for a form that needs a file.
-var ErrNoFile = Errorf("file: is missing or empty; choose a file")
+var ErrNoFile = Errorf("file: required; choose a file that is not empty")
 
 func ParseColumns(text string) (columns []client.Column, err error) {
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ';' || r == '；' || r == '\n' }) {

@@ -17,17 +17,17 @@ type Labels map[string]map[string]string
 // CommonLabels apply to all pages.
 var CommonLabels = Labels{
 	"": {
-		"q":        "Find everything about",
+		"q":        "Search for",
 		"by":       "Your name",
-		"why":      "Comment for the next person",
+		"why":      "Comment for the next signer",
 		"value":    "Identifier",
 		"partner":  "Partner",
-		"words":    "Words for the partner",
+		"words":    "Message to the partner",
 		"note":     "{field}Note",
 		"code":     "Risk type",
 		"currency": "Currency",
 		"columns":  "Columns",
-		"sheet":    "Sheet of the workbook",
+		"sheet":    "Worksheet",
 	},
 }
 
@@ -54,7 +54,7 @@ func (s *Session) labelOnPage(page, name string) string {
 func (pc *Page) fieldLabel(name string) string {
 	name = name[strings.LastIndexByte(name, '.')+1:]
 	if name == "until" && pc.PostForm.Get("act") == partner.Held { // a hold's page has two such fields
-		return pc.Translate("Held until, if that is earlier than asked for")
+		return pc.Translate("Held until (if earlier than requested)")
 	}
 	return pc.Translate(pc.Session.labelOnPage(strings.TrimPrefix(pc.URL.Path, "/"), name))
 }

@@ -20,9 +20,9 @@ var Sections = []Section{
 	{"today", "Today"},
 	{"drafts", "Second signatures"},
 	{"decisions", "Decisions"},
-	{"ask", "Ask"},
+	{"ask", "Check payment"},
 	{"alerts", "Look-back alerts"},
-	{"comparison", "Frauds and good payments"},
+	{"comparison", "Fraud and false positives"},
 	{"holds", "Hold requests"},
 	{"holds/partners", "Partners"},
 	{"warnings", "Warnings"},
@@ -30,10 +30,10 @@ var Sections = []Section{
 	{"complaints", "Complaints"},
 	{"listings", "Our listings"},
 	{"report", "Report"},
-	{"inspections", "Inspections of merchants"},
+	{"inspections", "Merchant inspections"},
 	{"exceptions", "Exceptions"},
 	{"rules", "Rules"},
-	{"own-rules", "Our own rules"},
+	{"own-rules", "Own rules"},
 	{"rules/new", "New rule"},
 	{"rules/edit", "Edit rules"},
 	{"institutions", "Institutions"},
@@ -43,7 +43,7 @@ var Sections = []Section{
 	{"network", "Network"},
 	{"verify", "Verify"},
 	{"ledger", "Ledger"},
-	{"then", "Past answers"}, // checks against a past state of the network
+	{"then", "Past decisions"}, // checks against a past state of the network
 }
 
 // sectionByFirstSegment assigns a section to pages whose URL is not below that section's path.
@@ -71,7 +71,7 @@ func newMenuEntry(title, icon, paths string) MenuEntry {
 
 // HubListingsTab is the hub's version of the "Our listings" tab. It has a different title because
 // the hub's staff could take "our listings" to mean all listings in the network.
-var HubListingsTab = Section{Path: "listings", Title: "Listings of the hub"}
+var HubListingsTab = Section{Path: "listings", Title: "Hub listings"}
 
 // withTab returns e with tab in place of the existing tab for the same path.
 func (e MenuEntry) withTab(tab Section) MenuEntry {
@@ -99,7 +99,7 @@ var menus = map[string][]MenuEntry{
 	RoleAuditor: {
 		newMenuEntry("Verify", "shield", "verify"),
 		newMenuEntry("Ledger", "book", "ledger"),
-		newMenuEntry("{menu}Past answers", "history", "then ask"),
+		newMenuEntry("{menu}Past decisions", "history", "then ask"),
 		newMenuEntry("Supervision", "list", "complaints rules permits month"),
 		newMenuEntry("{menu}Nodes", "network", "network"),
 	},

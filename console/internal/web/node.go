@@ -227,5 +227,5 @@ func (s *Session) Client() (*client.Client, error) {
 	if whole, ok := s.Node.(*client.Client); ok {
 		return whole, nil
 	}
-	return nil, Errorf("path: the program that runs this console does not offer this page; use risknet console")
+	return nil, Errorf("path: this page is not available in the program that runs this console; use risknet console")
 }

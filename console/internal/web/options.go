@@ -25,8 +25,8 @@ func (f Field) Groups() (groups []optionGroup) {
 	if f.Name != "code" {
 		return []optionGroup{{Options: f.Options}}
 	}
-	allGroups := []optionGroup{{}, {Label: "{risk types}Customer deception or involvement in fraud"},
-		{Label: "{risk types}Other merchant risks"}, {Label: "{risk types}Persons"}}
+	allGroups := []optionGroup{{}, {Label: "{risk types}Customer deception or fraud collusion"},
+		{Label: "{risk types}Other merchant risks"}, {Label: "{risk types}Individuals"}}
 	for _, o := range f.Options {
 		index := 2
 		if o.Value == "" {
@@ -52,7 +52,7 @@ func AdviceNames() (names []string) {
 }
 
 func (l Locale) KindOptions() []Option {
-	options := []Option{{"", l.Translate("from a column of the file")}}
+	options := []Option{{"", l.Translate("from a column in the file")}}
 	for _, k := range risk.AllKinds() {
 		options = append(options, Option{k.String(), l.SubjectLabel("", k.String())})
 	}

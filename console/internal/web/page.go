@@ -23,7 +23,7 @@ import (
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
-var ErrPageNotFound = Errorf("path: there is no such page; choose one from the menu")
+var ErrPageNotFound = Errorf("path: page not found; choose one from the menu")
 
 // RequestTimeout limits how long a page waits for nodes.
 const RequestTimeout = 30 * time.Second

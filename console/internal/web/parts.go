@@ -60,7 +60,7 @@ type TimelineEvent struct {
 
 // assigneeLabel returns the label for a task assigned to the named colleague.
 func (l Locale) assigneeLabel(name string) string {
-	return l.Translate("%s has it", l.PadForChinese(name))
+	return l.Translate("Assigned to %s", l.PadForChinese(name))
 }
 
 // PadForChinese separates name from the Chinese text that follows it. On Chinese pages, it appends
@@ -124,7 +124,7 @@ func (l Locale) NewHeadline(usualIntro, unusualIntro string, unusualParts, usual
 		p.Separator = l.Translate(", ")
 		switch {
 		case i == len(unusualParts) && line.IsUnusual:
-			p.Separator = l.Translate(". Other news: ")
+			p.Separator = l.Translate(". Also: ")
 		case i == len(unusualParts):
 			p.Separator = l.Translate("; ")
 		case i == 0:

@@ -98,7 +98,7 @@ func (c Change) applyAtDesk(pc *Page) error {
 }
 
 // errShown stands for an error that a handler has shown itself.
-var errShown = Errorf("form: was not accepted; fill it in again")
+var errShown = Errorf("form: not accepted; fill it in again")
 
 var keyword = regexp.MustCompile(`^[a-z_ ]{1,40}$`)
 
@@ -148,7 +148,7 @@ func (pc *Page) propose(plan *Plan) error {
 	for _, name := range plan.Notes {
 		p.Notes[name] = desk.MaskNote(pc.PostForm.Get(name), p.Identifier)
 		if len(p.Notes[name]) > MaxNoteBytes {
-			return Errorf("%s: is longer than %d bytes; shorten it", name, MaxNoteBytes)
+			return Errorf("%s: exceeds %d bytes; shorten it", name, MaxNoteBytes)
 		}
 	}
 	if err := setDigest(p.Upload); err != nil {
@@ -206,7 +206,7 @@ func (pc *Page) PlanOf(p *team.Proposal) (plan *Plan, err error) {
 		plan, err = change.Plan(form)
 	}
 	if plan == nil && err == nil {
-		err = Errorf("proposal: no longer fits this version of the desk; have it proposed again")
+		err = Errorf("proposal: not compatible with this version of the desk; it must be proposed again")
 	}
 	return plan, err
 }

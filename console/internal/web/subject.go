@@ -152,6 +152,6 @@ func (pc *Page) SearchedSubject(s *apiv1.Subject) *apiv1.Subject {
 
 // OtherKeyCaveat explains ListDecisionsResponse.SearchedFromMs.
 func (l Locale) OtherKeyCaveat(searchedFrom int64) string {
-	return l.Translate("This search is complete only from %s on, because earlier answers were recorded under another token key. Type the identifier into the search. If this notice stays, your node lacks that key.",
+	return l.Translate("These results are complete only from %s onward, because earlier decisions were recorded under another token key. Search for the identifier itself. If this notice remains, your node lacks that key.",
 		FormatTime(searchedFrom))
 }

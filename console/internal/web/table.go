@@ -73,7 +73,7 @@ func (t *Table[Row]) SelectPage(size int) error {
 		number, err := strconv.Atoi(text)
 		if err != nil || number < 1 || number > t.PageCount {
 			t.Rows = nil
-			return Errorf("page: there are pages 1 to %d", t.PageCount)
+			return Errorf("page: must be from 1 to %d", t.PageCount)
 		}
 		t.Page = number
 	}

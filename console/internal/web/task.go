@@ -134,7 +134,7 @@ func TaskResult[T any](pc *Page, pathVar, title string) (result T, err error) {
 	}
 	t := pc.Session.Tasks.Get(number)
 	if t == nil {
-		return result, Errorf("path: this console no longer has this result; start again")
+		return result, Errorf("path: this result is no longer available in the console; start again")
 	}
 	select {
 	case <-t.Done:

@@ -259,7 +259,7 @@ func (l Locale) StageTitle(stage risk.Stage) string {
 	case risk.StageSandbox:
 		return l.Translate("Conformance test")
 	case risk.StageShadow:
-		return l.Translate("Trial in production")
+		return l.Translate("Shadow mode")
 	case risk.StageSigned:
 		return l.Translate("Contract signed")
 	case risk.StageLive:

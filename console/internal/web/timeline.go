@@ -40,7 +40,7 @@ func (d *Desk) timeline(pc *Page) (events []TimelineEvent) {
 	record := recordOf(pc.URL)
 	for _, p := range d.Proposals.All() {
 		if p.IsWaiting() && record != "" && p.About == record {
-			text := pc.Translate("Waits for a second person: %s", pc.Translate(d.Access[p.Route].Title))
+			text := pc.Translate("Awaiting approval: %s", pc.Translate(d.Access[p.Route].Title))
 			events = append(events, TimelineEvent{AtMS: p.At.UnixMilli(), Tone: "warn", Text: text, Actor: p.Proposer.Name})
 		}
 	}
@@ -54,7 +54,7 @@ func (d *Desk) timeline(pc *Page) (events []TimelineEvent) {
 			}
 		}
 		if to := entry.Details["to"]; to != "" {
-			event.Text = pc.Translate("Give the task to %s", to)
+			event.Text = pc.Translate("Assign the task to %s", to)
 		}
 		events = append(events, event)
 	}
@@ -76,17 +76,17 @@ func (d *Desk) trailURL(pc *Page, path string) string {
 // ActorOf names both persons of a change that needed two.
 func (l Locale) ActorOf(entry trail.Entry) string {
 	if entry.Proposer != "" && (entry.Step == trail.Done || entry.Step == trail.Failed) {
-		return l.Translate("proposed by %s, released by %s", entry.Proposer, entry.Name)
+		return l.Translate("proposed by %s, approved by %s", entry.Proposer, entry.Name)
 	}
 	return cmp.Or(entry.Name, entry.Who)
 }
 
 // otherActs are those that no change of the desk has.
 var otherActs = map[string]Phrase{
-	ActRead: Phrase("{act}Read"), ActSearch: Phrase("{act}Search"), ActExport: Phrase("{act}Export"),
-	"lookup": Phrase("{act}Look up an identifier"), "upload": Phrase("{act}Upload a file"), "try": Phrase("{act}Try a file or a rule"),
-	"decide": Phrase("{act}Decide about a proposal"), trail.ActSignIn: Phrase("{act}Sign in"), "sign_out": Phrase("{act}Sign out"),
-	trail.ActRoles: Phrase("{act}Get other roles"), "start": Phrase("{act}Start the desk"), "lift": Phrase("Take back a listing"),
+	ActRead: Phrase("{act}View"), ActSearch: Phrase("{act}Search"), ActExport: Phrase("{act}Export"),
+	"lookup": Phrase("{act}Look up an identifier"), "upload": Phrase("{act}Upload a file"), "try": Phrase("{act}Preview a file or try a rule"),
+	"decide": Phrase("{act}Decide on a proposal"), trail.ActSignIn: Phrase("{act}Sign in"), "sign_out": Phrase("{act}Sign out"),
+	trail.ActRoles: Phrase("{act}Change roles"), "start": Phrase("{act}Start the desk"), "lift": Phrase("Lift a listing"),
 }
 
 // ActTitle names an act of the trail.
@@ -104,15 +104,15 @@ func (d *Desk) ActTitle(l Locale, act string) string {
 
 // detailLabels has the details of the trail and the fields of proposals. An empty label hides one.
 var detailLabels = map[string]Phrase{
-	"kind": Phrase("Kind"), "advice": Phrase("Advice"), "until": Phrase("Until the end of"), "days": Phrase("{detail}Days"),
-	"comment": Phrase("Why"), "note": Phrase("Note"), "words": Phrase("Words for the partner"), "reason": Phrase("The reason"),
-	"act": Phrase("{detail}Answer"), "choice": Phrase("{detail}Answer"), "decision": Phrase("{detail}Answer"),
-	"state": Phrase("State"), "result": Phrase("{inbox}Result"), "action": Phrase("What was done"), "to": Phrase("Give it to"),
+	"kind": Phrase("Kind"), "advice": Phrase("Advice"), "until": Phrase("Valid through"), "days": Phrase("{detail}Days"),
+	"comment": Phrase("Why"), "note": Phrase("Note"), "words": Phrase("Message to the partner"), "reason": Phrase("The reason"),
+	"act": Phrase("{detail}Response"), "choice": Phrase("{detail}Response"), "decision": Phrase("{detail}Response"),
+	"state": Phrase("State"), "result": Phrase("{inbox}Result"), "action": Phrase("What was done"), "to": Phrase("Assign to"),
 	"partner": Phrase("Partner"), "currency": Phrase("Currency"), "amount": Phrase("Amount"),
 	"set": Phrase("Rule set"), "new_set": Phrase("Rule set"), trail.DetailTask: Phrase("Task"), trail.DetailRoles: Phrase("{detail}Roles"),
-	"listed": Phrase("Newly listed"), "unchanged": Phrase("Listed already"), "changed": Phrase("Changed or extended"),
-	"rejected": Phrase("Left out because of errors"), "undone": Phrase("Listings that were undone"),
-	"not_undone": Phrase("Listings that cannot be undone"), trail.DetailRange: Phrase("Entries of the ledger"),
+	"listed": Phrase("Newly listed"), "unchanged": Phrase("Already listed"), "changed": Phrase("Changed or extended"),
+	"rejected": Phrase("Skipped because of errors"), "undone": Phrase("Listings undone"),
+	"not_undone": Phrase("Listings that cannot be undone"), trail.DetailRange: Phrase("Ledger entries"),
 	"seen": "", "after": "", "said": "",
 }
 
@@ -133,9 +133,9 @@ func (l Locale) DescribeDetails(details map[string]string) (facts []Option) {
 
 // choiceLabels are for the answers to holds and tasks, whose words have other meanings among the protocol's terms.
 var choiceLabels = map[string]Phrase{
-	"allow": Phrase("Allow"), "refused": Phrase("Refuse"), "held": Phrase("It is held"),
-	"released": Phrase("Release the money"), "returned": Phrase("Return the money to the payer"),
-	"extend": Phrase("Extend the hold"), "withdraw": Phrase("Take the request back"),
+	"allow": Phrase("Approve the hold"), "refused": Phrase("Refuse"), "held": Phrase("Mark as held"),
+	"released": Phrase("Release the funds"), "returned": Phrase("Return funds to the payer"),
+	"extend": Phrase("Extend the hold"), "withdraw": Phrase("Withdraw the request"),
 	"confirmed": Phrase("it was right"), "wrong": Phrase("it was wrong"), "noted": Phrase("{detail}added a note"),
 }
 

@@ -50,7 +50,7 @@ func (l Locale) FormatRelativeTime(t, now time.Time) string {
 func (l Locale) formatTimeLeft(until, now time.Time) (text, urgency string) {
 	switch timeLeft := until.Sub(now); {
 	case timeLeft <= -24*time.Hour:
-		return l.WithCount(Phrase("%d days late"), DaysLate(timeLeft)), "bad"
+		return l.WithCount(Phrase("%d days overdue"), DaysLate(timeLeft)), "bad"
 	case timeLeft <= 0:
 		return l.Translate("overdue"), "bad"
 	case timeLeft < time.Hour:

@@ -33,7 +33,7 @@ func (c Config) Validate() error {
 		return nil
 	}
 	if _, err := token.Normalise(risk.KindMerchant, c.Code+"/"+sampleNumber); err != nil || c.File == "" {
-		return problem.Errorf("merchants.code: is not an acquirer's code, or merchants.file is missing; write {file: merchants.csv, code: \"0102\"}")
+		return problem.Errorf("merchants.code: not an acquirer code, or merchants.file is not set; for example, {file: merchants.csv, code: \"0102\"}")
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (f *File) Refresh(ctx context.Context) (result *Result, err error) {
 func (f *File) currentVersion(ctx context.Context) (string, error) {
 	file, err := os.Open(f.File)
 	if err != nil {
-		return "", problem.Errorf("merchants.file: %w; name a table that the desk can read", err)
+		return "", problem.Errorf("merchants.file: %w; specify a table that the desk can read", err)
 	}
 	defer file.Close()
 	info, err := file.Stat()
@@ -95,12 +95,12 @@ var fields = []listfile.Field{
 }
 
 // errNoTable replaces the reader's errors, which may quote a merchant.
-var errNoTable = problem.Errorf("merchants.file: is not a CSV or Excel table with one column of numbers and one of names; give them the titles merchant and name, or 商户号 and 商户名称")
+var errNoTable = problem.Errorf("merchants.file: must be a CSV or Excel table with one column of numbers and one of names; use the headers merchant and name, or 商户号 and 商户名称")
 
 func (f *File) read(ctx context.Context) (*Result, error) {
 	file, err := os.Open(f.File)
 	if err != nil {
-		return nil, problem.Errorf("merchants.file: %w; name a table that the desk can read", err)
+		return nil, problem.Errorf("merchants.file: %w; specify a table that the desk can read", err)
 	}
 	defer file.Close()
 	rows, err := listfile.NewRowReader(file, listfile.RowOptions{Format: listfile.FormatCSV}.WithFields(fields))
@@ -173,7 +173,7 @@ func (c *content) add(ctx context.Context, f *File, number, name string) error {
 
 func (f *File) publish(next *content, result *Result) error {
 	if result.Merchants = len(next.all); result.Merchants == 0 {
-		return problem.Errorf("merchants.file: has no merchant's number such as 0102/4711; if the numbers lack your acquirer's code, set merchants.code")
+		return problem.Errorf("merchants.file: contains no merchant numbers such as 0102/4711; if the numbers lack your acquirer code, set merchants.code")
 	}
 	f.Table.current.Store(next)
 	return nil

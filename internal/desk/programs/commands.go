@@ -23,7 +23,7 @@ import (
 // identifyReport returns what a record keeps of a request.
 func (s *Service) identifyReport(ctx context.Context, request *apiv1.DeskReportRequest) (digest string, subjects []*apiv1.Subject, err error) {
 	if len(request.Subjects) == 0 {
-		return "", nil, problem.Errorf("subjects: is missing; name at least one, with its kind and value")
+		return "", nil, problem.Errorf("subjects: required; pass at least one, with its kind and value")
 	}
 	for i, given := range request.Subjects {
 		kind, err := risk.ParseKind(given.Kind)
@@ -35,7 +35,7 @@ func (s *Service) identifyReport(ctx context.Context, request *apiv1.DeskReportR
 			return "", nil, fmt.Errorf("subjects[%d]: %w", i, err)
 		}
 		if slices.ContainsFunc(subjects, func(other *apiv1.Subject) bool { return other.Kind == subject.Kind }) {
-			return "", nil, problem.Errorf("subjects: has two of the kind %s, but a case has one of each kind; send two reports", subject.Kind)
+			return "", nil, problem.Errorf("subjects: contains two of kind %s, but a case can have only one of each kind; send two reports", subject.Kind)
 		}
 		subjects = append(subjects, subject)
 	}
@@ -57,7 +57,7 @@ func templateOf(request *apiv1.DeskReportRequest) (client.Report, error) {
 	template := client.NewReport(0, wallclock.Now())
 	template.CodeTable = risk.MerchantTable // a code means what risknet's own table says
 	if request.Code == 0 {
-		return template, problem.Errorf("code: is missing; name the risk type, such as 46 for gambling or 99 for another")
+		return template, problem.Errorf("code: required; pass the risk type, such as 46 for gambling or 99 for other")
 	}
 	masked := func(text string) string {
 		for _, subject := range request.Subjects {
@@ -107,7 +107,7 @@ func (s *Service) reportCommand(ctx context.Context, request *apiv1.DeskReportRe
 	r.ExpiresAtMs = plan.Template.Item.Expiry
 	command, err := plan.Command(ctx)
 	if _, isRejected := errors.AsType[usecase.RejectError](err); isRejected && s.acceptsAsExact(ctx, job) {
-		return nil, problem.Errorf("subjects: %w; in place of that flag, a program sends \"exact\": true", err)
+		return nil, problem.Errorf("subjects: %w; instead of that flag, a program sends \"exact\": true", err)
 	}
 	return command, asNodeError(err)
 }
@@ -140,7 +140,7 @@ func (s *Service) refuseTakeover(ctx context.Context, r *record, item *risk.Item
 			hasNoSource := l.Reporter == s.Node.Profile().Reporter && l.Origin == risk.OriginOwn.String() && l.OriginRef == ""
 			isCurrent := l.EndedAtMs == 0 && l.State != risk.Expired.String()
 			if hasNoSource && isCurrent && l.Code == uint32(item.Code) && l.List == item.List.String() {
-				return problem.WrongState.Errorf("subjects: your institution lists this already as %s, which a program may not change; ask an officer if it needs a change", l.Id)
+				return problem.WrongState.Errorf("subjects: your institution already lists this as %s, which a program may not change; ask an officer if it needs to change", l.Id)
 			}
 		}
 	}
@@ -174,7 +174,7 @@ func send(ctx context.Context, author *client.Author, pending *command, isLift b
 	receipt, err := author.Send(ctx, signed)
 	switch {
 	case isRefusal(err):
-		return nil, problem.WrongState.Errorf("desk: the network has refused its command (%s); have that mended, then send the request again", err.Error()), nil
+		return nil, problem.WrongState.Errorf("desk: the network rejected the desk's command (%s); fix the cause, then retry", err.Error()), nil
 	case err != nil:
 		return nil, nil, err
 	case len(receipt.Outcomes) == 0:
@@ -183,7 +183,7 @@ func send(ctx context.Context, author *client.Author, pending *command, isLift b
 	for _, outcome := range receipt.Outcomes {
 		hasEnded := outcome.Refusal == risk.Ended.String() || outcome.Refusal == risk.NotFound.String() // as a lift wants
 		if outcome.Status == risk.Refused.String() && (!hasEnded || !isLift) {
-			return nil, problem.WrongState.Errorf("listing: the network has refused this as %q, and nothing has changed; have an officer look at the subject", outcome.Refusal), nil
+			return nil, problem.WrongState.Errorf("listing: the network rejected this as %q, and nothing was changed; ask an officer to review the subject", outcome.Refusal), nil
 		}
 	}
 	first := receipt.Outcomes[0]

@@ -88,9 +88,9 @@ func (s *Service) identify(ctx context.Context, cert *x509.Certificate) (Program
 	index := slices.IndexFunc(s.Programs, func(p Program) bool { return p.Name == id.Name })
 	switch {
 	case id.Network != s.Own.Network || id.Institution != s.Own.Institution || id.Role != identity.RoleMember:
-		return Program{}, problem.Forbidden.Errorf("certificate: is not one of %s with the role member; use the desk of your own institution", s.Own.Institution)
+		return Program{}, problem.Forbidden.Errorf("certificate: not a certificate of %s with the role member; use your own institution's desk", s.Own.Institution)
 	case index < 0:
-		return Program{}, problem.Forbidden.Errorf("certificate: the program %q may not report; add it to programs.allow in the desk's settings", id.Name)
+		return Program{}, problem.Forbidden.Errorf("certificate: the program %q is not permitted to report; add it to programs.allow in the desk's settings", id.Name)
 	}
 	revocations, err := s.Node.Revocations(ctx)
 	if err != nil {
@@ -99,12 +99,12 @@ func (s *Service) identify(ctx context.Context, cert *x509.Certificate) (Program
 	fingerprint := identity.FingerprintOf(cert)
 	isRevoked := slices.ContainsFunc(revocations, func(r *apiv1.Revocation) bool { return bytes.Equal(r.Fingerprint, fingerprint[:]) })
 	if isRevoked || time.Now().After(cert.NotAfter) {
-		return Program{}, problem.Forbidden.Errorf("certificate: that of %q has expired or is revoked; get a new one", id.Name)
+		return Program{}, problem.Forbidden.Errorf("certificate: the certificate of %q has expired or been revoked; get a new one", id.Name)
 	}
 	return s.Programs[index], nil
 }
 
 // nodeError is for all that goes wrong between desk and node. None of it is the program's fault.
 func nodeError(err error) error {
-	return problem.NotNow.Errorf("node: has given the desk no answer (%s); send the same request again", err.Error())
+	return problem.NotNow.Errorf("node: did not respond to the desk (%s); send the same request again", err.Error())
 }

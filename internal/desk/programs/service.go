@@ -36,7 +36,7 @@ type Service struct {
 // withRecord runs one call at a time for each key.
 func (s *Service) withRecord(ctx context.Context, key string, change func(*record) error) (*apiv1.DeskReport, error) {
 	if key == "" || len(key) > risk.MaxNameBytes {
-		return nil, problem.Errorf("key: must have 1 to %d bytes; give each report a name of its own, such as a UUID", risk.MaxNameBytes)
+		return nil, problem.Errorf("key: must be 1 to %d bytes long; use a unique key for each report, such as a UUID", risk.MaxNameBytes)
 	}
 	id, done := hashOf([]byte(callerOf(ctx).Name+"\x00"+key)), make(chan struct{})
 	for {
@@ -58,7 +58,7 @@ func (s *Service) withRecord(ctx context.Context, key string, change func(*recor
 	return s.describe(ctx, r)
 }
 
-var errNoReport = problem.NotFound.Errorf("key: this program has no report with it; use the key that you gave the report")
+var errNoReport = problem.NotFound.Errorf("key: this program has no report with this key; use the key that you sent with the report")
 
 func (s *Service) Report(ctx context.Context, request *apiv1.DeskReportRequest) (*apiv1.DeskReport, error) {
 	return s.withRecord(ctx, request.Key, func(r *record) error {
@@ -70,7 +70,7 @@ func (s *Service) Report(ctx context.Context, request *apiv1.DeskReportRequest) 
 			r.Digest, r.Subjects = digest, subjects
 			r.TwinIDs = twinIDs(callerOf(ctx), request, subjects)
 		case r.Digest != digest || !slices.EqualFunc(r.Subjects, subjects, isSameSubject):
-			return problem.Exists.Errorf("key: belongs to a report with other content; repeat that request exactly, or use a new key")
+			return problem.Exists.Errorf("key: already used for a report with different content; repeat that request exactly, or use a new key")
 		}
 		return s.carryOut(ctx, "report", r, &r.Report, func() (*usecase.Command, error) { return s.reportCommand(ctx, request, r) })
 	})
@@ -89,11 +89,11 @@ func (s *Service) Lift(ctx context.Context, request *apiv1.DeskLiftRequest) (*ap
 	return s.withRecord(ctx, request.Key, func(r *record) error {
 		switch {
 		case request.Reason != "withdrawn" && request.Reason != "error":
-			return problem.Errorf("reason: must be withdrawn (the case is over) or error (the report was wrong)")
+			return problem.Errorf("reason: must be withdrawn (case closed) or error (reported in error)")
 		case r.Report == nil:
 			return errNoReport
 		case r.Report.isPending():
-			return problem.WrongState.Errorf("key: the outcome of this report is not known; send the report again, then lift it")
+			return problem.WrongState.Errorf("key: the outcome of this report is unknown; send the report again, then lift it")
 		}
 		return s.carryOut(ctx, "listing.lift", r, &r.Lift, func() (*usecase.Command, error) { return s.liftCommand(ctx, request, r) })
 	})
@@ -152,7 +152,7 @@ func (s *Service) spend(program Program, entry trail.Entry) error {
 	entry.Limit, entry.Count = "daily_limit", 1
 	fits, err := s.Trail.Spend(entry, program.DailyLimit)
 	if err == nil && !fits {
-		return problem.TooMuch.Errorf("daily_limit: this program has sent its %d reports and lifts of today; send this tomorrow, or have the limit raised", program.DailyLimit)
+		return problem.TooMuch.Errorf("daily_limit: this program has reached today's limit of %d reports and lifts; retry tomorrow, or ask for a higher limit", program.DailyLimit)
 	}
 	return err
 }

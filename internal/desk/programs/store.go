@@ -80,7 +80,7 @@ func (s *Service) diskError(id string, err error) error {
 		return nil
 	}
 	s.Log.Error("cannot use the file of a report", "file", s.path(id), "error", err)
-	return problem.NotNow.Errorf("desk: cannot use its file of this report; have its log read, then send the same request again")
+	return problem.NotNow.Errorf("desk: cannot use its file for this report; check the desk's log, then send the same request again")
 }
 
 // Prune removes the records of listings that the nodes have deleted by now.

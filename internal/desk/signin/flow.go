@@ -25,15 +25,15 @@ func (g *Gate) beginSignIn(w http.ResponseWriter, r *http.Request, isRenewal boo
 	address := g.Provider.signInAddress(g.openAttempt(w, r, isRenewal))
 	hasSeenForms := g.cookie(r, sessionCookie) != ""
 	if hasSeenForms && r.Header.Get("Sec-Fetch-Site") == "same-origin" { // may be a form, or the redirect after one
-		g.forward(w, address, i18n.Textf("The desk is taking you to the sign-in."))
+		g.forward(w, address, i18n.Textf("Redirecting to sign-in."))
 		return
 	}
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
 func (g *Gate) finishSignIn(w http.ResponseWriter, r *http.Request) {
-	stale := i18n.Textf("This sign-in is too old, was used already, or was begun in another browser. Sign in again.")
-	failed := i18n.Textf("The sign-in has failed. Try again, or ask your technical staff to read the desk's log.")
+	stale := i18n.Textf("This sign-in has expired, was already used, or was started in another browser. Sign in again.")
+	failed := i18n.Textf("Sign-in failed. Try again, or ask your technical staff to check the desk's log.")
 	a, isValid := g.takeAttempt(w, r)
 	if !isValid {
 		g.showNotice(w, r, http.StatusForbidden, stale)
@@ -73,10 +73,10 @@ func (g *Gate) admit(w http.ResponseWriter, r *http.Request, a attempt, granted 
 		http.Redirect(w, r, g.Origin+a.page, http.StatusSeeOther)
 	case !continues && granted.authAge > g.Team.Now().Sub(a.beganAt)+authTimeSlack:
 		g.Log.Warn("the identity provider has not authenticated a person again; have it obey prompt=login or max_age", "name", person.Name)
-		g.refuse(w, r, person, i18n.Textf("The identity provider did not ask who you are. Sign out there and try again, or ask your technical staff."))
+		g.refuse(w, r, person, i18n.Textf("The identity provider did not re-authenticate you. Sign out there and try again, or ask your technical staff."))
 	case !person.Has(team.Viewer):
 		g.Log.Warn("a person is in no group of people.roles", "name", person.Name, "claim", g.Provider.GroupsClaim, "groups", granted.groups)
-		g.refuse(w, r, person, i18n.Textf("%s is in no group that may use the desk. Ask your technical staff for a role.", person.Name))
+		g.refuse(w, r, person, i18n.Textf("%s is not in a group with access to the desk. Ask your technical staff for a role.", person.Name))
 	default:
 		g.enter(w, r, granted, a.page, continues)
 	}
@@ -90,7 +90,7 @@ func (g *Gate) refuse(w http.ResponseWriter, r *http.Request, person team.Person
 // enter opens a session, or continues the browser's session with its searches and uploads.
 func (g *Gate) enter(w http.ResponseWriter, r *http.Request, granted *grant, page string, continues bool) {
 	if err := g.Team.Trail.Write(rolesEntry("sign_in", granted.person)); err != nil {
-		g.showNotice(w, r, http.StatusServiceUnavailable, i18n.Textf("The desk cannot write its trail, so nobody can sign in. Tell your technical staff."))
+		g.showNotice(w, r, http.StatusServiceUnavailable, i18n.Textf("The desk cannot write its audit log, so no one can sign in. Contact your technical staff."))
 		return
 	}
 	g.warnOfProvider(granted, continues)

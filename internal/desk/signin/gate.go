@@ -74,7 +74,7 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/" || r.URL.Path == team.Root:
 		http.Redirect(w, r, g.Origin+team.Root+"/", http.StatusSeeOther)
 	case !strings.HasPrefix(r.URL.Path, team.Root+"/"):
-		g.showNotice(w, r, http.StatusNotFound, i18n.Textf("There is no such page."))
+		g.showNotice(w, r, http.StatusNotFound, i18n.Textf("Page not found."))
 	case r.URL.Path == signOutPath && r.Method == http.MethodPost:
 		g.signOut(w, r)
 	default:
@@ -103,7 +103,7 @@ func (g *Gate) servePage(w http.ResponseWriter, r *http.Request) {
 	case isNavigation(r):
 		g.beginSignIn(w, r, true)
 	default:
-		text := i18n.Textf("Your role must be confirmed again, so nothing was done. Open the desk, and do it again.")
+		text := i18n.Textf("Your role must be confirmed again, so nothing was done. Open the desk and try again.")
 		g.showNotice(w, r, http.StatusUnauthorized, text)
 	}
 }
@@ -116,7 +116,7 @@ func (g *Gate) serveStranger(w http.ResponseWriter, r *http.Request) {
 	case isNavigation(r):
 		g.beginSignIn(w, r, false)
 	default:
-		g.showNotice(w, r, http.StatusUnauthorized, i18n.Textf("You are not signed in, so nothing was done. Sign in, and do it again."))
+		g.showNotice(w, r, http.StatusUnauthorized, i18n.Textf("You are not signed in, so nothing was done. Sign in and try again."))
 	}
 }
 

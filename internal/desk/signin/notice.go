@@ -55,12 +55,12 @@ func (g *Gate) showNotice(w http.ResponseWriter, r *http.Request, status int, te
 // forward sends the browser to the provider. A redirect would not do, because browsers apply the pages' policy
 // form-action to it. Nor would the header Refresh, because an ID token can exceed a proxy's buffer for headers.
 func (g *Gate) forward(w http.ResponseWriter, address string, text i18n.Text) {
-	page := notice{Text: text, Link: i18n.Textf("Go on to the identity provider"), Address: address, Forwards: true}
+	page := notice{Text: text, Link: i18n.Textf("Continue to identity provider"), Address: address, Forwards: true}
 	page.send(w, http.StatusOK)
 }
 
 func (g *Gate) showProviderDown(w http.ResponseWriter, r *http.Request, err error) {
 	g.Log.Warn("cannot ask the identity provider", "error", err)
-	text := i18n.Textf("The desk cannot ask the identity provider for your role, so nothing was done. Try again, or ask your technical staff.")
+	text := i18n.Textf("The desk cannot confirm your role with the identity provider, so nothing was done. Try again, or ask your technical staff.")
 	g.showNotice(w, r, http.StatusServiceUnavailable, text)
 }

@@ -33,7 +33,7 @@ func (g *Gate) signOut(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), logoutProbeTimeout)
 	defer cancel()
 	if g.Provider.Probe(ctx) != nil {
-		text := i18n.Textf("You have signed out of the desk. The identity provider does not answer, so you may still be signed in there.")
+		text := i18n.Textf("You have signed out of the desk. The identity provider is not responding, so you may still be signed in there.")
 		g.showNotice(w, r, http.StatusOK, text)
 		return
 	}

@@ -48,7 +48,7 @@ func (s *Seat) LookUp(identifiers ...[]string) error {
 		}
 	}
 	if count > 0 {
-		refusal := problem.TooMuch.Errorf("identifier: you may look up %d a day, and this would be more; go on tomorrow, or ask your technical staff to raise limits.lookups", s.Limits.Lookups)
+		refusal := problem.TooMuch.Errorf("identifier: this would exceed your limit of %d lookups a day; continue tomorrow, or ask your technical staff to raise limits.lookups", s.Limits.Lookups)
 		if err := s.spend("lookup", count, s.Limits.Lookups, refusal); err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func (s *Seat) LookUp(identifiers ...[]string) error {
 
 // Upload counts an upload.
 func (s *Seat) Upload() error {
-	refusal := problem.TooMuch.Errorf("file: you may upload %d a day, and this would be more; go on tomorrow, or ask your technical staff to raise limits.uploads", s.Limits.Uploads)
+	refusal := problem.TooMuch.Errorf("file: this would exceed your limit of %d uploads a day; continue tomorrow, or ask your technical staff to raise limits.uploads", s.Limits.Uploads)
 	return s.spend("upload", 1, s.Limits.Uploads, refusal)
 }
 

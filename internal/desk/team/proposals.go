@@ -39,7 +39,7 @@ func OpenProposals(dir string, t *trail.Trail, now func() time.Time) (*Proposals
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		if err := s.load(path); err != nil {
-			return nil, problem.Errorf("data: cannot read the proposal %s: %w; remove the file, and have the change proposed again", path, err)
+			return nil, problem.Errorf("data: cannot read proposal %s: %w; remove the file, then have the change proposed again", path, err)
 		}
 	}
 	return s, err
@@ -92,7 +92,7 @@ func (s *Proposals) save(p Proposal, by Person) error {
 	}
 	if err := durable.ReplaceFile(s.path(p.ID), text); err != nil {
 		_ = s.trail.Write(p.endedAs(trail.Failed).entry(by)) // the trail reports its own errors
-		return problem.NotNow.Errorf("proposal: cannot be saved, so nothing was done: %w; ask your technical staff to look at the desk's disk", err)
+		return problem.NotNow.Errorf("proposal: cannot be saved, so nothing was done: %w; ask your technical staff to check the desk's disk", err)
 	}
 	s.byID[p.ID] = p
 	return nil
@@ -114,7 +114,7 @@ func (s *Proposals) Add(p Proposal) (id string, err error) {
 		waiting++
 	}
 	if waiting >= maxWaiting {
-		return "", problem.TooMuch.Errorf("proposal: %d of yours are waiting; withdraw some, or ask an approver to decide them", waiting)
+		return "", problem.TooMuch.Errorf("proposal: you already have %d awaiting approval; withdraw some, or ask an approver to review them", waiting)
 	}
 	p.ID, p.At, p.State = rand.Text(), s.now(), trail.Proposed
 	return p.ID, s.save(p, p.Proposer)
@@ -180,11 +180,11 @@ func (s *Proposals) Decide(id string, person Person, d Decision) error {
 	var refusal error
 	switch {
 	case !p.IsWaiting():
-		return problem.WrongState.Errorf("proposal: is no longer waiting, so nothing was done; see its state below")
+		return problem.WrongState.Errorf("proposal: no longer awaiting approval, so nothing was done; see its state below")
 	case decision == trail.Withdrawn && person.ID != p.Proposer.ID:
-		refusal = problem.Errorf("proposal: is another person's; ask an approver to reject it")
+		refusal = problem.Errorf("proposal: belongs to someone else; ask an approver to reject it")
 	case decision != trail.Withdrawn && !p.WaitsFor(person):
-		refusal = problem.Errorf("proposal: needs a second person; ask an approver who has not proposed it")
+		refusal = problem.Errorf("proposal: requires a second person; ask an approver who did not propose it")
 	}
 	if refusal != nil {
 		_ = s.trail.Write(p.endedAs(trail.Refused).entry(person)) // the trail reports its own errors

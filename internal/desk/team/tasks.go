@@ -102,7 +102,7 @@ func (s *Tasks) AddNote(id string, author Person, masked string) error {
 	case count > 0 && task.Notes[count-1].Author.ID == author.ID && task.Notes[count-1].Text == masked:
 		return nil
 	case count >= maxNotes:
-		return problem.TooMuch.Errorf("note: the task has %d notes, and takes no more; keep further ones in your own system", count)
+		return problem.TooMuch.Errorf("note: the task has reached its limit of %d notes; keep further notes in your own system", count)
 	}
 	task.ID, task.Notes = id, append(slices.Clone(task.Notes), Note{s.now(), author, masked})
 	return s.save(task)
@@ -115,7 +115,7 @@ func (s *Tasks) save(task Task) error {
 		err = durable.ReplaceFile(s.path(task.ID), text)
 	}
 	if err != nil {
-		return problem.NotNow.Errorf("task: its owner and notes cannot be saved: %w; ask your technical staff to look at the desk's disk", err)
+		return problem.NotNow.Errorf("task: its assignee and notes cannot be saved: %w; ask your technical staff to check the desk's disk", err)
 	}
 	s.byID[task.ID] = task
 	return nil

@@ -63,8 +63,7 @@ func (c *Chain) follow(path string, visit func(line []byte) error) (size int64, 
 		size += int64(len(line))
 		line = line[:len(line)-1]
 		if !bytes.HasPrefix(line, []byte(`{"previous":"`+c.LastHash)) || visit(line) != nil {
-			return size, problem.Errorf("trail: line %d of %s does not follow from the line before it, so the trail was changed or damaged; "+
-				"compare it with your log system, then restore it or move this file and the older ones away", number, path)
+			return size, problem.Errorf("trail: line %d of %s does not follow from the previous line, so the audit log was modified or damaged; compare it with your logging system, then restore it or move this file and the older ones elsewhere", number, path)
 		}
 		c.LastHash = hashOf(line)
 		c.Lines++

@@ -112,7 +112,7 @@ func (t *Trail) turnDay(now time.Time) {
 }
 
 // ErrUnwritable means that an act must not happen, because its entry is not on disk.
-var ErrUnwritable = problem.NotNow.Errorf("trail: cannot be written, so nothing was done; ask your technical staff to look at the desk's disk")
+var ErrUnwritable = problem.NotNow.Errorf("trail: the audit log cannot be written, so nothing was done; ask your technical staff to check the desk's disk")
 
 // IsEmpty reports whether the trail has no line.
 func (t *Trail) IsEmpty() bool {

@@ -36,19 +36,19 @@ var urgentKinds = map[string]struct {
 	urgency
 	kind i18n.Text
 }{
-	"hold_asked":       {alwaysWithDeadline, i18n.Textf("{webhook}A partner asks for a hold")},
-	"hold_allowed":     {alwaysWithDeadline, i18n.Textf("{webhook}Money is to be held")},
-	"hold_longer":      {alwaysWithDeadline, i18n.Textf("{webhook}A hold is to be extended")},
-	"hold_ending":      {alwaysWithDeadline, i18n.Textf("{webhook}A hold ends soon")},
-	"hold_withdrawn":   {always, i18n.Textf("{webhook}Held money is to be released")},
-	"warning_received": {alwaysWithDeadline, i18n.Textf("{webhook}A partner warns of orders")},
+	"hold_asked":       {alwaysWithDeadline, i18n.Textf("{webhook}A partner requested a hold")},
+	"hold_allowed":     {alwaysWithDeadline, i18n.Textf("{webhook}Funds need to be held")},
+	"hold_longer":      {alwaysWithDeadline, i18n.Textf("{webhook}A hold needs to be extended")},
+	"hold_ending":      {alwaysWithDeadline, i18n.Textf("{webhook}A hold expires soon")},
+	"hold_withdrawn":   {always, i18n.Textf("{webhook}Held funds need to be released")},
+	"warning_received": {alwaysWithDeadline, i18n.Textf("{webhook}A partner sent a warning about orders")},
 	"payments_passed":  {always, i18n.Textf("{webhook}Payments passed before their payee was listed")},
-	"payments_stopped": {always, i18n.Textf("{webhook}More payments are stopped than usual")},
+	"payments_stopped": {always, i18n.Textf("{webhook}More payments stopped than usual")},
 	"data_lost":        {always, i18n.Textf("{webhook}A node has lost your own data")},
-	"complaint_late":   {alwaysWithDeadline, i18n.Textf("{webhook}The answer to a complaint is late")},
-	"complaint_waits":  {whenDueSoon, i18n.Textf("{webhook}A complaint waits for your answer")},
-	"escrow_decide":    {whenDueSoon, i18n.Textf("{webhook}Money in escrow waits for a decision")},
-	"escrow_expiring":  {whenDueSoon, i18n.Textf("{webhook}An escrow ends soon")},
+	"complaint_late":   {alwaysWithDeadline, i18n.Textf("{webhook}A response to a complaint is overdue")},
+	"complaint_waits":  {whenDueSoon, i18n.Textf("{webhook}A complaint needs your response")},
+	"escrow_decide":    {whenDueSoon, i18n.Textf("{webhook}Funds in escrow need a decision")},
+	"escrow_expiring":  {whenDueSoon, i18n.Textf("{webhook}An escrow expires soon")},
 }
 
 // OfEntry returns the item of an entry that nobody has taken, if it is urgent.
@@ -64,7 +64,7 @@ func OfEntry(e *apiv1.InboxEntry, now time.Time) (item Item, isUrgent bool) {
 
 // OfProposal returns the item of a proposal that waits.
 func OfProposal(p team.Proposal) Item {
-	return Item{key: p.ID, kind: i18n.Textf("{webhook}A proposal waits for an approver"), deadline: p.At.Add(team.ProposalLife), page: "proposals"}
+	return Item{key: p.ID, kind: i18n.Textf("{webhook}A proposal is awaiting approval"), deadline: p.At.Add(team.ProposalLife), page: "proposals"}
 }
 
 // message has a line for each kind, with its first deadline, and then the links.

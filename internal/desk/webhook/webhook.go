@@ -42,11 +42,11 @@ func (c Config) Validate() error {
 	case c == Config{}:
 		return nil
 	case c.URLFile == "":
-		return problem.Errorf("%s: is missing; set it as in docs/deploy/desk.md", "webhook.url_file")
+		return problem.Errorf("%s: required; set it as in docs/deploy/desk.md", "webhook.url_file")
 	case !strings.Contains(c.Body, placeholder) || !json.Valid(c.bodyWith("some text")):
-		return problem.Errorf("webhook.body: must be JSON with {{text}} inside a string; copy that of your chat from docs/deploy/desk.md")
+		return problem.Errorf("webhook.body: must be JSON with {{text}} inside a string; copy the example for your chat tool from docs/deploy/desk.md")
 	case !slices.Contains([]string{"", "en", "zh-CN"}, c.Language):
-		return problem.Errorf("webhook.language: must be en or zh-CN; remove it to get English")
+		return problem.Errorf("webhook.language: must be en or zh-CN; remove it to use English")
 	}
 	return nil
 }
@@ -60,11 +60,11 @@ func (c Config) bodyWith(text string) []byte {
 func (c Config) Address() (string, error) {
 	text, err := settings.ReadFile(c.URLFile, settings.MaxBytes)
 	if err != nil {
-		return "", problem.Errorf("webhook.url_file: %w; name a file with the webhook's address", err)
+		return "", problem.Errorf("webhook.url_file: %w; specify a file that contains the webhook URL", err)
 	}
 	address := strings.Trim(string(text), "\ufeff \t\r\n")
 	if parsed, err := url.Parse(address); err != nil || parsed.Host == "" || parsed.Scheme != "https" && parsed.Scheme != "http" {
-		return "", problem.Errorf("webhook.url_file: has no address; write one line that begins with https://")
+		return "", problem.Errorf("webhook.url_file: contains no URL; add one line that begins with https://")
 	}
 	return address, nil
 }
@@ -125,7 +125,7 @@ func (p *Poster) post(ctx context.Context, text string) error {
 	request.Header.Set("Content-Type", "application/json; charset=utf-8")
 	response, err := client.Do(request)
 	if _, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err); isUntrusted {
-		return problem.Errorf("webhook: its certificate is not trusted; add its CA to this machine's")
+		return problem.Errorf("webhook: its certificate is not trusted; add its CA to this machine's trust store")
 	}
 	if err != nil {
 		return errNoAnswer
@@ -134,7 +134,7 @@ func (p *Poster) post(ctx context.Context, text string) error {
 	return refusalOf(response)
 }
 
-var errNoAnswer = problem.Errorf("webhook: does not answer; check the address in webhook.url_file, and the firewall")
+var errNoAnswer = problem.Errorf("webhook: not responding; check the URL in webhook.url_file, and the firewall")
 
 // refusalOf also reads the body, because the usual chats refuse a message with the status 200 and a code.
 func refusalOf(response *http.Response) error {
@@ -147,7 +147,7 @@ func refusalOf(response *http.Response) error {
 		reply.Code = 0 // a relay may repeat the status
 	}
 	if code := reply.Errcode + reply.Code; response.StatusCode/100 != 2 || code != 0 {
-		return problem.Errorf("webhook: has refused the message with the status %d and the code %d; check webhook.body, and the robot's settings", response.StatusCode, code)
+		return problem.Errorf("webhook: rejected the message with status %d and code %d; check webhook.body and the bot's settings", response.StatusCode, code)
 	}
 	return nil
 }

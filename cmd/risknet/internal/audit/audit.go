@@ -293,7 +293,7 @@ func newAuditTailCommand() *cobra.Command {
 	flags.BoolVarP(&follow, "follow", "f", false, "keep printing new entries until interrupted")
 	flags.StringVar(&author, "author", "", "show only commands sent by the institution with this reporting `id`")
 	flags.StringVar(&filter.Kind, "kind", "", "show only commands of this kind, such as listings or add_key")
-	flags.BoolVar(&filter.Refused, "refused", false, "show only commands that the network refused in whole or in part")
+	flags.BoolVar(&filter.Refused, "refused", false, "show only commands that the network rejected in whole or in part")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if author != "" {
 			id, err := risk.ParseID(author)

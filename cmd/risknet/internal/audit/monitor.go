@@ -55,11 +55,11 @@ The last two checks need an outbox, which is a file that records the commands yo
 
 With --keep, the monitor saves its copy of the ledger in a directory. After a restart, it reads only
 the new entries, and detects whether old entries were changed while it was stopped. You can use the
-same directory as for "risknet audit verify --keep". Anybody who can write to the directory can
+same directory as for "risknet audit verify --keep". Anyone who can write to the directory can
 deceive the monitor, so protect it. The directory takes as much disk space as the ledger.
 
-Each alarm is printed once. If the problem can be proven to a third party, the monitor also writes an
-evidence file of up to 10 KiB. Anybody can verify that file offline with "risknet audit evidence".
+Each alarm is printed once. If the problem can be proven to a third party, the monitor also writes
+an evidence file of up to 10 KiB. Anyone can verify that file offline with "risknet audit evidence".
 The exit code is 1 if there was an alarm, or if no check could be completed.
 
 If another node cannot be reached, that is not an alarm. The monitor says so once, and tries again at
@@ -349,7 +349,7 @@ func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, err
 	if text == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
-			return risk.Hash{}, cli.Usagef("network: is missing; use --network, or a profile that sets network")
+			return risk.Hash{}, cli.Usagef("network: required; use --network, or a profile that sets network")
 		}
 		profile, err := client.LoadProfile(path)
 		if err != nil {
@@ -357,7 +357,7 @@ func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, err
 		}
 		text = profile.Network
 		if text == "" {
-			return risk.Hash{}, cli.Usagef("network: is missing; use --network, or set network in the profile")
+			return risk.Hash{}, cli.Usagef("network: required; use --network, or set network in the profile")
 		}
 	}
 	id, err := risk.ParseHash(text)

@@ -43,9 +43,9 @@ func newAuditProveCommand() *cobra.Command {
   --since FILE  Prove that no entry was changed or removed since you saved the checkpoint FILE with
                 "risknet audit verify --save".
 
-Anybody can verify the proof offline with --verify. They need only the public part of the node's
-ledger signing key (--log-key). Combine --verify with --leaf or --since to make sure that the proof is
-about the entry or checkpoint that you expect.`,
+Anyone can verify the proof offline with --verify. They need only the public part of the node's
+ledger signing key (--log-key). Combine --verify with --leaf or --since to make sure that the proof
+is about the entry or checkpoint that you expect.`,
 		Example: "  risknet --profile auditor.yaml audit prove --leaf 17 --out leaf17.json\n" +
 			"  risknet --profile auditor.yaml audit prove --since march.checkpoint --out since-march.json\n" +
 			"  risknet audit prove --verify leaf17.json --log-key 'risknet.example/testnet+1cfd3b72+ASnrYY…'",
@@ -67,10 +67,10 @@ about the entry or checkpoint that you expect.`,
 			return o.verify(cmd, leaf)
 		}
 		if leaf == nil && o.since == "" {
-			return cli.Usagef("leaf: is missing; use --leaf or --since to specify what to prove")
+			return cli.Usagef("leaf: required; use --leaf or --since to specify what to prove")
 		}
 		if o.out == "" {
-			return cli.Usagef("out: is missing; specify an output file for the proof")
+			return cli.Usagef("out: required; specify an output file for the proof")
 		}
 		return o.prove(cmd, leaf)
 	}
@@ -126,7 +126,7 @@ func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	if o.key == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
-			return cli.Usagef("log-key: is missing; use --log-key, or a profile that sets log_key")
+			return cli.Usagef("log-key: required; use --log-key, or a profile that sets log_key")
 		}
 		profile, err := client.LoadProfile(path)
 		if err != nil {

@@ -45,27 +45,27 @@ func newAuditReplayCommand() *cobra.Command {
 	var o replayOptions
 	cmd := &cobra.Command{
 		Use:   "replay [--at TIME | --until SIZE] [--check FILE]",
-		Short: "Replay the ledger, and show how checks would have been answered in the past",
+		Short: "Replay the ledger, and show what checks would have returned in the past",
 		Long: `Run the commands in the ledger again on this machine, and verify that each has the recorded result.
 Use --at to stop at a time, or --until to stop after a number of ledger entries.
 
-With --check, the command then answers the checks in a file as a node would have answered them at
-that point. To reproduce a past answer, pass the "size" field of that answer to --until. This is
-more exact than --at, because a node can be a few seconds behind the ledger.
+With --check, the command then runs the checks in a file as a node would have run them at that
+point. To reproduce a past decision, pass the "size" field of that decision to --until. This is more
+exact than --at, because a node can be a few seconds behind the ledger.
 
-If a rule set was active at only some institutions, use --institution to specify whose node answered.
-By default, the command answers for an institution where that rule set was not active.
+If a rule set was active at only some institutions, use --institution to specify whose node made the
+decision. By default, the command decides for an institution where that rule set was not active.
 
 A node falls back to the previous version of a rule if the new version stops too many payments. The
-ledger does not record this, but the node's answer lists such rules in "braked_rules". Pass their
+ledger does not record this, but the node's decision lists such rules in "braked_rules". Pass their
 names to --braked. If the node went back more than one rule set, add the set's number: "too-large@2"
 means the rule "too-large" as it was in set 2. The node's institution can look up the number with
 "risknet rules brake".
 
 The contents of some listings may have been erased or replaced in the meantime. The JSON field
-"bodies_missing" counts these listings. If such a listing could have changed an answer, the advice
+"bodies_missing" counts these listings. If such a listing could have changed a decision, the advice
 is "not_known" and the exit code is 1. The field "error" then names the listing, and "remaining"
-shows the answer without that listing.`,
+shows the decision without that listing.`,
 		Example: "  risknet --profile auditor.yaml audit replay\n  risknet --profile auditor.yaml audit replay --until 1200 --check payments.csv --column ip_address=ip\n  risknet --profile auditor.yaml audit replay --at \"2026-03-04 10:00\" --check phones.txt --kind phone",
 		Args:    cobra.NoArgs,
 	}

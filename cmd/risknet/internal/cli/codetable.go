@@ -182,7 +182,7 @@ func NoteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportRes
 	if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun {
 		hint = Tr("import with --code-table person")
 	} else if path != "-" && cmd.Flags().Lookup("sync") != nil {
-		hint = Tr("import the file again with --code-table person --sync, which also ends these listings")
+		hint = Tr("import the file again with --code-table person --sync, which also lifts these listings")
 	}
 	for _, code := range slices.Sorted(maps.Keys(result.AmbiguousCodes.Records)) {
 		warnMerchantTypeAssumed(cmd, code, hint)

@@ -81,9 +81,9 @@ func MissingFlagsError(cmd *cobra.Command) error {
 	case 0:
 		return nil
 	case 1:
-		return Usagef("%[1]s: is missing; name it with --%[1]s", missing[0], cmd.CommandPath())
+		return Usagef("%[1]s: required; add --%[1]s", missing[0], cmd.CommandPath())
 	}
-	return Usagef("%[1]s: are missing; name them with --%[2]s",
+	return Usagef("%[1]s: required; add --%[2]s",
 		strings.Join(missing, ", "),
 		i18n.Pair(strings.Join(missing, " and --"), strings.Join(missing, " 和 --")), cmd.CommandPath())
 }

@@ -42,7 +42,7 @@ func KindFlag(cmd *cobra.Command, usage string) *string {
 
 func ParseKind(text string) (risk.Kind, error) {
 	if text == "" {
-		return 0, Usagef("kind: is missing; name it with --kind")
+		return 0, Usagef("kind: required; add --kind")
 	}
 	kind, err := risk.ParseKind(text)
 	if err != nil {

@@ -51,7 +51,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]InputID, er
 		return nil, problem.Errorf("file: %s has no ids; nothing was sent", f.name)
 	}
 	if f.skippedCount > 0 {
-		Note(cmd, "records left out (%s): %s has no %s value for them", FormatCount(f.skippedCount), f.name, fields[0])
+		Note(cmd, "records skipped (%s): %s has no %s value for them", FormatCount(f.skippedCount), f.name, fields[0])
 	}
 	f.isTable = f.isTable || strings.HasSuffix(strings.ToLower(path), ".csv")
 	return f.ids, f.verifyTrailingZeros(cmd)
@@ -280,7 +280,7 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		}
 		for i, reporter := range reporters {
 			if id := unpaddedIDs[paddedIDs[i]]; reporter != "" {
-				return problem.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s",
+				return problem.Errorf("file: %s: %s may originally have been %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s",
 					locations[id], id, paddedIDs[i], lostZerosHint)
 			}
 		}

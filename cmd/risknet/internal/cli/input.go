@@ -64,7 +64,7 @@ func OpenInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 }
 
 func tooLargeError(name string, limit int64) error {
-	return problem.Errorf("file: %s has more than %s MiB, the limit for this command; split it into smaller files",
+	return problem.Errorf("file: %s is larger than %s MiB, the limit for this command; split it into smaller files",
 		InputName(name), FormatCount(limit>>20))
 }
 

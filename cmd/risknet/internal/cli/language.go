@@ -94,20 +94,20 @@ func ErrorInChineseAlone(cmd *cobra.Command, err error, isUsageError bool) strin
 func summaryInChinese(cmd *cobra.Command, err error, isUsageError bool) string {
 	refusedErr, isRefused := errors.AsType[*client.RefusedError](err)
 	callErr, isCallError := errors.AsType[*client.CallError](err)
-	summary := i18n.Textf("%s has failed", cmd.CommandPath())
+	summary := i18n.Textf("%s failed", cmd.CommandPath())
 	switch field := problem.FieldOf(err); {
 	case isUsageError && field != "":
-		summary = i18n.Textf("%s is wrong; see %s --help", field, cmd.CommandPath())
+		summary = i18n.Textf("%s is invalid; see %s --help", field, cmd.CommandPath())
 	case isUsageError:
-		summary = i18n.Textf("the command line is wrong; see %s --help", cmd.CommandPath())
+		summary = i18n.Textf("invalid usage; see %s --help", cmd.CommandPath())
 	case isRefused:
-		summary = i18n.Textf("the network has refused the command: %s", client.RefusalInChinese(refusedErr.Receipt.Result))
+		summary = i18n.Textf("the network rejected the command: %s", client.RefusalInChinese(refusedErr.Receipt.Result))
 	case isCallError:
 		return client.CallInChinese(callErr)
 	case errors.Is(err, os.ErrNotExist):
 		summary = i18n.Textf("the file does not exist; check its name and the current directory")
 	case errors.Is(err, os.ErrPermission):
-		summary = i18n.Textf("you may not access the file")
+		summary = i18n.Textf("you do not have permission to access the file")
 	}
 	return summary.Chinese()
 }

@@ -20,7 +20,7 @@ func FindOpening(cmd *cobra.Command, reporter string) (client.NamedCommitmentOpe
 			return opening, nil
 		}
 	}
-	return client.NamedCommitmentOpening{}, cmp.Or(err, problem.Errorf("reporter: is not in openings.txt; get its line from the colleague who has admitted it"))
+	return client.NamedCommitmentOpening{}, cmp.Or(err, problem.Errorf("reporter: not found in openings.txt; get its line from the colleague who admitted the institution"))
 }
 
 // attachOpening tells the second signer whose stage a draft changes. It is not for drafts on a node.

@@ -27,7 +27,7 @@ func FormatOf(cmd *cobra.Command) (string, error) {
 	case "human", "json", "ndjson":
 		return format, nil
 	}
-	return "", Usagef("output: %q is not known; use human, json or ndjson", format)
+	return "", Usagef("output: unknown format %q; use human, json or ndjson", format)
 }
 
 // Emit prints a result in the format selected by --output. For human-readable output, it calls human.
@@ -125,7 +125,7 @@ func Confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 	question := sprintf(format, args...)
 	if !IsTerminal(os.Stdin) {
 		Note(cmd, "%s", question)
-		return Usagef("yes: confirmation is required, but standard input is not a terminal; add --yes if you agree")
+		return Usagef("yes: confirmation is required, but standard input is not a terminal; add --yes to confirm")
 	}
 	answer, err := askLine(cmd, "%s [y/N] ", question)
 	if err != nil {

@@ -200,9 +200,9 @@ func unusedColumnsText(rows *client.RowReader) string {
 	}
 	unused := listfile.JoinTitles(rows.Unused)
 	if len(flags) == 0 {
-		return Tr("columns that are not used: %s; to use one, add --column NAME=FIELD", unused)
+		return Tr("unused columns: %s; to use one, add --column NAME=FIELD", unused)
 	}
-	return Tr("columns that are not used: %s; to use one, add --column NAME=FIELD; if that column holds identifiers, also add %s",
+	return Tr("unused columns: %s; to use one, add --column NAME=FIELD; if that column holds identifiers, also add %s",
 		unused, strings.Join(flags, " "))
 }
 

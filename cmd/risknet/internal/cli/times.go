@@ -68,7 +68,7 @@ func parseTimeOfDay(text string, now time.Time) (t time.Time, ok bool) {
 func ParsePastTime(text string, now time.Time) (millis int64, isDay bool, err error) {
 	millis, zone, err := client.ParseLocalTime(ResolvePastTime(text, now))
 	if err != nil {
-		err = problem.Errorf("%q is not a time; write 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00", text)
+		err = problem.Errorf("%q is not a valid time; use 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00", text)
 	}
 	return millis, zone != "", err
 }
@@ -139,7 +139,7 @@ func (d *DurationValue) Type() string   { return "duration" }
 func (d *DurationValue) Set(text string) error {
 	v, err := client.ParseDuration(text)
 	if err != nil && LacksUnit(text) {
-		return problem.Errorf("%[1]q has no unit; write %[1]sd, %[1]sh or %[1]sm", text)
+		return problem.Errorf("%[1]q has no unit; use %[1]sd, %[1]sh or %[1]sm", text)
 	}
 	*d = DurationValue(v)
 	return err
@@ -154,7 +154,7 @@ func (p *PeriodValue) Set(text string) error {
 	end, isPeriod, err := listfile.ParsePeriod(text, now)
 	switch {
 	case LacksUnit(text):
-		return problem.Errorf("%[1]q has no unit; write %[1]sd or %[1]sh", text)
+		return problem.Errorf("%[1]q has no unit; use %[1]sd or %[1]sh", text)
 	case !isPeriod:
 		return p.DurationValue.Set(text)
 	}
@@ -214,7 +214,7 @@ func RewordRefusedTime(err error, field string, millis int64) error {
 	}
 	typed := time.UnixMilli(millis)
 	if millis < earliestAcceptedMillis {
-		return problem.Errorf("time: %s is too long ago; correct the date", TimeWithZone(typed))
+		return problem.Errorf("time: %s is too far in the past; correct the date", TimeWithZone(typed))
 	}
 	return problem.Errorf("time: %s is more than a day ahead of the node's clock; correct the date", TimeWithZone(typed))
 }

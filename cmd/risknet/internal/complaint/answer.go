@@ -92,11 +92,11 @@ func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{
 		Use:   "answer ID...",
-		Short: "Answer complaints about your listings, or follow up on complaints that you filed",
-		Long: `Answer complaints about listings that your institution has reported. You have 7 days to answer. If
-you miss this deadline, the strictest advice for the listing is step_up (verify the person's
-identity). After 14 more days without an answer, the listing ends. Importing the listing again is not
-an answer.
+		Short: "Respond to complaints about your listings, or follow up on complaints that you filed",
+		Long: `Respond to complaints about listings that your institution has reported. You have 7 days to respond.
+If you miss this deadline, the strictest advice for the listing is step_up (verify the person's
+identity). After 14 more days without a response, the listing ends. Importing the listing again is
+not a response.
 
   --concede         Admit that the listing is wrong, which ends it. This counts against you as one
                     false report, or two if you are late. It counts as one fewer if the complaint's
@@ -115,7 +115,7 @@ If your institution filed the complaint, use one of these flags:
   --cancel          Withdraw the complaint.
 
 If the hub opened the complaint for you, use --receipt instead of an ID. The hub then forwards your
-answer, so that no other institution learns that the answer came from you.`,
+response, so that no other institution learns that the response came from you.`,
 		Example: "  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --confirm facts_checked --note \"Three victims, see case 2026-17.\"\n" +
 			"  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --concede\n" +
 			"  risknet complaint answer --receipt 0b6d5c1e-8f2a4d7c-9e3b1a5f-60718293 --send-papers --paper lease.pdf",
@@ -130,7 +130,7 @@ answer, so that no other institution learns that the answer came from you.`,
 		"cancel":      risk.Cancel,
 	}
 	usage := map[string]string{
-		"concede":     "admit that the listing is wrong, and end it",
+		"concede":     "admit that the listing is wrong, and lift it",
 		"ask-papers":  "ask the institution that filed the complaint for documents",
 		"send-papers": "reply to a request for documents",
 		"cancel":      "withdraw a complaint that you filed",
@@ -170,8 +170,8 @@ func newComplaintDecideCommand() *cobra.Command {
 		Use:   "decide ID...",
 		Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
 		Long: `Decide complaints as the hub. You can decide a complaint after the reporter (the institution that
-reported the listing) has confirmed the listing. You can also decide when the reporter is not allowed
-to answer, for example because it is suspended or has left the network.
+reported the listing) has confirmed the listing. You can also decide when the reporter is not
+allowed to respond, for example because it is suspended or has left the network.
 
   --uphold          Keep the listing unchanged.
   --at-most ADVICE  Keep the listing, but limit the advice that it can cause. From mild to strict,
@@ -188,7 +188,7 @@ save the decision in a file. The auditor signs the file with "risknet sign FILE"
 	}
 	o.addFlags(cmd)
 	uphold := cmd.Flags().Bool("uphold", false, "keep the listing unchanged")
-	overturn := cmd.Flags().Bool("overturn", false, "end the listing")
+	overturn := cmd.Flags().Bool("overturn", false, "lift the listing")
 	cmd.Flags().Bool("victim", false, "keep the listing, but mark the listed person or merchant as a victim")
 	strictestAdvice := cmd.Flags().String("at-most", "",
 		"keep the listing, but make this the strictest `advice` that it can cause, such as step_up")

@@ -26,10 +26,10 @@ type holidaysJSON struct {
 func newComplaintClosedCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "closed [FROM..TO]...",
-		Short: "Show the holidays that do not count towards complaint deadlines, or set them as the hub",
-		Long: fmt.Sprintf(`Show the holiday periods, such as Spring Festival, that do not count towards complaint deadlines.
+		Short: "Show the holidays that do not count toward complaint deadlines, or set them as the hub",
+		Long: fmt.Sprintf(`Show the holiday periods, such as Spring Festival, that do not count toward complaint deadlines.
 
-The hub sets the periods by giving them as arguments. The new periods replace all earlier periods.
+The hub sets the periods by passing them as arguments. The new periods replace all earlier periods.
 Deadlines that are already running do not change.
 
 A period includes its first and its last day, in this machine's time zone. It can be up to %d days

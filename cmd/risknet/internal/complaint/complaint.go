@@ -18,7 +18,7 @@ import (
 )
 
 func NewComplaintCommand() *cobra.Command {
-	return cli.NewCommandGroup("complaint", "Open, answer and decide complaints about listings",
+	return cli.NewCommandGroup("complaint", "Open, respond to and decide complaints about listings",
 		newComplaintOpenCommand(),
 		newComplaintNoticeCommand(),
 		newComplaintTakeCommand(),
@@ -105,7 +105,7 @@ func newComplaintListCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List complaints, the most urgent first",
-		Long: `List complaints, the most urgent first. By default, only complaints that have not ended are shown.
+		Long: `List complaints, the most urgent first. By default, only complaints that are not closed are shown.
 
 A member sees the complaints about its own listings, and the complaints that it has sent to the hub.
 The hub and the auditor see all complaints.`,

@@ -18,7 +18,7 @@ func newComplaintNoticeCommand() *cobra.Command {
 		Use:   "notice DECISION",
 		Short: "Write a notice to the person whose payment was stopped",
 		Long: `Print a notice for a person whose payment your institution has stopped. DECISION is the id of the
-answer that stopped the payment. You can find it with "risknet decision list".
+decision that stopped the payment. You can find it with "risknet decision list".
 
 The notice says what was done, why, and which institution is responsible. It explains how to object,
 which documents are needed and what the deadline is. It also says that a human reviews every

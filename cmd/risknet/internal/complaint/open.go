@@ -47,7 +47,7 @@ func newComplaintOpenCommand() *cobra.Command {
 		Short: "Object to the listings that stopped a payment",
 		Long: `File a complaint about each listing that stopped a payment. Set --decision to the decision_id that
 the check returned. Run the command at the institution that checked the payment, because only its
-nodes store the check's answer.
+nodes store the decision.
 
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who objected. With --request, the command writes the

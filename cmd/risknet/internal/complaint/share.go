@@ -19,9 +19,9 @@ A sealing key is the key with which an institution reads these notes. The hub ke
 
 Run this command after you have created a new key with "risknet key seal". Your profile must list
 both the old and the new key under "sealing_keys". Without an ID, the command re-encrypts all your
-open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key.
-However, if the hub opened a complaint for you, the hub must share that complaint with you first
-(see --with). Keep the old key until then.
+open complaints that the new key cannot decrypt yet. Afterward you can remove the old key. However,
+if the hub opened a complaint for you, the hub must share that complaint with you first (see
+--with). Keep the old key until then.
 
 The hub can use --with to let another institution read the notes. This helps an institution that has
 lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,

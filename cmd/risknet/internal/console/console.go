@@ -25,10 +25,9 @@ func NewConsoleCommand() *cobra.Command {
 	noBrowser := false
 	cmd := &cobra.Command{
 		Use:   "console [PATH]",
-		Short: "Open the web console to check payments, look up past answers and see the nodes",
-		Long: `Opens the console, a web interface in Chinese and English, in your browser. There you can check
-a payment, find out why a payment was refused, record its outcome, and see the state of the
-nodes.
+		Short: "Open the web console to check payments, look up past decisions and monitor the nodes",
+		Long: `Opens the console, a web interface in Chinese and English, in your browser. There you can check a
+payment, find out why a payment was denied, record its outcome, and see the state of the nodes.
 
 The console uses your profile, and can be reached only from this machine. Identifiers are hashed
 on this machine before they are sent. The command prints a link to the console, which works only

@@ -14,7 +14,7 @@ import (
 )
 
 func NewDeskCommand() *cobra.Command {
-	return cli.NewCommandGroup("desk", "Run the console for a team, and take reports from programs", newDeskRunCommand(), newDeskBackupCommand())
+	return cli.NewCommandGroup("desk", "Run the desk: a multi-user console that also accepts reports from programs", newDeskRunCommand(), newDeskBackupCommand())
 }
 
 func deskConfigFlag(cmd *cobra.Command) *string {
@@ -27,9 +27,9 @@ func newDeskRunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run --config FILE",
 		Short: "Run a member's desk until it is stopped",
-		Long: `Serves the console to the officers of one member, who sign in at its identity provider. Grave
-changes need two persons, and a trail says who did what. On a second port, the member's programs
-report by JSON. Only the desk has a profile and a signing key.
+		Long: `Serves the console to one member's staff, who sign in through the member's identity provider.
+High-risk changes require four-eyes approval, and an audit log records who did what. On a second
+port, the member's programs submit reports as JSON. Only the desk holds a profile and a signing key.
 
 The settings are described in docs/deploy/desk.md.`,
 		Example: "  risknet desk run --config desk.yaml",
@@ -63,11 +63,12 @@ type deskBackupJSON struct {
 func newDeskBackupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup --config FILE --out FILE",
-		Short: "Verify the desk's trail, and save its data",
-		Long: `Verifies the hashes of the whole trail. It then saves the trail, the outbox and the reports of
-programs as a .tar.gz file, without keys and proposals. The desk may run meanwhile.
+		Short: "Verify the desk's audit log, and back up its data",
+		Long: `Verifies the hashes of the whole audit log. It then saves the audit log, the outbox and the reports
+submitted by programs as a .tar.gz file. Keys and proposals are not included. The desk can keep
+running during the backup.
 
-To restore it, unpack the file into the empty data folder of a stopped desk.
+To restore it, unpack the file into the empty data directory of a stopped desk.
 
 JSON: {"file","lines","last_hash"}.`,
 		Example: "  risknet desk backup --config desk.yaml --out desk.tar.gz",

@@ -90,8 +90,8 @@ If the hub suspends a listing, the alert says "lifted" with the cause "suspended
 any money yet, because the hub is still examining the case and may restore the listing.
 
 If the hub turns off a rule or activates another rule set, the node rechecks the payments that rules
-had held or refused. The alert "can_go_on" means that no listing, exception or rule stops the
-payment any more.`,
+had held or denied. The alert "can_go_on" means that no listing, exception or rule stops the payment
+anymore.`,
 		Example: "  risknet alerts tail\n  risknet alerts tail --after 1795444477123456 --follow -o ndjson | ./handle",
 		Args:    cobra.NoArgs,
 	}

@@ -21,23 +21,23 @@ func NewCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check --subject KIND=VALUE …",
 		Short: "Check a payment, or a file of payments, against the lists and rules",
-		Long: `Asks the node whether a payment may go ahead. The node looks up the payment's subjects
-(identifiers such as a card, an account or an IP address), applies the rules, and answers with
-advice, such as allow or deny. With --file, every payment in the file is checked.
+		Long: `Asks the node whether a payment may go ahead. The node looks up the payment's subjects (identifiers
+such as a card, an account or an IP address), applies the rules, and returns advice, such as allow
+or deny. With --file, every payment in the file is checked.
 
-If an identifier is invalid, the others are still looked up. The answer then describes the problem
-in a reason called "input". The advice is at least as strict as "on_error" in the rule set.
-If all identifiers are invalid, the check fails.
+If an identifier is invalid, the others are still looked up. The response then describes the problem
+in a reason called "input". The advice is at least as strict as "on_error" in the rule set. If all
+identifiers are invalid, the check fails.
 
 Each row of a file must contain at least one subject. If the file has payee columns, such as
 payee.account, each row must fill at least one of them. A row without a payee is an error, unless
 its other subjects already stop the payment. Use --no-subjects to accept rows without a subject or
 without a payee.
 
-The rows of a file count as payments, each at its own time, so they change the answers to later
+The rows of a file count as payments, each at its own time, so they affect the decisions on later
 checks. Rows older than 30 days change only the usual amounts. A row with a transaction id does not
-count again while the node stores an answer to that payment. To try rules on history and change
-nothing, use "risknet replay FILE".`,
+count again while the node stores a decision on that payment. To backtest rules without changing
+anything, use "risknet replay FILE".`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
 		Args: cobra.NoArgs,
@@ -52,8 +52,8 @@ nothing, use "risknet replay FILE".`,
 	for _, f := range shared.CheckFlags {
 		flags.String(f.Name, "", f.Usage)
 	}
-	flags.BoolVar(&o.IsRefund, "refund", false, "the merchant pays the amount back; the phase is then post; in a file, use the column is_refund")
-	flags.Uint64Var(&o.Question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; to include an import in the answer, pass the ledger size that the import printed")
+	flags.BoolVar(&o.IsRefund, "refund", false, "treat the payment as a refund by the merchant, which sets the phase to post; in a file, use the column is_refund")
+	flags.Uint64Var(&o.Question.MinSize, "min-size", 0, "respond only when the node's ledger has at least this many entries; to include an import in the decision, pass the ledger size that the import printed")
 	maxAge := cli.DurationFlag(cmd, "max-age", 0,
 		"treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.Question.Explain, "explain", false, "show how each rule was evaluated")

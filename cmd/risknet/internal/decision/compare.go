@@ -23,31 +23,34 @@ type comparisonJSON struct {
 func newDecisionCompareCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare",
-		Short: "Show which frauds and good payments were stopped, by rule and against your old system",
-		Long: `Reads the stored answers of all your nodes, and the outcomes that you have recorded with
-"risknet decision outcome". It shows how many frauds and good payments got step_up or stricter advice:
-in all, by rule, and beside the decisions of your old system. The advice is the final one, with your
-own rules, lists and exceptions. Nothing leaves your institution.
+		Short: "Show stopped frauds and false positives, by rule and compared with your old system",
+		Long: `Reads the stored decisions of all your nodes, and the outcomes that you have recorded with "risknet
+decision outcome". It shows how many frauds and legitimate payments got step_up or stricter advice:
+in total, by rule, and compared with the decisions of your old system. It uses the final advice,
+after your own rules, lists and exceptions. Nothing leaves your institution.
 
-A payment counts once, as in the velocity counters. Each card that is tried on an order is a payment,
-but a retry or a second phase is not. A payment is stopped if any of its answers in the phases pre and
-in stopped it. Checks in the phase post, and checks that are about no payment, are left out.
+A payment counts once, as in the velocity counters. Each card that is tried on an order is a
+payment, but a retry or a second phase is not. A payment is stopped if any of its decisions in the
+"pre" and "in" phases stopped it. Checks in the "post" phase, and checks that are not about a
+payment, are excluded.
 
 A stopped payment that a later check allowed, and that was not declined, is also shown under "passed
 after verification". The table of stopped payments excludes its amount. In JSON, "stopped" includes
 these payments and their amounts, and "passed_after_verification" counts them if there are any.
 
 A payment is a fraud if its latest finding is charged_back or confirmed_fraud. A declined payment
-without a finding is neither fraud nor good. All other payments are good. The outcomes approved and
-declined are the decisions of your old system, and a chargeback means approved.
+without a finding is neither fraud nor legitimate. All other payments are legitimate. The outcomes
+approved and declined are the decisions of your old system, and a chargeback means approved.
 
-The row "listing" has the shared list, and "local_override" your own lists and exceptions.
+The "listing" row covers the shared list, and the "local_override" row covers your own lists and
+exceptions.
 
-JSON: {"all","stopped","by_rule":[{"rule","mode","matched","alone"}],"old_system":{"both","only_old",
+JSON:
+{"all","stopped","by_rule":[{"rule","mode","matched","alone"}],"old_system":{"both","only_old",
 "only_risknet","none"},"first","last","answers","other_checks","without_transaction_id",
 "without_outcome","without_old_decision","young","enforced","unreachable","left_out","complete_from"}.
 Each group of payments is {"frauds","good","neither"}, each with "payments" and "amounts" in minor
-units. Answers are missing if "unreachable", "left_out" or "complete_from" has a value.`,
+units. Decisions are missing if "unreachable", "left_out" or "complete_from" has a value.`,
 		Example: "  risknet decision compare\n  risknet decision compare --since 90d --until 28d -o json",
 		Args:    cobra.NoArgs,
 	}

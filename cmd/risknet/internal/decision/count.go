@@ -35,11 +35,11 @@ func newDecisionCountCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "count",
 		Short: "Count the checks in each hour, by advice",
-		Long: `Shows how many checks your nodes answered in each hour, and how many got each advice. Hours without
+		Long: `Shows how many checks your nodes handled in each hour, and how many got each advice. Hours without
 checks are omitted. Nodes keep these counts for a year.
 
-The advice is the one before your own rules, and a payment counts each time that it is checked. For
-the final advice, with each payment counted once, see "risknet decision compare".
+These counts use the advice before your own rules are applied, and a payment counts each time it is
+checked. For the final advice, with each payment counted once, see "risknet decision compare".
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
 "hold_funds","deny"}],"kept_from"}. "payments" is the number of checks.

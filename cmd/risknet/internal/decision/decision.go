@@ -21,7 +21,7 @@ import (
 )
 
 func NewDecisionCommand() *cobra.Command {
-	return cli.NewCommandGroup("decision", "Review past payment checks, and record how the payments turned out",
+	return cli.NewCommandGroup("decision", "Review past payment checks, and record payment outcomes",
 		newDecisionShowCommand(),
 		newDecisionListCommand(),
 		newDecisionCountCommand(),

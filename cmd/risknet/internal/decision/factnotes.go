@@ -25,7 +25,7 @@ func (n *factNotes) add(a client.Answer) {
 
 func (n *factNotes) print(cmd *cobra.Command) {
 	if n.rows > 0 {
-		cli.Note(cmd, "warning: %s with facts that are missing, unreadable or not declared; see the answer to line %d",
+		cli.Note(cmd, "warning: %s with facts that are missing, unreadable or not declared; see the response for line %d",
 			i18n.Count(n.rows, "row"), n.firstLine)
 	}
 }

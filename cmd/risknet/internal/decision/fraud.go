@@ -67,21 +67,23 @@ file of payments. Use the same format as for "risknet check --file", and include
 column. Only the fields that you select with --subject are reported, because the payer is often the
 victim.
 
-Stolen cards are used at honest merchants too. So a terminal, store or merchant is reported by the
-number of victims among your payers of 28 days. The first matching row applies:
+Stolen cards are also used at legitimate merchants, so the report on a terminal, store or merchant
+depends on how many of your payers there in the last 28 days were victims. The first matching row
+applies:
 
-  row 1  a tenth of the payers plus two: tier 2 for 30 days
-  row 2  a tenth, and at least two, at a payee that is new this week: tier 2 for 7 days
-  row 3  a third: tier 1 for 7 days, which leads to step_up only with a second institution
+  row 1  10% of the payers plus two: tier 2 for 30 days
+  row 2  10%, and at least two, at a payee that is new this week: tier 2 for 7 days
+  row 3  one third: tier 1 for 7 days, which leads to step_up only with a second institution
   row 4  fewer: tier 0, a suspicion that stops no payment
 
 In rows 1 and 3, a victim who also had a fraud at another payee within 14 days counts half. Any
 other subject, such as the payee's account, is listed after one fraud. Card fraud at a terminal or
 in a shop gets risk type 44, and its payer is skipped unless you pass --role.
 
-Run the command every night. It previews its reports, skips those already made, and lowers its own
-after confirmed_good. With --code or --tier, it bypasses the table for every fraud in the file, and
-no nightly run lowers those reports. Other flags, such as --level, work as in "risknet list import".`,
+Run the command every night. It previews its reports, skips those already made, and downgrades its
+own reports after a confirmed_good outcome. With --code or --tier, it bypasses the table for every
+fraud in the file, and no nightly run downgrades those reports. Other flags, such as --level, work
+as in "risknet list import".`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
 			"  risknet decision report --file investigated.csv --subject payee.merchant --code 12 --dry-run\n" +
 			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes",

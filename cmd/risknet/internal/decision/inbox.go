@@ -466,7 +466,8 @@ list each time. An empty file changes nothing. A file with an invalid line is re
 lines, use --partial.
 
 Your node receives only hashes of the identifiers, and does not send them to other institutions.
-Register all customers again whenever the network changes its key for hashing identifiers.
+Register all customers again whenever the network rotates its token key (the key for hashing
+identifiers).
 
 A table of merchants can also have a column of credit codes (company registration numbers). If a
 merchant's credit code was reported under a different merchant number, your inbox asks you whether
@@ -479,7 +480,7 @@ it is the same merchant. See "risknet link list --help".`,
 	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the selected --kind; use this flag instead of FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *none == (len(args) == 1) {
-			return cli.Usagef("file: is missing; specify a file of identifiers, or use --none without a file to stop watching this kind")
+			return cli.Usagef("file: required; specify a file of identifiers, or use --none without a file to stop watching this kind")
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			kind, err := fileFlags.KindOrDefault()

@@ -30,10 +30,10 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 		"only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	f.StringVar(&o.from, "from", "", "the same as --since")
 	f.StringVar(&o.to, "to", "", "only answers before this `time`; if you pass a date, that day is included")
-	f.StringVar(&o.request.TransactionId, "transaction", "", "only answers for the payment with this transaction id")
-	f.StringVar(&o.request.Advice, "advice", "", "only answers with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
-	f.StringVar(&o.request.Rule, "rule", "", "only answers in which the rule with this id matched, also in shadow mode")
-	f.StringVar(&o.request.Listing, "listing", "", "only answers that cite this listing id, such as 41.7, as a reason")
+	f.StringVar(&o.request.TransactionId, "transaction", "", "only decisions for the payment with this transaction id")
+	f.StringVar(&o.request.Advice, "advice", "", "only decisions with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
+	f.StringVar(&o.request.Rule, "rule", "", "only decisions in which the rule with this id matched, including in shadow mode")
+	f.StringVar(&o.request.Listing, "listing", "", "only decisions that cite this listing id, such as 41.7, as a reason")
 	f.StringVar(&o.subject, "subject", "",
 		"only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
 	f.StringVar(&o.request.Phase, "phase", "",
@@ -86,17 +86,17 @@ func newDecisionListCommand() *cobra.Command {
 	var o decisionFilter
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "Search the answers that your nodes gave to past checks",
-		Long: `Lists the answers that your nodes gave to past checks, newest first. If you pass several filters, an
-answer must match all of them. If the results do not fit on one page, the output ends with an
+		Short: "Search the decisions that your nodes have stored",
+		Long: `Lists the decisions that your nodes have stored, newest first. If you pass several filters, a
+decision must match all of them. If the results do not fit on one page, the output ends with an
 --after value. Repeat the command with that value to get the next page.
 
 --subject cannot find every IP address or domain. It finds an address or range only if, at the time
 of the check, some listing had the same prefix length, such as /24. It finds a domain only if some
 domain listed at that time had the same number of parts (example.com has two).
 
-Nodes delete old answers, often starting with the answers that said "allow". If your search reaches
-back to deleted answers, the output says how far back the stored answers go.
+Nodes delete old decisions, often starting with the "allow" decisions. If your search reaches back
+to deleted decisions, the output says how far back the stored decisions go.
 
 JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",
 "advised_from"}. "next" is the value for --after. With -o ndjson, it goes to standard error.`,
@@ -104,7 +104,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 		Args:    cobra.NoArgs,
 	}
 	o.addFlags(cmd)
-	limit := cmd.Flags().Uint32("limit", 50, "maximum number of answers per page")
+	limit := cmd.Flags().Uint32("limit", 50, "maximum number of decisions per page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > cli.MaxPageSize {
 			return cli.Usagef("limit: must be between 1 and %s; use --after to get more results",

@@ -42,7 +42,7 @@ func newDecisionOutcomeCommand() *cobra.Command {
 	var subjects []string
 	cmd := &cobra.Command{
 		Use:   "outcome [RESULT] --transaction T|--decision ID|--file FILE",
-		Short: "Record how payments turned out, such as approved or confirmed as fraud",
+		Short: "Record payment outcomes, such as approved or confirmed as fraud",
 		Long: `Records the outcome of one payment, or of all payments in a file. RESULT is either the result of the
 authorization (approved, declined) or a later finding (charged_back, confirmed_fraud,
 confirmed_good). A payment can have both: a finding does not replace the authorization result.

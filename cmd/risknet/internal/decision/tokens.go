@@ -28,13 +28,15 @@ type tokenJSON struct {
 func newDecisionTokensCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tokens FILE --kind KIND",
-		Short: "Print the tokens of a file of identifiers, to search your warehouse",
-		Long: `Print the tokens under which checks of some identifiers are recorded, to find them in the tables of
-risknet-export. FILE has one identifier per line or is a table, as for "risknet list import".
+		Short: "Print the tokens for a file of identifiers, to search your data warehouse",
+		Long: `Print the tokens under which checks of the given identifiers are recorded, so that you can find them
+in the risknet-export tables. FILE has one identifier per line or is a table, as for "risknet list
+import".
 
-The output is CSV with the columns line, kind, epoch and token. It has the number of each identifier's
-line, and never the identifier. An identifier has a token for each token key (epoch), and some have one
-for each spelling. The tokens of a closed key are made by your node, as long as it keeps that key.
+The output is CSV with the columns line, kind, epoch and token. It contains each identifier's line
+number, never the identifier itself. An identifier has one token for each token key (epoch), and
+some have one for each spelling. Your node computes the tokens for a closed key, as long as it still
+has that key.
 
 JSON: [{"line","kind","epoch","token"}].`,
 		Example: "  risknet decision tokens merchants.txt --kind merchant > tokens.csv",

@@ -87,15 +87,15 @@ func answerWithReason(
 
 func newHoldAllowCommand() *cobra.Command {
 	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money",
-		`Approve another institution's request to hold the money for an order, or to extend a hold. Give the
+		`Approve another institution's request to hold the money for an order, or to extend a hold. Pass the
 id of the hold or the order number.
 
 This command does not hold the money. Your settlement system learns of the approval from "risknet
 hold watch", holds the money and confirms the hold. If no such system is connected, hold the money
 yourself and then run "risknet hold place".
 
-If you give several holds and one fails, the others are still approved. If one request covers several
-orders of a merchant, use --group to approve all of its pending holds. To approve requests
+If you pass several holds and one fails, the others are still approved. If one request covers
+several orders of a merchant, use --group to approve all of its pending holds. To approve requests
 automatically, use "risknet partner accept".`,
 		"  risknet hold allow "+shared.ExampleHoldID+"\n  risknet hold allow --group "+shared.ExampleHoldID,
 		answerWithoutFlags(partner.Allow))
@@ -107,7 +107,7 @@ func newHoldPlaceCommand() *cobra.Command {
 		`Confirm to the requesting institution that you are holding the money for an order. Hold the money in
 your settlement system first, because risknet moves no money.
 
-Give the amount that you are holding, the total amount of the order, and the institution whose
+Specify the amount that you are holding, the total amount of the order, and the institution whose
 customer paid the order. That institution must be the one that requested the hold. You cannot hold
 more than was requested or paid.`,
 		"  risknet hold place "+shared.ExampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
@@ -130,7 +130,7 @@ more than was requested or paid.`,
 					return err
 				}
 				if orderAmount.minor == 0 && orderAmount.decimal == "" {
-					return cli.Usagef("order-amount: is missing; specify the order's total with --order-amount-decimal, such as 500.00, even if you hold only a part of it")
+					return cli.Usagef("order-amount: required; specify the order's total with --order-amount-decimal, such as 500.00, even if you hold only a part of it")
 				}
 				req.OrderAmount, err = orderAmount.minorUnits(currency, "order-amount")
 				return err
@@ -152,8 +152,8 @@ If you refused a hold by mistake, you can still hold the money within two hours 
 func newHoldReleaseCommand() *cobra.Command {
 	return newHoldAnswerCommand("release ID|ORDER --reason REASON",
 		"Confirm that the held money was released to the merchant",
-		`Confirm that you have released the held money to the merchant. This ends the hold. Give one of these
-reasons with --reason:
+		`Confirm that you have released the held money to the merchant. This ends the hold. Specify one of
+these reasons with --reason:
 
   delivered   the goods were delivered
   refunded    the merchant has refunded the payer

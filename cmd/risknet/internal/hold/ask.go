@@ -108,12 +108,12 @@ func newHoldAskCommand() *cobra.Command {
 		Use:   "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME",
 		Short: "Ask another institution to hold the money for an order",
 		Long: `Ask another institution (the partner) to hold the money for an order instead of paying it out to the
-merchant. One of your customers must have paid the order. The partner has two hours to answer; after
-that, the request lapses. If the order already has an open hold that you asked for, the command
-shows that hold.
+merchant. One of your customers must have paid the order. The partner has two hours to respond;
+after that, the request lapses. If the order already has an open hold that you asked for, the
+command shows that hold.
 
 A hold lasts at most 72 hours, which gives the payer time to go to the police. A longer hold needs a
-document from the police or a court. Give the document's number with --reference and its end date
+document from the police or a court. Pass the document's number with --reference and its end date
 with --until, either now or later with "risknet hold extend".
 
 Specify the merchant with --merchant. By default, your node uses the merchant from its stored
@@ -241,7 +241,7 @@ func newHoldWithdrawCommand() *cobra.Command {
 		Long: `Withdraw your request for a hold that you no longer need. If the other institution is already
 holding the money, it is told to release the money.
 
-If you give several holds and one fails, the others are still withdrawn. --group does not withdraw a
+If you pass several holds and one fails, the others are still withdrawn. --group does not withdraw a
 hold for which you have requested an extension.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
@@ -259,9 +259,9 @@ func newHoldExtendCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "extend ID|ORDER --reference NUMBER --until DATE",
 		Short: "Ask to extend a hold, based on a police or court document",
-		Long: `Ask the institution that holds the money to extend the hold beyond 72 hours. You need a document from
-the police or a court; give its number and its end date. The end of the hold changes only if the
-institution agrees.`,
+		Long: `Ask the institution that holds the money to extend the hold beyond 72 hours. You need a document
+from the police or a court; specify its number and its end date. The end of the hold changes only if
+the institution agrees.`,
 		Example: "  risknet hold extend 8c1f0a3b5d7e9f1a2b3c4d5e6f708192 --reference '京公(刑)冻字〔2026〕118号' --until 2027-03-31",
 		Args:    cobra.ExactArgs(1),
 	}

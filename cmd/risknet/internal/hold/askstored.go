@@ -25,16 +25,16 @@ import (
 const storedOrdersHelp = `With --merchant and --since, the command finds the orders itself, in the checks that your nodes have
 stored for payments to this merchant. It asks for the amount paid on each order, minus the refunds
 with the order's transaction id. It skips payments that were declined, charged back or confirmed as
-good. A payment that binding advice refused is included only if you have recorded it as approved.
-Several payments on one order are added up only if each is recorded as approved.
-The command then shows the orders and asks for confirmation.
+legitimate. A payment that binding advice denied is included only if you have recorded it as
+approved. Several payments on one order are added up only if each is recorded as approved. The
+command then shows the orders and asks for confirmation.
 
 Your node does not know which orders were delivered. To leave some orders out, run the command with
 "--dry-run -o ndjson" and save the output. Delete the lines of those orders, then pass the file to
 --file.
 
 Requests for several orders of one merchant form a group. The partner gets one inbox entry for the
-group, and can answer all of its requests at once.`
+group, and can respond to all of its requests at once.`
 
 // storedOrdersFlags holds the flags that make `hold ask` look up a merchant's purchase orders in
 // the stored answers to this institution's payment checks.

@@ -301,8 +301,9 @@ func newEscrowEndCommand() *cobra.Command {
 		Short: "End an escrow, so that the merchant gets the withheld money",
 		Long: `End an escrow. All orders that are still withheld become payable to the merchant.
 
-An escrow also ends automatically when the listings no longer permit it: at once after a complaint,
-a lift as an error, or the hub's finding of abuse or its protection, and otherwise after 72 hours.
+An escrow also ends automatically when the listings no longer permit it: immediately if the cause is
+a complaint, a listing lifted as an error, or a finding of abuse or a protection by the hub, and
+otherwise after 72 hours.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'",
@@ -320,12 +321,12 @@ a lift as an error, or the hub's finding of abuse or its protection, and otherwi
 func newEscrowRekeyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rekey [ID] MERCHANT",
-		Short: "Re-enter an escrow's merchant after the network's hashing key has changed",
+		Short: "Re-enter an escrow's merchant after a token key rotation",
 		Long: `Re-enter the merchant's identifier for an escrow. Your inbox tells you when this is needed.
 
-Your nodes store only a hash of the identifier. The hash changes when the network changes its
-hashing key (the token key), or when your institution gets a new institution code. Your nodes need
-the identifier to compute the new hash.
+Your nodes store only a hash of the identifier. The hash changes when the network rotates its token
+key, or when your institution gets a new institution code. Your nodes need the identifier to compute
+the new hash.
 
 ID is the id of the escrow. You need it only if the network has already stopped using the old key.`,
 		Example: "  risknet escrow rekey 0102/4711",

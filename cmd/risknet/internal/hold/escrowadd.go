@@ -42,8 +42,8 @@ func newEscrowAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add ESCROW ORDER | ESCROW --file FILE",
 		Short: "Add a merchant's unsettled orders to its escrow",
-		Long: `Add a merchant's unsettled orders to its escrow. For each order, give the total that the buyer has
-paid. Use the same order number as the buyer's institution.
+		Long: `Add a merchant's unsettled orders to its escrow. For each order, specify the total that the buyer
+has paid. Use the same order number as the buyer's institution.
 
 With --file, you can add many orders at once. The file is CSV, XLSX or NDJSON, and has these
 columns: ` + fillableColumns(fields.EscrowOrderForm) + `.

@@ -31,7 +31,7 @@ func newEscrowCustomersCommand() *cobra.Command {
 		Use:   "customers --partner INSTITUTION",
 		Short: "Ask an acquirer which of your customers' orders are in its escrows",
 		Long: `Ask a merchant's acquirer which of your customers' orders it still keeps in escrow. You do not see
-the orders of other institutions' customers. Your node does not store the answer.`,
+the orders of other institutions' customers. Your node does not store the response.`,
 		Example: "  risknet escrow customers --partner member-2",
 		Args:    cobra.NoArgs,
 	}
@@ -90,7 +90,7 @@ orders are not affected.`,
 func newEscrowConfirmationsCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "confirmations",
-		Short:   "List the deliveries that you have confirmed, with the acquirers' answers",
+		Short:   "List the deliveries that you have confirmed, with the acquirers' responses",
 		Example: "  risknet escrow confirmations",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -230,7 +230,7 @@ func newEscrowRefundedCommand() *cobra.Command {
 		Long: `Record that the merchant has refunded orders to their buyers. A full refund closes the order in the
 escrow.
 
-For a partial refund, give one order, the refunded amount, and the number of the refund
+For a partial refund, specify one order, the refunded amount, and the number of the refund
 (--reference). The rest of the order's money stays in the escrow.`,
 		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881",
 	}

@@ -25,7 +25,7 @@ import (
 )
 
 func NewHoldCommand() *cobra.Command {
-	return cli.NewCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
+	return cli.NewCommandGroup("hold", "Ask another institution to hold the money for an order, or respond to such a request",
 		newHoldAskCommand(),
 		newHoldListCommand(),
 		newHoldWatchCommand(),
@@ -235,7 +235,7 @@ func newHoldListCommand() *cobra.Command {
 		Long: `List the holds that you or other institutions have asked for. A hold stops the payout of one order
 to the merchant.
 
-To see all details, give the id of a hold or an order number.`,
+To see all details, pass the id of a hold or an order number.`,
 		Example: "  risknet hold list\n  risknet hold list --received --state asked\n  risknet hold list 8c1f0a3b5d7e9f1a2b3c4d5e6f708192",
 		Args:    cobra.MaximumNArgs(1),
 	}

@@ -22,7 +22,7 @@ import (
 )
 
 func NewWarningCommand() *cobra.Command {
-	return cli.NewCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
+	return cli.NewCommandGroup("warning", "Warn another institution about suspicious orders, or respond to such a warning",
 		withFlagForField(newWarningSendCommand(), "words", "note"),
 		withFlagForField(newWarningListCommand(), "states", "state"),
 		newWarningSeenCommand(),
@@ -262,7 +262,7 @@ use --not-confirmed instead.`,
 	req := &apiv1.AnswerWarningRequest{}
 	cmd.Flags().Uint32Var(&req.Result, "result", 0,
 		"the action that you took, as a `number` from \"risknet codes\", such as 3 (settlement suspended)")
-	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "answer that you found nothing wrong with the orders")
+	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "respond that you found nothing wrong with the orders")
 	cmd.Flags().StringVar(&req.Words, "note", "",
 		"a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

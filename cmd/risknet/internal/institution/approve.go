@@ -23,18 +23,18 @@ func newInstitutionApproveCommand() *cobra.Command {
 	var o approveOptions
 	cmd := &cobra.Command{
 		Use:   "approve SIGNED --out FILE",
-		Short: "Answer a request that the CA has signed",
-		Long: `Says what the file of "risknet ca sign" hands out, asks, and writes an answer that only the applicant
-can open. It needs one hub key. Vet a new institution first (机构准入), because it gets the token key
-and every listing.
+		Short: "Approve a request that the CA has signed",
+		Long: `Shows what the file from "risknet ca sign" grants, asks for confirmation, and writes a response file
+that only the applicant can open. It requires one hub key. Vet a new institution first (机构准入),
+because it receives the token key and every listing.
 
-The answer to a new institution lasts 24 hours. Run the command again for a new one.`,
+The response to a new institution is valid for 24 hours. Run the command again to create a new one.`,
 		Example: "  risknet institution approve signed.txt --vetted 'licence seen, file 2026/17' --out answer.txt",
 		Args:    cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.vetted, "vetted", "", "how a new institution was vetted; openings.txt gets the `text`, and the ledger its hash")
-	flags.BoolVar(&o.voter, "voter", false, "give a new node a vote")
+	flags.BoolVar(&o.voter, "voter", false, "make a new node a voter")
 	flags.StringVar(&o.out, "out", "", "write this `file` (required)")
 	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cli.AddFingerprintFlag(cmd)

@@ -175,9 +175,10 @@ Only the hub can change the directory. A change must be signed with the required
 (usually two).
 
 You do not need to add a bank's branches. A three-digit bank code such as 102 covers all Chinese
-branch numbers (CNAPS numbers) that begin with it. An eight-character BIC covers all its branch BICs,
-including the form that ends in XXX. The command refuses a code that many banks share, such as 313
-for all city commercial banks. For such a bank, add its BIC and the full CNAPS numbers of its branches.
+branch numbers (CNAPS numbers) that begin with it. An eight-character BIC covers all its branch
+BICs, including the form that ends in XXX. The command rejects a code that many banks share, such as
+313 for all city commercial banks. For such a bank, add its BIC and the full CNAPS numbers of its
+branches.
 
 To add many institutions, pass a CSV file with --file. Each line has one institution: first its
 code, then its other names. The file must not have a header line.`
@@ -216,7 +217,7 @@ func newCodeAddCommand() *cobra.Command {
 			}
 		}
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
-			return cli.Usagef("code: is missing, or was combined with --file; either pass an institution's code and names as arguments, or use --file")
+			return cli.Usagef("code: required, and cannot be combined with --file; either pass an institution's code and names as arguments, or use --file")
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
@@ -268,7 +269,7 @@ institution's main code. Checks still find older listings that use the retired n
 again, add it with "risknet institution code add".
 
 Retiring an institution's main code retires the whole institution. If the directory is closed (see
-"risknet institution code close"), imports then refuse all codes and names of that institution.
+"risknet institution code close"), imports then reject all codes and names of that institution.
 
 If a name was added to an institution by mistake, remove it with --wrong. Checks then no longer
 treat the name as meaning that institution. Listings that were already reported with the wrong name
@@ -310,12 +311,12 @@ are not corrected: they keep that institution's main code until their reporters 
 func newCodeCloseCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "close",
-		Short: "Make imports refuse codes that are not in the directory",
+		Short: "Make imports reject codes that are not in the directory",
 		Long: `Closes the directory of institution codes. Do this once it contains every code in use.
 
 While the directory is open, an import only warns about a record with an unknown code. Once the
-directory is closed, the import refuses the record and suggests the most similar known code.
-Checks with unknown codes are still answered. To reopen the directory, pass --undo.`,
+directory is closed, the import rejects the record and suggests the most similar known code. Checks
+with unknown codes are still processed. To reopen the directory, pass --undo.`,
 		Example: "  risknet --profile hub.yaml institution code close --yes",
 		Args:    cobra.NoArgs,
 	}

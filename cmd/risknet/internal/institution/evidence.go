@@ -46,7 +46,7 @@ func (o *advanceOptions) request(cmd *cobra.Command) (request usecase.MoveInstit
 		return request, nil
 	}
 	if o.node == "" {
-		return request, cli.Usagef("node: is missing; specify the institution's own node with --node")
+		return request, cli.Usagef("node: required; specify the institution's own node with --node")
 	}
 	salt, err := hex.DecodeString(o.salt)
 	if err != nil || len(salt) != 16 {

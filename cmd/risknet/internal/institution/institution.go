@@ -21,7 +21,7 @@ import (
 )
 
 func NewInstitutionCommand() *cobra.Command {
-	return cli.NewCommandGroup("institution", "See the institutions of the network, and admit new ones",
+	return cli.NewCommandGroup("institution", "List the network's institutions, and onboard new ones",
 		newInstitutionListCommand(),
 		newInstitutionRequestCommand(),
 		newInstitutionApproveCommand(),

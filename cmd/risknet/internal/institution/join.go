@@ -22,10 +22,10 @@ type joinedJSON struct {
 func newInstitutionJoinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join ANSWER --dir DIR",
-		Short: "Unpack the hub's answer to your request",
-		Long: `Verifies the answer, and completes the directory of "risknet institution request". A new institution
-also signs its application and sends it, so this machine must reach a node of the hub. If the command
-is interrupted, run it again.`,
+		Short: "Unpack the hub's response to your request",
+		Long: `Verifies the response, and completes the directory created by "risknet institution request". A new
+institution also signs its application and sends it, so this machine must be able to reach one of
+the hub's nodes. If the command is interrupted, run it again.`,
 		Example: "  risknet institution join answer.txt --dir acme",
 		Args:    cobra.ExactArgs(1),
 	}

@@ -73,8 +73,8 @@ func newPermitListCommand() *cobra.Command {
 		Long: `Lists which acquirers may offer which products to their merchants. Every institution can see these
 permissions.
 
-The output also shows requests that the hub has not answered yet. The hub sees all of these
-requests, and a member sees only its own.
+The output also shows requests that the hub has not decided yet. The hub sees all of these requests,
+and a member sees only its own.
 
 JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","names","state",
 "since","until","reason","way_out"}],"waiting":[{"product","acquirer","from","at"}]}.`,
@@ -396,7 +396,7 @@ func newPermitRefuseCommand() *cobra.Command {
 		Use:   "refuse --product ID --acquirer CODE --reason REASON",
 		Short: "Refuse an acquirer's request to offer a product (hub only)",
 		Long: `Refuses an acquirer's request for a new or extended permission. If the acquirer already has the
-permission, it stays valid until its end date. To end it now, use "risknet permit revoke".
+permission, it stays valid until its end date. To revoke it now, use "risknet permit revoke".
 
 Choose the reason from the values listed under --reason. Free text is not allowed, because the
 ledger keeps the reason forever. The acquirer sees the reason, with advice on what to do next.
@@ -424,8 +424,8 @@ acquirer what to do next.`,
 func newPermitRevokeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke --product ID --acquirer CODE --reason REASON",
-		Short: "Immediately end an acquirer's permission to offer a product (hub only)",
-		Long: `Immediately ends an acquirer's permission to offer a product. If the rules in force require this
+		Short: "Immediately revoke an acquirer's permission to offer a product (hub only)",
+		Long: `Immediately revokes an acquirer's permission to offer a product. If the active rules require this
 permission, nodes may then stop payments to any of the acquirer's merchants. This command needs a
 signature from one of the hub's keys.
 
@@ -522,7 +522,7 @@ revoked, expired or listed (the merchant has been reported).`,
 	}
 	product := cmd.Flags().String("product", "", "`id` of the product, such as app (required)")
 	subject := cmd.Flags().String("subject", "", "the merchant, as `merchant=CODE/NUMBER`, where CODE is the acquirer's code and NUMBER is the merchant number (required)")
-	minSize := cmd.Flags().Uint64("min-size", 0, "wait until the node's ledger has at least this many entries before answering")
+	minSize := cmd.Flags().Uint64("min-size", 0, "wait until the node's ledger has at least this many entries before responding")
 	_ = cmd.MarkFlagRequired("product")
 	_ = cmd.MarkFlagRequired("subject")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -34,7 +34,7 @@ func newInstitutionPurposesCommand() *cobra.Command {
 are onboarding, transaction_screening, aml and investigation. To see the current purposes, run
 "risknet institution list". The institution gets a message about the change in its inbox.
 
-If you remove a purpose, the institution's nodes immediately refuse checks with that purpose, even
+If you remove a purpose, the institution's nodes immediately reject checks with that purpose, even
 on connections that are already open. Checks that state no purpose and Redis lookups (SISMEMBER)
 count as transaction_screening. Every institution must keep at least one purpose.
 
@@ -75,7 +75,7 @@ func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err erro
 	}
 	switch {
 	case added|removed == 0:
-		err = cli.Usagef("add: is missing; specify a purpose with --add or --remove, or run \"risknet institution list\" to see the current purposes")
+		err = cli.Usagef("add: a purpose is required; pass it with --add or --remove, or run \"risknet institution list\" to see the current purposes")
 	case added&removed != 0:
 		err = cli.Usagef("remove: %s is also in --add; a purpose cannot be both added and removed", added&removed)
 	}

@@ -28,11 +28,11 @@ func newInstitutionRequestCommand() *cobra.Command {
 	var o requestOptions
 	cmd := &cobra.Command{
 		Use:   "request --dir DIR",
-		Short: "Ask the hub to let you join, or for a node or a certificate",
-		Long: `Makes keys in DIR, and a request file for the hub. Unpack the hub's answer with "risknet institution
-join". Running the same command again shows the same fingerprint.
+		Short: "Request to join the network, or request a node or a certificate from the hub",
+		Long: `Generates keys in DIR, and writes a request file for the hub. Unpack the hub's response with
+"risknet institution join". Running the same command again shows the same fingerprint.
 
-With --name, a new institution asks to join. Other requests are signed with your profile's
+With --name, a new institution requests to join. Other requests are signed with your profile's
 certificate. A renewal needs no profile until the old certificate has expired.`,
 		Example: "  risknet institution request --dir acme --name acme --raft n4.example:7001 --api n4.example:7002 --http n4.example:7003\n" +
 			"  risknet institution request --dir acme-2 --raft n5.example:7001 --api n5.example:7002 --http n5.example:7003\n" +
@@ -111,7 +111,7 @@ func (o *requestOptions) findSigner(cmd *cobra.Command, applicant joining.Applic
 	if o.renews {
 		old, err := tls.LoadX509KeyPair(applicant.Path("tls.pem"), applicant.Path("tls.key"))
 		if err != nil {
-			return nil, problem.Errorf("dir: %w; name the directory with tls.pem and tls.key", err)
+			return nil, problem.Errorf("dir: %w; specify the directory that contains tls.pem and tls.key", err)
 		}
 		o.wish.Renews = old.Leaf.Raw
 		if time.Now().Before(old.Leaf.NotAfter) {

@@ -36,9 +36,9 @@ func newInstitutionAdvanceCommand() *cobra.Command {
 these stages in order: applied, vetted (机构准入), sandbox (联调测试), shadow (生产验证),
 signed (协议签约), live.
 
-With the institution's name, the command does what the stage needs. For sandbox, it lists the test
-identifiers. For shadow, it tests the institution's node. For signed, it compares that node's ledger
-with yours, and needs --purposes.
+If you pass the institution's name, the command also performs the steps that the stage requires. For
+sandbox, it lists the test identifiers. For shadow, it tests the institution's node. For signed, it
+compares that node's ledger with yours, and requires --purposes.
 
 To stop a live institution from reporting new listings, move it to "quarantined". You can move it
 back to "live" later. To remove an institution from the network, move it to "suspended" and then to
@@ -59,7 +59,7 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 		"report `file` written by \"risknet institution conformance\"; not needed with the institution's name")
 	flags.StringVar(&o.node, "node", "", "`name` of the institution's own node; not needed with the institution's name")
 	flags.StringVar(&o.salt, "salt", "", "the salt (32 `hex` digits) printed by \"risknet institution apply --send\", used to verify that the node belongs to the institution; not needed with the institution's name")
-	flags.StringSliceVar(&o.purposes, "purposes", nil, "purposes for which the institution may use the shared data: onboarding, transaction_screening, aml, investigation; needed with --to signed")
+	flags.StringSliceVar(&o.purposes, "purposes", nil, "purposes for which the institution may use the shared data: onboarding, transaction_screening, aml, investigation; required with --to signed")
 	_ = cmd.MarkFlagRequired("reporter")
 	_ = cmd.MarkFlagRequired("to")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -164,7 +164,7 @@ Step 3 prints {"name","role","reporter","salt","size"}.`,
 		case o.send != "":
 			return o.sendApplication(cmd)
 		case o.name == "":
-			return cli.Usagef("name: is missing; specify the institution's name with --name, or pass an existing application to --cosign or --send")
+			return cli.Usagef("name: required; specify the institution's name with --name, or pass an existing application to --cosign or --send")
 		}
 		return o.draftApplication(cmd)
 	}
@@ -177,7 +177,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return problem.Usage.Wrap(err)
 	}
 	if o.draft == "" && o.signingKey == "" {
-		return cli.Usagef("draft: is missing; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
+		return cli.Usagef("draft: required; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
 	}
 	admission := client.Admission{Name: o.name, Role: role}
 	if len(o.keys) == 0 && o.signingKey != "" {
@@ -187,7 +187,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return err
 	}
 	if len(admission.Keys) == 0 {
-		return cli.Usagef("reporter-key: is missing; specify the public key that will sign the institution's reports")
+		return cli.Usagef("reporter-key: required; specify the public key that will sign the institution's reports")
 	}
 	return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		app, err := client.Draft(signer, admission)
@@ -232,9 +232,9 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	case err != nil:
 		return problem.Usage.Wrap(err)
 	case o.signingKey == "":
-		return cli.Usagef("signing-key: is missing; specify the applicant's private key file")
+		return cli.Usagef("signing-key: required; specify the applicant's private key file")
 	case o.name == "":
-		return cli.Usagef("name: is missing; specify your institution's name, exactly as the hub entered it in the application")
+		return cli.Usagef("name: required; specify your institution's name, exactly as the hub entered it in the application")
 	}
 	app, _, err := readApplication(o.cosign)
 	if err != nil {
@@ -324,13 +324,13 @@ made-up identifiers. These listings expire after 30 days.
 
 The institution then runs the command with --report. The command sends checks to the node in the
 profile, as the institution's own systems would. The checks cover unlisted identifiers, invalid
-identifiers, and many spellings of the test identifiers. Identifiers are sent both as plain text
-and as tokens (keyed hashes) computed on this machine. The report also says whether this program
-normalises identifiers, computes tokens and encodes commands correctly.
+identifiers, and many spellings of the test identifiers. Identifiers are sent both as plain text and
+as tokens (keyed hashes) computed on this machine. The report also says whether this program
+normalizes identifiers, computes tokens and encodes commands correctly.
 
 The hub can also run the test itself, by passing the address of the applicant's node as --endpoint.
 
-Until the institution is live, its node must mark every answer as "unenforced" (for information
+Until the institution is live, its node must mark every decision as "unenforced" (for information
 only). The exit status is 1 if this mark is missing, or if any result is wrong.
 
 JSON: {"network","node","protocol","vectors","time","size","root","probes","failures"}, the same
@@ -345,7 +345,7 @@ as in the report. With --publish: {"listed"}.`,
 			return publishConformance(cmd)
 		}
 		if file == "" {
-			return cli.Usagef("report: is missing; use --report to specify where to write the report for the hub")
+			return cli.Usagef("report: required; use --report to specify where to write the report for the hub")
 		}
 		return runConformance(cmd, file)
 	}

@@ -27,12 +27,12 @@ func newInstitutionStrikeCommand() *cobra.Command {
 	var o strikeOptions
 	cmd := &cobra.Command{
 		Use:   "strike --reporter INSTITUTION --errors N",
-		Short: "Strike out errors of an institution, so that its reports weigh more",
-		Long: `Strikes out errors of an institution, beginning with those that would count longest. Use it if an
-honest mistake has taken the weight from the institution's correct listings. To see the number of
-errors, run "risknet institution list -o json".
+		Short: "Strike errors from an institution's record, so that its reports carry more weight",
+		Long: `Strikes errors from an institution's record, beginning with those that would count longest. Use it
+if an honest mistake has reduced the weight of the institution's correct listings. To see the number
+of errors, run "risknet institution list -o json".
 
-Only the hub can strike out errors. The command must be signed with the required number of hub keys
+Only the hub can strike errors. The command must be signed with the required number of hub keys
 (usually two). The network must use protocol version 9 or later.
 
 JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors that are left.`,

@@ -39,15 +39,15 @@ func newInstitutionSuspendCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "suspend --reporter NAME",
 		Short: "Suspend an institution",
-		Long: `Suspends an institution. The network then refuses all its reports and other commands, and its nodes
-mark their answers as "unenforced", which tells its systems not to act on them. Its own rules, lists
-and exceptions still bind. Only the hub can suspend an institution, and the required number of its
-keys (usually two) must sign. In a terminal, the command shows the institution and asks for
-confirmation.
+		Long: `Suspends an institution. The network then rejects all its reports and other commands, and its nodes
+mark their decisions as "unenforced", which tells its systems not to act on them. Its own rules,
+lists and exceptions are still enforced. Only the hub can suspend an institution, and the required
+number of its keys (usually two) must sign. In a terminal, the command shows the institution and
+asks for confirmation.
 
-Other institutions' nodes cannot know that it is suspended, so it can still check and export listings
-there. Only revoking its certificates and removing its nodes closes everything. The command prints the
-commands for that.
+Other institutions' nodes cannot tell that the institution is suspended, so it can still run checks
+and export listings there. To cut off all access, revoke its certificates and remove its nodes. The
+output lists the commands to run.
 
 To undo a suspension within a day, run "risknet institution advance" and set --to to the previous
 stage. After that day, the institution can only leave the network (--to exited).

@@ -58,10 +58,10 @@ the request lacks any of them, pass --role, --institution or --name. These flags
 contradict the request. The command shows the fingerprint of the key and asks for confirmation.
 Confirm only if the requester has told you the same fingerprint.
 
-Without --request, the command also makes a new private key, and writes it to DIR as tls.key. For a
-node's certificate, pass --host for every host name and IP address at which others reach the node.
-When you replace these files, a running node loads them within seconds, without a restart. The old
-certificate stays valid until it expires or is revoked.
+Without --request, the command also generates a new private key, and writes it to DIR as tls.key.
+For a node's certificate, pass --host for every host name and IP address at which others reach the
+node. When you replace these files, a running node loads them within seconds, without a restart. The
+old certificate stays valid until it expires or is revoked.
 
 A copy of each certificate, without its key, is saved in the directory "issued" next to the CA's
 certificate. "risknet ca revoke --institution" uses these copies to find an institution's
@@ -114,7 +114,7 @@ func (o *IssueOptions) validate() error {
 	case !node.IsName(o.Identity.Name):
 		return cli.Usagef("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.Identity.Name)
 	case o.Identity.Role == node.RoleNode && len(o.hosts) == 0:
-		return cli.Usagef("host: is missing; a node's certificate must contain the node's host name or IP address, so use --host")
+		return cli.Usagef("host: required; a node's certificate must contain the node's host name or IP address, so use --host")
 	}
 	for _, host := range o.hosts {
 		if _, _, err := net.SplitHostPort(host); err == nil || host == "" {
@@ -187,8 +187,8 @@ type createdCAJSON struct {
 func newCreateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --out DIR",
-		Short: "Make a new CA to replace the network's current CA",
-		Long: `Make a new certificate authority (CA) to replace the network's current CA. The command writes the
+		Short: "Create a new CA to replace the network's current CA",
+		Long: `Create a new certificate authority (CA) to replace the network's current CA. The command writes the
 new CA to DIR as ca.pem and ca.key. It reads the current CA only to copy the network's name.
 
 No node trusts the new CA yet. To switch to it:

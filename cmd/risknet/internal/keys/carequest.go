@@ -42,18 +42,18 @@ func newCARequestCommand() *cobra.Command {
 	var o requestOptions
 	cmd := &cobra.Command{
 		Use:   "request --institution NAME --name NAME --out DIR",
-		Short: "Make a key and a certificate request for a program or person",
-		Long: `Make a private key and a certificate request for a program or a person at your institution. They
+		Short: "Create a key and a certificate request for a program or person",
+		Long: `Create a private key and a certificate request for a program or a person at your institution. They
 are written to DIR as tls.key and request.pem. The command also prints the key's fingerprint.
 
 Keep tls.key on this machine, and send request.pem to the hub. Tell the hub the fingerprint
 separately, for example by telephone. The hub runs "risknet ca issue --request" and sends you a
 certificate. Save the certificate in DIR as tls.pem.
 
-To renew a certificate, pass its existing key with --key. Alternatively, make a new key in another
-directory, and then replace both tls.key and tls.pem. Programs that use the Go client load the new
-files without a restart. If the key was stolen, you must make a new key, because revoking a
-certificate also blocks its key.
+To renew a certificate, pass its existing key with --key. Alternatively, generate a new key in
+another directory, and then replace both tls.key and tls.pem. Programs that use the Go client load
+the new files without a restart. If the key was stolen, you must generate a new key, because
+revoking a certificate also blocks its key.
 
 This command is not for nodes. A node gets its key and certificate with "risknet node join".`,
 		Example: "  risknet ca request --institution acme --name teller --out teller\n" +
@@ -211,7 +211,7 @@ func (o *IssueOptions) completeIdentity(request *node.CertificateRequest) error 
 				o.request, field.flag, field.requested, field.flag, *field.value)
 		}
 		if *field.value == "" {
-			return cli.Usagef("%s: is missing in the request; specify it with --%s", field.flag, field.flag)
+			return cli.Usagef("%s: required, because the request does not contain it; add --%s", field.flag, field.flag)
 		}
 	}
 	if err := validateIdentity(o.Identity); err != nil {

@@ -32,7 +32,7 @@ func newCARevokeCommand() *cobra.Command {
 refuse incoming and outgoing connections that use the certificate, and close any that are open.
 This cannot be undone. Only the hub can revoke certificates, and one of its keys is enough to sign.
 
-Nodes recognise a revoked certificate by its key. So all other certificates for the same key are
+Nodes recognize a revoked certificate by its key. So all other certificates for the same key are
 revoked too. A certificate for a new key is not affected, even if it has the same name.
 
 Before you revoke a node's certificate, issue a new certificate with "risknet ca issue" and put it

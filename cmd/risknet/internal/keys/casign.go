@@ -24,10 +24,10 @@ func newCASignCommand() *cobra.Command {
 	var o caSignOptions
 	cmd := &cobra.Command{
 		Use:   "sign REQUEST --institution NAME --out FILE",
-		Short: "Sign the certificates of an institution's request, offline",
-		Long: `Adds the certificates to a file of "risknet institution request". It needs no network and no
-profile. Give the new file only to a holder of a hub key, for "risknet institution approve", because
-its certificates already work.`,
+		Short: "Sign the certificates in an institution's request, offline",
+		Long: `Adds the certificates to a request file from "risknet institution request". It needs no network and
+no profile. Give the new file only to a holder of a hub key, for "risknet institution approve",
+because its certificates already work.`,
 		Example: "  risknet ca sign request.txt --institution acme --node acme-1 --out signed.txt",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.run(cmd, args[0]) },

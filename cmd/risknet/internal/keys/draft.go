@@ -174,8 +174,8 @@ func newDraftRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove node:ID",
 		Short: "Remove a draft from the hub's node",
-		Long: `Removes a draft from the hub's node. This does not cancel the draft: if somebody has kept a
-copy, that copy can still be signed and sent.`,
+		Long: `Removes a draft from the hub's node. This does not cancel the draft: if someone has kept a copy,
+that copy can still be signed and sent.`,
 		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -51,8 +51,8 @@ type newEpochJSON struct {
 func newEpochNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --number N --append FILE",
-		Short: "Make the token key for the next epoch, without activating it",
-		Long: `Make a random token key for the next epoch. A token key is the secret with which identifiers are
+		Short: "Generate the token key for the next epoch, without activating it",
+		Long: `Generate a random token key for the next epoch. A token key is the secret with which identifiers are
 hashed into tokens, and an epoch is the numbered period in which one such key is used.
 
 The command appends a line with the epoch's number and the key to FILE. FILE is normally the
@@ -124,8 +124,9 @@ func newEpochOpenCommand() *cobra.Command {
 New reports then use the new key, and checks find listings that were made with either key. Only the
 hub can open an epoch, and the required number of its keys (usually two) must sign.
 
-Before you run this command, make the key with "risknet epoch new", copy it to the token_keys file
-of every node, and restart each node. Include any nodes that have joined since the key was made.
+Before you run this command, generate the key with "risknet epoch new", copy it to the token_keys
+file of every node, and restart each node. Include any nodes that have joined since the key was
+generated.
 
 The command verifies that every running node has the key, but it cannot verify nodes that are down.
 Once the epoch is open, a node stops if its key for that epoch is missing or different. You can
@@ -175,14 +176,15 @@ To move its listings to the newer key, each institution imports them again. The 
 institution that has left the network cannot be moved, so the error message says when the last of
 them expires.
 
-The command also refuses while protections or links use the older key, or suspended, disputed or
-capped listings, which imports do not move. The error message names the fix for each. Closing the
-epoch forgets which subjects were cleared under its key; the command only warns about that.
+The command also refuses while the older key is still used by protections, by links, or by
+suspended, disputed or capped listings, which imports do not migrate. The error message names the
+fix for each. Closing the epoch discards the record of which subjects were cleared under its key;
+the command only warns about that.
 
-Closing the epoch also ends exceptions (see "risknet override") that were made with the older key. To
-keep its exceptions, each institution must first enter them again. The command asks every node, and
-refuses if a node still has old exceptions or does not answer. To go ahead without a node's answer,
-pass the node's name with --without.
+Closing the epoch also ends exceptions (see "risknet override") that were made with the older key.
+To keep its exceptions, each institution must first enter them again. The command asks every node,
+and refuses if a node still has old exceptions or does not respond. To go ahead without a node's
+response, pass the node's name with --without.
 
 To close the epoch even though listings, protections or exceptions will be lost, pass --anyway.
 The next import then reports suspended, disputed and capped subjects again, without restriction.`,

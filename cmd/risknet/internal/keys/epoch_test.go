@@ -24,9 +24,9 @@ func TestEpochNeedsTheSameKeyOnAllNodes(t *testing.T) {
 		want string // substring of the error; empty for success
 	}{
 		{"the same key", newRow("n2", []uint32{1, 2}, otherCommitment, commitment), ""},
-		{"another key", newRow("n2", []uint32{1, 2}, otherCommitment, otherCommitment), "n2 would stop, because its key of epoch 2 differs"},
+		{"another key", newRow("n2", []uint32{1, 2}, otherCommitment, otherCommitment), "n2 would stop, because its key for epoch 2 differs"},
 		{"two keys, of which the last one is right", newRow("n2", []uint32{1, 2, 2}, otherCommitment, otherCommitment, commitment), ""},
-		{"no key", newRow("n2", []uint32{1}, commitment), "n2 would stop, because it lacks the key of epoch 2"},
+		{"no key", newRow("n2", []uint32{1}, commitment), "n2 would stop, because it lacks the key for epoch 2"},
 		{"an older program, which does not report its keys", newRow("n2", []uint32{1, 2}), ""},
 		{"down", &apiv1.StatusRow{Name: "n2", Role: "down"}, ""},
 	} {

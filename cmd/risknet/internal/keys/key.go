@@ -23,7 +23,7 @@ import (
 )
 
 func NewKeyCommand() *cobra.Command {
-	return cli.NewCommandGroup("key", "Make, add and retire an institution's signing keys",
+	return cli.NewCommandGroup("key", "Generate, add and retire an institution's signing keys",
 		newKeyNewCommand(),
 		newKeyShowCommand(),
 		newKeyProtectCommand(),
@@ -45,8 +45,8 @@ type keyFileJSON struct {
 func newKeyNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --out FILE",
-		Short: "Make a signing key on this machine, without registering it with the network",
-		Long: `Make an Ed25519 signing key, and write it to two files.
+		Short: "Generate a signing key on this machine, without registering it with the network",
+		Long: `Generate an Ed25519 signing key, and write it to two files.
 
 FILE contains the private key (PEM, mode 0600). Keep this file on this machine.
 
@@ -279,7 +279,7 @@ func newKeyListCommand() *cobra.Command {
 				return err
 			}
 			if reporterID.IsZero() {
-				return cli.Usagef("reporter: is missing, and the profile has no reporting id; specify an institution with --reporter")
+				return cli.Usagef("reporter: required, because the profile has no reporting id; specify an institution with --reporter")
 			}
 			keys, err := c.AuthorKeys(cmd.Context(), reporterID)
 			if err != nil {
@@ -316,19 +316,19 @@ type sealingKeyJSON struct {
 func newKeySealCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "seal --out FILE",
-		Short: "Make and publish your institution's encryption key for complaint texts",
-		Long: `Make an encryption key for your institution. Other institutions use this key to encrypt the
-complaint texts that you may read. The private key is written to FILE and stays on this machine.
-The public key is published to the network, and replaces your previous encryption key.
+		Short: "Generate and publish your institution's encryption key for complaint texts",
+		Long: `Generate an encryption key for your institution. Other institutions use this key to encrypt the
+complaint texts that you may read. The private key is written to FILE and stays on this machine. The
+public key is published to the network, and replaces your previous encryption key.
 
-Afterwards, add FILE as the first entry of sealing_keys in your profile. Complaints that are open
-now can be decrypted only with your older keys, so keep those keys in the list until the complaints
-have ended.
+Afterward, add FILE as the first entry of sealing_keys in your profile. Complaints that are open now
+can be decrypted only with your older keys, so keep those keys in the list until the complaints are
+closed.
 
 An institution has one current key, which colleagues share. If your profile lacks that key, the
 command warns before it replaces the key, and asks for confirmation at a terminal.
 
-An auditor that makes an encryption key can read all later complaints, with their answers and
+An auditor that generates an encryption key can read all later complaints, with their responses and
 decisions. Every institution gets a message in its inbox about the auditor's new key.`,
 		Example: "  risknet --profile member.yaml key seal --out acme.seal",
 		Args:    cobra.NoArgs,

@@ -14,14 +14,14 @@ func newKeyProtectCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "protect FILE",
 		Short: "Encrypt a signing key or the CA's key with a passphrase",
-		Long: `Replaces the file by an encrypted one, which ssh-add can read too. Commands then take the key from
-your ssh-agent, or ask for the passphrase. Without a terminal, they read it from the file that
-RISKNET_PASSPHRASE_FILE names.`,
+		Long: `Replaces the file with an encrypted one, which ssh-add can also read. Commands then take the key
+from your ssh-agent, or ask for the passphrase. Without a terminal, they read it from the file
+specified by RISKNET_PASSPHRASE_FILE.`,
 		Example: "  risknet key protect signing.key",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if name := filepath.Base(args[0]); name == "tls.key" || name == "log.key" {
-				return cli.Usagef("FILE: nodes and programs read %s only as a plain file; name a signing key, or the CA's key", name)
+				return cli.Usagef("FILE: nodes and programs read %s only as a plain file; specify a signing key or the CA's key", name)
 			}
 			if err := keyfile.Protect(args[0]); err != nil {
 				return err

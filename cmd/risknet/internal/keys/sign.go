@@ -53,7 +53,7 @@ only after the draft is sent.`,
 }
 
 func NewDraftCommand() *cobra.Command {
-	return cli.NewCommandGroup("draft", "Manage drafts: commands that wait for the signatures of several people",
+	return cli.NewCommandGroup("draft", "Manage drafts: commands awaiting several people's signatures",
 		newDraftListCommand(),
 		newDraftShowCommand(),
 		newDraftSendCommand(),

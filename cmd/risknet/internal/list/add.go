@@ -15,9 +15,9 @@ func newListAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add --kind KIND VALUE",
 		Short: "Report one identifier to the network",
-		Long: `Reports one identifier to the network, as a case of your own. The identifier is validated as in an
-import, and the command prints how to undo the report. No later "risknet list import --sync" lifts
-the listing. For a file, or for information from an authority or from somebody else's list, use
+		Long: `Reports one identifier to the network, as your own case. The identifier is validated as in an
+import, and the command prints how to undo the report. A later "risknet list import --sync" does not
+lift the listing. For a file, or for information from an authority or from someone else's list, use
 "risknet list import".
 
 If only one institution has listed an identifier, the strictest advice for its payments is step_up

@@ -81,7 +81,7 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 	flags.Int64Var(&o.amount, "amount", 0, "amount of the payment in minor units, such as 100 for 1 yuan")
 	flags.StringVar(&o.currency, "currency", "", "currency of the payment as an ISO 4217 `code`, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
-	flags.Uint64Var(&o.ledgerSize, "size", 0, "apply the identity check only to listings that existed at this ledger size; copy it from the \"size\" field of the answer that advised step_up (default: the current ledger size)")
+	flags.Uint64Var(&o.ledgerSize, "size", 0, "apply the identity check only to listings that existed at this ledger size; copy it from the \"size\" field of the decision that advised step_up (default: the current ledger size)")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
 	flags.StringVar(&o.nextInspection, "next", "",
 		"`day` of the next inspection, such as 2027-01-15; required with --inspection failed")

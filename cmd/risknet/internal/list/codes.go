@@ -40,9 +40,9 @@ func NewCodesCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "codes",
 		Short: "List the risk types and other codes that listings and rules use",
-		Long: `Lists the codes that the Payment & Clearing Association of China (PCAC) defines, with their
-names: risk types (why somebody is listed), handling results (what an institution did about it)
-and source channels (how it learned of the risk).
+		Long: `Lists the codes that the Payment & Clearing Association of China (PCAC) defines, with their names:
+risk types (why someone is listed), handling results (what an institution did about it) and source
+channels (how it learned of the risk).
 
 There are two tables of risk types, one for merchants and one for persons. The same number has a
 different meaning in each table. By default, a number refers to the table for merchants. To

@@ -161,7 +161,7 @@ func newListFindCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "find",
 		Short: "Search listings by reporter, state, risk type, date and more",
-		Long: `Finds the listings that match all the filter flags that you give. Without --state or --ended, it
+		Long: `Finds the listings that match all the filter flags that you pass. Without --state or --ended, it
 finds only listings in force.
 
 Results come one page at a time. If there are more results, the page ends with a cursor. To get

@@ -50,9 +50,9 @@ The sanctions lists of the UN Security Council (--format un-xml) and of the US T
 (--format ofac-sdn, with the files sdn.csv, alt.csv and sdn_comments.csv) contain several kinds
 of identifiers. Use --kind to import only one kind.
 
-If the date in a line's "delisted" column has passed, the line is not reported. If you imported
-it earlier from the same source (see --source), its listing ends. With --sync, a listing also
-ends if its identifier is no longer in the file.
+If the date in a line's "delisted" column has passed, the line is not reported. If you imported it
+earlier from the same source (see --source), its listing is lifted. With --sync, a listing is also
+lifted if its identifier is no longer in the file.
 
 If only one institution has listed an identifier, the strictest advice for its payments is step_up
 (verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
@@ -76,11 +76,11 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.BoolVar(&o.request.DryRun, "dry-run", false, "validate every line, but report nothing")
 	flags.BoolVar(&o.request.Anyway, "yes", false,
-		"do not ask for confirmation, and allow --sync to end more than half of the source's listings")
+		"do not ask for confirmation, and allow --sync to lift more than half of the source's listings")
 	flags.StringVar(&o.request.Source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
 	flags.BoolVar(&o.request.IsConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
 	flags.BoolVar(&o.request.Sync, "sync", false,
-		"also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
+		"also lift your earlier listings from this source (see --source) if their identifiers are no longer in the file")
 	flags.StringVar(&o.onlyHere, "only-here", "", "report nothing, and only make your own nodes give at least this `advice`, or with list:NAME fill a list that your own rules read; needs no signing key, and works at every stage")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {

@@ -37,28 +37,27 @@ func newListLiftCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "lift ID … | lift --kind KIND VALUE",
 		Aliases: []string{"remove"},
-		Short:   "End listings before they expire",
-		Long: `Ends (lifts) listings before they expire. Pass the ids of the listings, or pass --kind and an
-identifier to end your own listings of that identifier. Identifiers that were reported together,
-on one line of a file, form a case. Ending one listing ends its whole case, unless you add --alone.
+		Short:   "Lift listings before they expire",
+		Long: `Lifts listings before they expire. Pass the ids of the listings, or pass --kind and an identifier to
+lift your own listings of that identifier. Identifiers that were reported together, on one line of a
+file, form a case. Lifting one listing lifts its whole case, unless you add --alone.
 
-At a terminal, the command asks for confirmation in two situations: when it would end more than 20
+At a terminal, the command asks for confirmation in two situations: when it would lift more than 20
 listings, and when your listings of the identifier come from several imports.
 
-If you end a listing with the default reason, "withdrawn", you can restore it within 7 days: the
-output shows the "risknet list undo" command to run. A listing that you end with "--reason error"
-cannot be restored, and the network refuses the same report from then on.
-` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
+If you lift a listing with the default reason, "withdrawn", you can restore it within 7 days: the
+output shows the "risknet list undo" command to run. A listing that you lift with "--reason error"
+cannot be restored, and the network rejects the same report from then on.` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -",
 	}
 	o := &liftOptions{listings: shared.AddListingFlags(cmd)}
 	kind := cli.KindFlag(cmd, "treat the argument as an identifier of this kind, instead of a listing id")
 	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn",
-		"why the listing ends: \"error\" if it was wrong, otherwise \"withdrawn\"")
+		"why the listing is lifted: \"error\" if it was wrong, otherwise \"withdrawn\"")
 	cmd.Flags().StringVar(&o.note, "note", "", "explanation, as free text")
 	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false,
-		"end only the selected listings, and keep the other listings of the same case")
+		"lift only the selected listings, and keep the other listings of the same case")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.kind = *kind

@@ -162,8 +162,8 @@ the id of a request from "risknet link list". Only the hub can run this command,
 signing keys is enough.
 
 The new listing is linked to the original case, and ends when that case ends. If the merchant number
-has no other listing, the strictest advice is "step_up" (extra verification). If the listing is wrong,
-end it with "risknet list lift".`,
+has no other listing, the strictest advice is "step_up" (extra verification). If the listing is
+wrong, lift it with "risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7",
 	}, (*client.Client).EnterLink)
 }

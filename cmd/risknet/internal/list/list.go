@@ -27,7 +27,7 @@ import (
 )
 
 func NewListCommand() *cobra.Command {
-	return cli.NewCommandGroup("list", "Add identifiers to the shared lists, and find, end or export their listings",
+	return cli.NewCommandGroup("list", "Add identifiers to the shared lists, and find, lift or export their listings",
 		cli.WithDraftFlag(newListAddCommand()),
 		cli.WithDraftFlag(newListImportCommand()),
 		newListRepublishCommand(),
@@ -58,7 +58,7 @@ func newListGetCommand() *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 	}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
-	minSize := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")
+	minSize := cmd.Flags().Uint64("min-size", 0, "respond only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if id, err := risk.ParseItemID(args[0]); err == nil && *kindName == "" {
 			return showListing(cmd, id)

@@ -170,7 +170,7 @@ it when it comes back. Other institutions never receive it.`,
 	adviceName := cmd.Flags().String("advice", "",
 		"advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	expires := cli.PeriodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
-	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in the answers to checks")
+	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in decisions")
 	person := cmd.Flags().String("by", "", "your name; the node stores it beside the name in your certificate")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
 	_ = cmd.MarkFlagRequired("kind")
@@ -209,13 +209,13 @@ it when it comes back. Other institutions never receive it.`,
 func newOverrideRemoveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove {--kind KIND VALUE | --closed}",
-		Short: "End an exception early",
-		Long: `Ends the exception for an identifier before it expires.
+		Short: "Remove an exception early",
+		Long: `Removes the exception for an identifier before it expires.
 
-Identifiers are hashed with a token key, which the hub can replace (see "risknet epoch"). When the
+Identifiers are hashed with a token key, which the hub can rotate (see "risknet epoch"). When the
 hub closes an old key, the exceptions made with that key stop working. --closed removes them. It
-shows them and asks for confirmation first, because their comments are not stored anywhere else.
-If you still need one of these exceptions, add it again with "risknet override put".`,
+shows them and asks for confirmation first, because their comments are not stored anywhere else. If
+you still need one of these exceptions, add it again with "risknet override put".`,
 		Example: "  risknet override remove --kind ip 203.0.113.9\n" +
 			"  risknet override remove --closed --yes",
 	}

@@ -88,11 +88,11 @@ with a minimum of two. A protection expires after a year at most.`,
 func newProtectEndCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "end ID …",
-		Short:   "End protections before they expire",
+		Short:   "Remove protections before they expire",
 		Example: "  risknet --profile hub.yaml protect end 57.0 --note 'no longer needed'",
 		Args:    cobra.MinimumNArgs(1),
 	}
-	text := cmd.Flags().String("note", "", "reason for ending the protections, as free text")
+	text := cmd.Flags().String("note", "", "reason for removing the protections, as free text")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := parseItemIDs(args)
 		if err != nil {

@@ -17,7 +17,7 @@ func newListRepublishCommand() *cobra.Command {
 		Short: "Resend reports that were lost when the network was restored from a backup",
 		Long: `A network that is restored from a backup loses all later changes to listings. "risknet node rejoin"
 saves your lost changes in FILE, with hashed identifiers. This command signs and sends them again.
-It skips reports that you lifted afterwards. Sending a file twice changes nothing.`,
+It skips reports that you lifted afterward. Sending a file twice changes nothing.`,
 		Example: "  risknet list republish /var/lib/risknet/data/unreported-1798037721006.ndjson",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

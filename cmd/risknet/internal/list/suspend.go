@@ -107,7 +107,7 @@ func newListLifetimesCommand() *cobra.Command {
 and their codes.
 
 The hub can change the limit of a risk type with --set. The change must be signed with the required
-number of hub keys (usually two). The network then refuses reports that would last longer than the
+number of hub keys (usually two). The network then rejects reports that would last longer than the
 new limit. Existing listings keep their expiry dates, and other risk types keep their limits.`,
 		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes",
 		Args:    cobra.NoArgs,

@@ -29,13 +29,13 @@ func newListUndoCommand() *cobra.Command {
 	var o undoOptions
 	cmd := &cobra.Command{
 		Use:   "undo FROM-TO | undo --since TIME",
-		Short: "Undo an import, or all changes of one reporter since a time",
+		Short: "Undo an import, or all changes by one reporter since a given time",
 		Long: `Undoes changes that your institution has made to listings. FROM-TO is a range of ledger entries,
 such as 51-57. You can copy it from the last line of the output of "risknet list import".
 
-The command ends the listings that you added. It also restores listings that you changed or lifted
-in the last 7 days. If you extended an expiry date, the extension is not undone. A listing that
-was ended by a complaint, by the hub or by an erasure stays ended.
+The command lifts the listings that you added. It also restores listings that you changed or lifted
+in the last 7 days. If you extended an expiry date, the extension is not undone. A listing that was
+ended by a complaint, by the hub or by an erasure stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
 again. If it cannot undo everything, it does the rest, lists what you have to report again, and fails.
@@ -59,8 +59,8 @@ or when the import is undone.`,
 		"hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
 	f.BoolVar(&o.resume, "resume", false,
-		"hub only: bring the listings back into force that --suspend of this range has suspended")
-	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
+		"hub only: resume the listings that were suspended with --suspend and this range")
+	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "lift the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")

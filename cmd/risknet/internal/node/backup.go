@@ -30,20 +30,20 @@ func newNodeBackupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up a running node, and verify the backup",
-		Long: `Back up the node specified in your profile, without stopping it. The backup has the network's shared
-state and your institution's own data, such as exceptions, escrows, the inbox and stored answers. The
-command reads what it has written back, and verifies it. An existing file is never overwritten.
+		Long: `Back up the node specified in your profile, without stopping it. The backup contains the network's
+shared state and your institution's own data, such as exceptions, escrows, the inbox and stored
+decisions. The command verifies the backup after writing it. An existing file is never overwritten.
 
-If FILE is a folder, or ends with a slash, the command adds a backup to that folder. It then stores
-only the own data that are new since the folder's last backup.
+If FILE is a directory, or ends with a slash, the command adds a backup to that directory. It then
+stores only the part of your own data that is new since the last backup in that directory.
 
-Keys are not in a backup. Protect it as carefully as the node's disk, and give another institution
+A backup contains no keys. Protect it as carefully as the node's disk, and give another institution
 only a backup that was made with --shared-only.`,
 		Example: `  risknet node backup --profile hub.yaml /backup/n1/
   risknet node backup --profile hub.yaml --shared-only for-member-1.risknet`,
 		Args: cobra.ExactArgs(1),
 	}
-	sharedOnly := cmd.Flags().Bool("shared-only", false, "leave out your own data, for a backup that others may have")
+	sharedOnly := cmd.Flags().Bool("shared-only", false, "exclude your own data, for a backup that you can share with others")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path := args[0]
 		info, statErr := os.Stat(path)

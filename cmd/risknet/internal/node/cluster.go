@@ -71,7 +71,7 @@ about problems that need an operator's attention. The main columns are:
   rules        the version of the active rule set
   ledger from  the first ledger entry on the node's disk; 0 means that it has the whole ledger
 
-A node starts to count the listings in force when it is first asked, and needs about a second per
+A node starts counting the listings in force when it is first asked, and needs about a second per
 million listings. Until it has finished, the column shows an upper limit, marked with "≤".
 
 In the JSON output, "listings" counts all listings on the node, including those that have ended. To

@@ -19,8 +19,8 @@ func newNodeConfigCommand() *cobra.Command {
 without a default have placeholder values, which you must replace. For a new node, "risknet node join"
 writes a configuration file with the real values.
 
-Before a restart, use --validate. It reads the settings and the variables of the environment as a node
-does, and changes nothing. It opens neither the data, the certificates nor the ports.`,
+Before a restart, use --validate. It reads the settings and environment variables as a node does,
+and changes nothing. It does not open the data, the certificates or the ports.`,
 		Example: "  risknet node config --example > node.yaml\n  risknet node config --validate /etc/risknet/node.yaml",
 		Args:    cobra.NoArgs,
 	}
@@ -30,7 +30,7 @@ does, and changes nothing. It opens neither the data, the certificates nor the p
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case !*example && *file == "":
-			return cli.Usagef("example: is missing; run risknet node config --example, or risknet node config --validate FILE")
+			return cli.Usagef("example: a flag is required; run risknet node config --example, or risknet node config --validate FILE")
 		case *example:
 			return printExampleConfig(cmd)
 		}

@@ -86,7 +86,7 @@ type acceptedNodeJSON struct {
 
 func invite(cmd *cobra.Command, o inviteOptions) error {
 	if !o.yes && !cli.IsTerminal(os.Stdin) {
-		return cli.Usagef("yes: is missing; --yes is required when standard input is not a terminal")
+		return cli.Usagef("yes: required when standard input is not a terminal; add --yes")
 	}
 	return cli.WithNode(cmd, func(c *client.Client) error {
 		invitation, err := openInvitation(cmd, c, &o)

@@ -29,9 +29,9 @@ func newNodeJoinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
 		Short: "Join a network with a token from the hub's operator",
-		Long: `Set up a new node, with a token from the hub's operator. The command creates the node's private keys,
-which never leave this machine, and gets certificates for them. It writes the keys, the certificates
-and a configuration file to DIR. Afterwards, start the node with "risknet node run".
+		Long: `Set up a new node, with a token from the hub's operator. The command creates the node's private
+keys, which never leave this machine, and gets certificates for them. It writes the keys, the
+certificates and a configuration file to DIR. Afterward, start the node with "risknet node run".
 
 The node will listen on the addresses that you pass to --raft, --api and --http. The other nodes
 must be able to reach these addresses.`,

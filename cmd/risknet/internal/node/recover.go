@@ -168,9 +168,9 @@ func missingRecoverFlagError(info *node.RecoverInfo, o node.RecoverOptions) erro
 			m.Node, m.Institution, cli.FormatCount(m.Size), cli.FormatCount(m.Leaves))
 	}
 	if o.FetchFrom != "" {
-		return cli.Usagef("yes: is missing, so nothing was changed: %s. Add --yes to copy the data from %s and then recover", finding, o.FetchFrom)
+		return cli.Usagef("yes: required, so nothing was changed: %s. Add --yes to copy the data from %s and then recover", finding, o.FetchFrom)
 	}
-	return cli.Usagef("yes: is missing, so nothing was changed: %s. Add --yes to give up any data that only other nodes have", finding)
+	return cli.Usagef("yes: required, so nothing was changed: %s. Add --yes to discard any data that only other nodes have", finding)
 }
 
 func newClusterRecoverCommand() *cobra.Command {
@@ -197,7 +197,7 @@ networks. As a safeguard, the command asks all other known nodes whether the net
 running, and shows the result. This check misses nodes that are unreachable from this machine.
 
 If a running node proves that it has more data than this node, the command refuses to continue.
-Either copy that node's data first with --fetch-from, or give up the extra data with --without-it.`,
+Either copy that node's data first with --fetch-from, or discard the extra data with --without-it.`,
 		Example: "  risknet cluster recover --config /etc/risknet/node.yaml\n  risknet cluster recover --config /etc/risknet/node.yaml --yes\n  risknet cluster recover --config /etc/risknet/node.yaml --fetch-from n4 --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -227,7 +227,7 @@ Either copy that node's data first with --fetch-from, or give up the extra data 
 	cmd.Flags().StringVar(&o.FetchFrom, "fetch-from", "",
 		"with --yes: first copy the data from the named `node`, which has more data")
 	cmd.Flags().BoolVar(&o.AcceptLoss, "without-it", false,
-		"with --yes: recover even though another node has more data, and give up that extra data")
+		"with --yes: recover even though another node has more data, and discard that extra data")
 	cmd.MarkFlagsMutuallyExclusive("fetch-from", "without-it")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd

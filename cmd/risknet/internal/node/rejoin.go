@@ -155,8 +155,8 @@ func newNodeRejoinCommand() *cobra.Command {
 		Use:   "rejoin --config FILE --yes",
 		Short: "Rejoin a network that was restored from a backup older than this node's data",
 		Long: `Use this command if the network was restored from a backup, and your node has newer ledger entries
-that the network has lost. Such a node keeps its data, gets no more updates, and marks its answers as
-stale. Stop the node before you run the command. Another node of the network must be ready.
+that the network has lost. Such a node keeps its data, gets no more updates, and marks its decisions
+as stale. Stop the node before you run the command. Another node of the network must be ready.
 
 Without --yes, the command only shows which of your institution's entries the network has lost.
 

@@ -19,24 +19,25 @@ func newNodeRestoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE BACKUP",
 		Short: "Restore a backup into the data directory of a stopped node",
-		Long: `Verify a backup, and restore it into the data directory of a stopped node. BACKUP is a file, a folder
-of backups, or one of the .json files in such a folder. Of a folder, the command takes the newest backup
-from before the node lost its data. Run it as the user that runs the node.
+		Long: `Verify a backup, and restore it into the data directory of a stopped node. BACKUP is a file, a
+directory of backups, or one of the .json files in such a directory. From a directory, the command
+uses the newest backup from before the node lost its data. Run it as the user that runs the node.
 
-With --own-only, it restores only your institution's own data. That is the usual case, because the node
-fetches the shared state from the network. When the node starts, it merges the own data with what it has
-and with what your other nodes have. It raises an alarm until you close its inbox entry.
+With --own-only, it restores only your institution's own data. That is the usual case, because the
+node fetches the shared state from the network. When the node starts, it merges the restored data
+with its existing data and that of your other nodes. It raises an alarm until you close its inbox
+entry.
 
 Without --own-only, the node must have no state. The backup may be out of date, so the restored node
 cannot vote at first. If the network is still running, start the node, and it catches up with the other
 nodes. If the majority of the voting nodes is lost for good, run "risknet cluster recover" next.
 
-Stored answers are most of a large backup. With --without-answers, the node can start without them.
-Add them at a later stop with --answers-only, before the backup is deleted.
+Stored decisions make up most of a large backup. With --without-answers, the node can start without
+them. Add them at a later stop with --answers-only, before the backup is deleted.
 
-With --verify, the command verifies the backup and says what is in it, without restoring it. It unpacks
-the shared state in the --scratch directory, and removes the unpacked files afterwards. This needs about
-twice as much free disk space as the size of the state.`,
+With --verify, the command verifies the backup and lists its contents, without restoring it. It
+unpacks the shared state in the --scratch directory, and removes the unpacked files afterward. This
+needs about twice as much free disk space as the size of the state.`,
 		Example: `  risknet node restore --config /etc/risknet/node.yaml --own-only /backup/n1/
   risknet node restore --verify /backup/n1/`,
 		Args: cobra.ExactArgs(1),
@@ -56,7 +57,7 @@ twice as much free disk space as the size of the state.`,
 				out.LockAway = filesToLockAway
 				return out.emit(cmd, "verified")
 			case configFile == "":
-				return cli.Usagef("config: is missing; name the configuration file of the node to restore")
+				return cli.Usagef("config: required; add --config with the configuration file of the node to restore")
 			}
 			return restoreBackup(cmd, configFile, args[0], options)
 		},
@@ -64,8 +65,8 @@ twice as much free disk space as the size of the state.`,
 	flags := cmd.Flags()
 	flags.StringVar(&configFile, "config", "", "the node's configuration file (required without --verify)")
 	flags.BoolVar(&options.OwnOnly, "own-only", false, "restore only your own data, and leave the shared state as it is")
-	flags.BoolVar(&options.WithoutAnswers, "without-answers", false, "leave out the stored answers and their outcomes, so that the node can start sooner")
-	flags.BoolVar(&options.AnswersOnly, "answers-only", false, "restore only the stored answers and their outcomes")
+	flags.BoolVar(&options.WithoutAnswers, "without-answers", false, "skip the stored decisions and their outcomes, so that the node can start sooner")
+	flags.BoolVar(&options.AnswersOnly, "answers-only", false, "restore only the stored decisions and their outcomes")
 	flags.BoolVar(&verifyOnly, "verify", false, "verify the backup without restoring it")
 	flags.StringVar(&scratchDir, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
 	return cmd

@@ -19,8 +19,8 @@ func newClusterWaitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait",
 		Short: "Wait until the nodes are up and have the same state, for example during an upgrade",
-		Long: `Wait until all nodes answer and have the same ledger, and the network has exactly one leader. With
---node, only the named nodes have to answer and have the same ledger. With --voters, also wait
+		Long: `Wait until all nodes respond and have the same ledger, and the network has exactly one leader. With
+--node, only the named nodes have to respond and have the same ledger. With --voters, also wait
 until the network has at least that many voting nodes.
 
 If the timeout passes first, the command prints the conditions that are not met, and exits with

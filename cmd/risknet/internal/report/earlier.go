@@ -39,7 +39,7 @@ func newReportEarlierCommand() *cobra.Command {
 	o := &reportEarlierOptions{}
 	cmd := &cobra.Command{
 		Use:   "earlier --file FILE --launched DATE --until DATE",
-		Short: "Enter the payment totals for the time before daily reporting began",
+		Short: "Enter the payment totals for the period before daily reporting began",
 		Long: `Enters the number and the amount of all payments from the launch of the payment service until daily
 reporting began. The hub runs this command once. The monthly reports of the hub and the auditors
 then include these payments in their totals since launch. To avoid counting payments twice,

@@ -73,7 +73,7 @@ func newReportCloseCommand() *cobra.Command {
 hub. A day whose totals you have submitted is "closed". The individual payments stay on this
 machine. The totals are encrypted so that only you, the hub and the auditors can read them.
 
-Pass all files for a day in one command. A payment that appears in two files is recognised by its
+Pass all files for a day in one command. A payment that appears in two files is recognized by its
 transaction_id and counted once. Rows with the same transaction_id but different payees or payers
 count as separate payments. If any row cannot be read, no day is closed.
 
@@ -266,8 +266,8 @@ payments of all members.
 
 The first tables show the payments by clearing network (rail) and payment method (channel), and for
 each foreign wallet. They include daily averages, the change from the previous month, and totals
-since launch. Further tables show totals since January, the day with the most payments, the change
-on the year before, and the month's checks, listings and complaints.
+since launch. Further tables show year-to-date totals, the day with the most payments, the
+year-over-year change, and the month's checks, listings and complaints.
 
 Use --out to save the report as a printable page (.html), an Excel workbook (.xlsx) or a plain table
 (.csv). Pages and workbooks include charts. Choose their language with --lang or the environment

@@ -34,7 +34,7 @@ Most commands need a profile: a file that specifies the node to connect to, your
 your keys. Pass it with --profile, or set RISKNET_PROFILE.
 
 Identifiers, such as card and phone numbers, are sent as keyed hashes, called tokens. Your node
-gets an identifier itself only to find the answers of a closed token key.
+receives a raw identifier only to find decisions that were stored under a closed token key.
 
 To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 		Example:       "  risknet demo --exit\n  risknet --profile hub.yaml list import --kind ip --format ipsum ipsum.txt\n  risknet --profile hub.yaml check --subject ip=203.0.113.9 -o json",

@@ -28,15 +28,15 @@ func flagError(cmd *cobra.Command, err error) error {
 		switch invalidErr.GetFlag().Value.Type() {
 		case "int", "int64", "uint16", "uint32", "uint64":
 			if name := invalidErr.GetFlag().Name; cmd.Flags().Lookup(name+"-decimal") != nil && !errors.Is(err, strconv.ErrRange) {
-				return cli.Usagef("%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal",
+				return cli.Usagef("%[1]s: must be a whole number, not %[2]q; the amount is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal",
 					name, invalidErr.GetValue())
 			}
 			name := invalidErr.GetFlag().Name
 			value := invalidErr.GetValue()
 			if errors.Is(err, strconv.ErrRange) {
-				return cli.Usagef("%s: must be a smaller number, and is %q; see %s --help", name, value, cmd.CommandPath())
+				return cli.Usagef("%s: %q is too large; see %s --help", name, value, cmd.CommandPath())
 			}
-			return cli.Usagef("%s: must be a whole number, and is %q; see %s --help", name, value, cmd.CommandPath())
+			return cli.Usagef("%s: must be a whole number, not %q; see %s --help", name, value, cmd.CommandPath())
 		}
 	}
 	if unknownErr, ok := errors.AsType[*pflag.NotExistError](err); ok {
@@ -60,7 +60,7 @@ func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 				}
 			}
 			if len(used) > 1 {
-				err = cli.Usagef("%s: cannot be used together; give only one of them", strings.Join(used, ", "))
+				err = cli.Usagef("%s: cannot be used together; pass only one of them", strings.Join(used, ", "))
 			}
 		}
 	})
@@ -77,7 +77,7 @@ func missingChoiceError(cmd *cobra.Command) (err error) {
 				continue
 			}
 			last := len(names) - 1
-			err = cli.Usagef("%[1]s: one of them is required; add --%[2]s or --%[3]s",
+			err = cli.Usagef("%[1]s: one of these flags is required; add --%[2]s or --%[3]s",
 				strings.Join(names, ", "),
 				i18n.Pair(strings.Join(names[:last], ", --"), strings.Join(names[:last], "、--")), names[last], cmd.CommandPath())
 		}
@@ -113,16 +113,16 @@ func argumentCountError(cmd *cobra.Command, args []string, validate cobra.Positi
 		switch {
 		case validate(cmd, args[:count]) != nil:
 		case count == 0:
-			return cli.Usagef("%q is not expected here; usage: %s", surplus, usage)
+			return cli.Usagef("unexpected argument %q; usage: %s", surplus, usage)
 		default:
-			return cli.Usagef("%[1]q is not expected here, because the command takes at most %[2]s; usage: %[3]s",
+			return cli.Usagef("unexpected argument %[1]q; the command takes at most %[2]s; usage: %[3]s",
 				surplus, i18n.Count(count, "argument"), usage)
 		}
 	}
 	if names := requiredArguments(cmd.Use); len(args) < len(names) {
-		return cli.Usagef("the argument %s is missing; usage: %s", names[len(args)], usage)
+		return cli.Usagef("the argument %s is required; usage: %s", names[len(args)], usage)
 	}
-	return cli.Usagef("an argument is missing; usage: %s", usage)
+	return cli.Usagef("not enough arguments; usage: %s", usage)
 }
 
 // flagOrOptionalPart matches the parts of a usage line that are not required arguments: a flag

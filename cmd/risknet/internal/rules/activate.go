@@ -30,17 +30,17 @@ type activationJSON struct {
 func newRulesActivateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "activate [VERSION|FILE]",
-		Short: "Put a published rule set in force on every node",
-		Long: `Puts a published rule set in force on every node at once. Select the set by its version number or by
-the file that you published. The default is the newest set. To roll a set out gradually, use
-"risknet rules stage".
+		Short: "Activate a published rule set on every node",
+		Long: `Activates a published rule set on every node at once. Select the set by its version number or by the
+file that you published. The default is the newest set. To roll a set out gradually, use "risknet
+rules stage".
 
 As a safeguard, each node compares the new set with the previous set for one day. If the new set
-stops too many extra payments (by default, more than 1% of all payments), the node reverts the
+stops too many extra payments (by default, more than 1% of all payments), the node rolls back the
 offending rules to their previous version (see "risknet rules brake").
 
 If you expect the new set to stop more payments than that, raise the limit with --may-stop. To
-change the limit later, activate the same version again with --may-stop. This flag needs network
+change the limit later, activate the same version again with --may-stop. This flag requires network
 protocol 8 or later.`,
 		Example: "  risknet rules activate 2 --yes\n  risknet rules activate rules.yaml --yes\n  risknet rules activate 2 --may-stop 3%",
 		Args:    cobra.MaximumNArgs(1),

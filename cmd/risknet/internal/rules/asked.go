@@ -40,13 +40,13 @@ type hubQuestionJSON struct {
 func newRulesAskedCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "asked",
-		Short: "Show the hub's queries about your payments, and what your nodes answered",
-		Long: `Shows the queries that the hub has run on your payments, and what your nodes answered. The hub sends
-a query to all members when it runs "risknet rules try", "risknet policy try" or
-"risknet rules hits". Your nodes answer only with counts.
+		Short: "Show the hub's queries about your payments, and your nodes' responses",
+		Long: `Shows the queries that the hub has run on your payments, and your nodes' responses. The hub sends a
+query to all members when it runs "risknet rules try", "risknet policy try" or "risknet rules hits".
+Your nodes respond only with counts.
 
-If the hub tried out a rule set, the table shows the rules that were new or changed. Use -o json to
-see the whole rule set or policy.
+If the hub ran a trial of a rule set, the table shows the rules that were new or changed. Use -o
+json to see the whole rule set or policy.
 
 JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","trial","hits","refusals"}].
   key                     the id of the hub's key that signed the query

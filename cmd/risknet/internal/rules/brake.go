@@ -48,14 +48,14 @@ type brakedNodeJSON struct {
 func newRulesBrakeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "brake [off|on]",
-		Short: "Show which rules your node has reverted because they stopped too many payments",
-		Long: `The brake protects you from a faulty rule set. For one day after a new set is put in force, each
-node counts the payers that the new set stops but the previous set would have allowed. If there are
-too many, the node reverts the rules that stop them to their previous version. The other new rules
-still apply.
+		Short: "Show which rules your node has rolled back because they stopped too many payments",
+		Long: `The brake (automatic rollback) protects you from a faulty rule set. For one day after a new set is
+activated, each node counts the payers that the new set stops but the previous set would have
+allowed. If there are too many, the node rolls back the rules that stop them to their previous
+version. The other new rules still apply.
 
 Without an argument, the command shows whether your node is monitoring the set and until when, the
-counts so far, and the reverted rules.
+counts so far, and the rules that were rolled back.
 
 Pass "off" to turn off the brake for the current set on all your institution's nodes. They then
 apply every rule as published, however many payments it stops. Pass "on" to turn the brake back on.

@@ -34,8 +34,8 @@ func newRulesDiffCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff A [B]",
 		Short: "Show the differences between two rule sets",
-		Long: `Shows the differences between the rule sets A and B. Each argument is either a file or the
-version number of a published set. If you pass only A, the command compares the set in force with A.`,
+		Long: `Shows the differences between the rule sets A and B. Each argument is either a file or the version
+number of a published set. If you pass only A, the command compares the active set with A.`,
 		Example: "  risknet rules diff rules.yaml\n  risknet rules diff 1 2\n  risknet rules diff old.yaml new.yaml",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {

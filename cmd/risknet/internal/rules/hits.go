@@ -46,18 +46,18 @@ func newRulesHitsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hits",
 		Short: "Count the payments that each rule matched, and show how many were fraud",
-		Long: `Shows how many payments each rule in force has matched, and which advice it gave. Matches in shadow
-mode, where a rule does not affect the advice, are counted separately. Matches under an earlier
-rule set count too, if the rule had the same condition. If you have recorded outcomes with
-"risknet decision outcome", the output also shows how many payments were fraud.
+		Long: `Shows how many payments each active rule has matched, and which advice it gave. Matches in shadow
+mode, where a rule does not affect the advice, are counted separately. Matches under an earlier rule
+set count too, if the rule had the same condition. If you have recorded outcomes with "risknet
+decision outcome", the output also shows how many payments were fraud.
 
-For each rule's share of all frauds and of all good payments, your own rules included, see
+For each rule's share of all frauds and of all legitimate payments, including your own rules, see
 "risknet decision compare".
 
 While a new rule set is being rolled out with "risknet rules stage", a second table shows the rules
 that the new set adds or changes. A changed rule is shown next to its current version.
 
-The last section counts refused payments by cause: either a rule or the risk type of a listing. It
+The last section counts denied payments by cause: either a rule or the risk type of a listing. It
 shows how many of these payments have a known outcome, and what share of those were fraud. Each
 payment counts once, under the reason with the strictest advice. In a tie, the first reason counts.
 At the hub, this section shows totals for all members. The hub collects these totals once a day.

@@ -23,18 +23,19 @@ func newRulesOffCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "off ID",
 		Short: "Turn off one rule for up to 24 hours",
-		Long: `Turns off one rule of the rule set in force, on every node. The rule turns back on automatically
-after 24 hours, or after the time that you set with --hours. Listings and all other rules still
-apply. If a different rule set is put in force, all rules of that set are on.
+		Long: `Turns off one rule of the active rule set, on every node. The rule turns back on automatically after
+24 hours, or after the time that you set with --hours. Listings and all other rules still apply. If
+a different rule set is activated, all rules of that set are on.
 
 With a single hub key, you can turn off each rule for one 24-hour period per week. Any further time
-in that week requires as many signatures as activating a new rule set. This command needs network
+in that week requires as many signatures as activating a new rule set. This command requires network
 protocol 5 or later.
 
 Every member can see that the rule is off: in "risknet cluster status", "risknet rules history" and
 "risknet audit tail", in each node's log, and in the metric risknet_rules_off.
 
-With --here, your own rule set is published again with the rule in shadow, until you pass --end.
+With --here, your own rule set is published again with the rule in shadow mode, until you pass
+--end.
 
 JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes",

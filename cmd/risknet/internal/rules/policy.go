@@ -29,8 +29,8 @@ func NewPolicyCommand() *cobra.Command {
 func newPolicyShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show",
-		Short: "Print the policy in force as YAML",
-		Long: `Prints the policy in force. The policy determines how much nodes trust the fraud reports about a
+		Short: "Print the active policy as YAML",
+		Long: `Prints the active policy. The policy determines how much nodes trust the fraud reports about a
 subject, and the strictest advice that these reports can lead to. Version 0 is the built-in policy.
 
 To change the policy, save the output to a file, edit it, and pass it to "risknet policy set".`,
@@ -57,16 +57,16 @@ type activatedPolicyJSON struct {
 func newPolicySetCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set FILE",
-		Short: "Put a new policy in force on every node",
-		Long: `Puts the policy in FILE in force on every node. The policy affects every check in the network, so
-the command needs as many signatures from the hub's keys as the network requires for major changes.
+		Short: "Activate a new policy on every node",
+		Long: `Activates the policy in FILE on every node. The policy affects every check in the network, so the
+command needs as many signatures from the hub's keys as the network requires for major changes.
 
 Create FILE with "risknet policy show" and edit the settings, but leave the version as it is. If
-somebody else has changed the policy in the meantime, the command fails instead of overwriting that
+someone else has changed the policy in the meantime, the command fails instead of overwriting that
 change. It also fails if FILE changes no setting.
 
 Before it asks for confirmation, the command shows the changes, and how they would have affected the
-payments of the last 24 hours. To undo the change, use "risknet policy rollback", which needs
+payments of the last 24 hours. To undo the change, use "risknet policy rollback", which requires
 network protocol 8 or later.`,
 		Example: "  risknet policy show > policy.yaml\n  risknet --profile hub.yaml policy set policy.yaml",
 		Args:    cobra.ExactArgs(1),
@@ -160,7 +160,7 @@ type policyRollbackJSON struct {
 func newPolicyRollbackCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rollback",
-		Short: "Go back to the previous policy",
+		Short: "Roll back to the previous policy",
 		Long: `Restores the settings of the previous policy on every node, under a new version number. A rollback
 needs a signature from only one of the hub's keys, because these settings were already approved. It
 works only if the current policy was set under network protocol 8 or later.
@@ -231,12 +231,12 @@ func newPolicyTryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "try FILE",
 		Short: "Show which past payments a policy would have stopped",
-		Long: `Repeats the past checks that your nodes have stored, using the policy in FILE and the rules in
-force. The output shows which allowed payments the policy would have stopped, and which stopped
-payments it would have allowed. If you have recorded their outcomes with "risknet decision outcome",
-it also shows how many were fraud.
+		Long: `Repeats the past checks that your nodes have stored, using the policy in FILE and the active rules.
+The output shows which allowed payments the policy would have stopped, and which stopped payments it
+would have allowed. If you have recorded their outcomes with "risknet decision outcome", it also
+shows how many were fraud.
 
-The trial uses each listing as it was when the payment was checked. If the original answer can no
+The trial uses each listing as it was when the payment was checked. If the original decision can no
 longer be reproduced, the result for that payment is unknown. This can happen if a listing was
 revised, or if the reporter's precision score has changed since then.
 

@@ -33,23 +33,23 @@ type publicationJSON struct {
 func newRulesPublishCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "publish FILE",
-		Short: "Upload a rule set to the network, without putting it in force",
+		Short: "Upload a rule set to the network, without activating it",
 		Long: `Uploads a rule set to the network, where it gets a version number. The set has no effect until you
-put it in force with --activate or "risknet rules activate". It then replaces all previous rules. To
+activate it with --activate or "risknet rules activate". It then replaces all previous rules. To
 keep the current rules and add more, use "risknet rules add".
 
-Before it asks for confirmation, the command shows how the set differs from the set in force, and
-how many payments of the last 24 hours it would have stopped.
+Before it asks for confirmation, the command shows how the set differs from the active set, and how
+many payments of the last 24 hours it would have stopped.
 
 Pass "starter" as FILE to publish the rule set that comes with risknet.
 
 With --here, FILE becomes your institution's own rule set, and is in force on all your nodes at
-once. It can only add to the network's answer, and nothing of it reaches the ledger or the hub.`,
+once. It can only add to the network's decision, and no part of it reaches the ledger or the hub.`,
 		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes\n  risknet rules publish --here own.yaml",
 		Args:    cobra.ExactArgs(1),
 	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
-	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
+	activate := cmd.Flags().Bool("activate", false, "activate the rule set after publishing it")
 	addTrialFlag(cmd)
 	addOwnStopLimitFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -205,12 +205,12 @@ func newRulesAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add FILE",
 		Short: "Publish a new rule set made of the current rules and the rules in a file",
-		Long: `Copies the rule set in force, adds the rules in FILE, and publishes the result as a new version. The
-new version has no effect until you put it in force with --activate or "risknet rules activate".
+		Long: `Copies the active rule set, adds the rules in FILE, and publishes the result as a new version. The
+new version has no effect until you activate it with --activate or "risknet rules activate".
 
 FILE can contain one rule, a list of rules or a whole rule set. Pass - to read standard input. A
 rule in FILE replaces an existing rule with the same id. The settings name, utc_offset and on_error
-are always copied from the set in force.
+are always copied from the active set.
 
 Before it asks for confirmation, the command shows how the new set would have affected the payments
 of the last 24 hours.`,
@@ -218,7 +218,7 @@ of the last 24 hours.`,
 		Args:    cobra.ExactArgs(1),
 	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
-	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
+	activate := cmd.Flags().Bool("activate", false, "activate the rule set after publishing it")
 	addTrialFlag(cmd)
 	dryRun := cmd.Flags().Bool("dry-run", false, "print the combined rule set without publishing it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

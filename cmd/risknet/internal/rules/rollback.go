@@ -18,16 +18,17 @@ import (
 func newRulesRollbackCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rollback [VERSION]",
-		Short: "Go back to the previous rule set, or to an earlier version",
-		Long: `Puts the previous rule set back in force on every node. To go back to any other set that was once in
-force, pass its VERSION; this needs network protocol 5 or later. A rollback needs a signature from
-only one of the hub's keys.
+		Short: "Roll back to the previous rule set, or to an earlier version",
+		Long: `Reactivates the previous rule set on every node. To roll back to any other set that was once active,
+pass its VERSION; this requires network protocol 5 or later. A rollback needs a signature from only
+one of the hub's keys.
 
 For 10 minutes after a rollback, the command refuses another rollback unless you pass VERSION or
 --from. Otherwise, two operators reacting to the same problem could go back two sets. Networks
 with protocol 4 or older do not have this safeguard.
 
-With --here, VERSION is a hash from "risknet rules history --here", or "none" to end all own rules.`,
+With --here, VERSION is a hash from "risknet rules history --here", or "none" to deactivate all your
+own rules.`,
 		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes",
 		Args:    cobra.MaximumNArgs(1),
 	}

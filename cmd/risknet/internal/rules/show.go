@@ -21,8 +21,8 @@ func newRulesShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show [VERSION]",
 		Short: "Print a published rule set",
-		Long: `Prints the text of a rule set as it was published. Without VERSION, it prints the set in force.
-To see all versions, run "risknet rules history".
+		Long: `Prints the text of a rule set as it was published. Without VERSION, it prints the active set. To see
+all versions, run "risknet rules history".
 
 JSON: {"version","source"}.`,
 		Example: "  risknet rules show > rules.yaml\n  risknet rules show 2",

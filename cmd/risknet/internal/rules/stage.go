@@ -41,7 +41,7 @@ During the rollout, use "risknet rules hits" to compare the two sets. Only one s
 at a time, so staging or activating another set ends the rollout.
 
 For the stages shadow and off, one of the hub's keys is enough. The other stages need several keys
-if the set has never been in force. This command needs network protocol 8 or later.
+if the set has never been active. This command requires network protocol 8 or later.
 
 JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
   may_stop   the value of --may-stop, in percent

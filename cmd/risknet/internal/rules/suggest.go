@@ -47,20 +47,20 @@ func newRulesSuggestCommand() *cobra.Command {
 	o := suggestOptions{mayStop: million / 100}
 	cmd := &cobra.Command{
 		Use:   "suggest FILE…",
-		Short: "Find own rules in your past payments",
-		Long: `Searches your earlier payments for at most five rules of at most three conditions, using only the
+		Short: "Suggest rules based on your past payments",
+		Long: `Searches your earlier payments for up to five rules with up to three conditions each, using only the
 labels that were known by then. Then it shows what these rules would have done to the later
-payments. The split is at 60% of the payments, or later if most labels are recent. It reads the
-files of "risknet replay" as one institution's, and needs no node.
+payments. The split is at 60% of the payments, or later if most labels are recent. It reads the same
+files as "risknet replay", treats them as one institution's payments, and needs no node.
 
-It writes the rules as an own set in shadow. With too few frauds, or if the rules do not hold on the
-later payments, it writes nothing and fails.`,
+The command writes the rules as your own rule set, in shadow mode. If there are too few frauds, or
+if the rules do not hold up on the later payments, it writes nothing and fails.`,
 		Example: "  risknet rules suggest payments.csv --outcomes chargebacks.csv --may-stop 1% --out own.yaml",
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    o.run,
 	}
 	o.input = shared.AddHistoryFlags(cmd)
-	cmd.Flags().Var(&o.mayStop, "may-stop", "share of the good payments that the rules may stop together")
+	cmd.Flags().Var(&o.mayStop, "may-stop", "maximum share of legitimate payments that the rules may stop in total (false positives)")
 	cmd.Flags().StringVar(&o.out, "out", "", "write the rules to this new `file`")
 	return cmd
 }
@@ -70,7 +70,7 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 		return cli.Usagef("may-stop: give more than 0%%, such as 1%%")
 	}
 	if _, err := os.Lstat(o.out); err == nil {
-		return cli.Usagef("out: %s exists already; name a new file", o.out)
+		return cli.Usagef("out: %s already exists; specify a new file", o.out)
 	}
 	h, remarks, err := o.input.Read(cmd, paths)
 	if err != nil {
@@ -96,7 +96,7 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 		return err
 	}
 	if err := durable.ReplaceFile(o.out, result.Chosen().Source); err != nil {
-		return problem.Errorf("out: %w; name a file that you can write", err)
+		return problem.Errorf("out: %w; specify a writable file", err)
 	}
 	cli.Note(cmd, "wrote the rules to %[1]s, in shadow; risknet replay gives the same figures with --own-rules %[1]s --since %[2]s", o.out, out.LaterFrom)
 	return nil

@@ -26,15 +26,15 @@ func newRulesTryCommand() *cobra.Command {
 		Use:   "try FILE|VERSION",
 		Short: "Show which past payments a rule set would have stopped",
 		Long: `Runs a rule set on the past payments that your nodes have stored, and compares the result with the
-set in force. The output shows which allowed payments the new set would have stopped, and which
+active set. The output shows which allowed payments the new set would have stopped, and which
 stopped payments it would have allowed. "Stopped" means any advice stricter than observe. Advice
 that came from a listing is not recalculated.
 
 The payments are grouped by rule, advice, channel and amount. If you have recorded their outcomes
 with "risknet decision outcome", the output also shows how many were fraud.
 
-If FILE contains only a rule or a list of rules, the trial adds them to the set in force, as
-"risknet rules add" would. Pass - to read standard input.
+If FILE contains only a rule or a list of rules, the trial adds them to the active set, as "risknet
+rules add" would. Pass - to read standard input.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
 counts, with random noise added. A count is replaced by "few" if it is below 20, or if the payments

@@ -29,7 +29,7 @@ var CheckFlags = []struct{ Name, Usage string }{
 	{"country", "country where the payment is accepted, as a two-letter ISO 3166 code such as CN"},
 	{"payer-country", "country where the payer's account is held, such as CN"},
 	{"phase", "when the check is made: before (pre), during (in) or after (post) the payment"},
-	{"purpose", "what the answer is used for: transaction_screening, onboarding, aml or investigation"},
+	{"purpose", "what the decision is used for: transaction_screening, onboarding, aml or investigation"},
 	{"time", "when the payment was made (default: now; there is no default with --phase post)"},
 	{"transaction-id", "id of the payment in your own system"},
 }
@@ -110,7 +110,7 @@ func (o *CheckOptions) ReadFlags(cmd *cobra.Command) error {
 	case o.File != "":
 		return nil
 	case len(o.Subjects) == 0 && !o.Question.NoSubjects:
-		return cli.Usagef("subject: is missing; use --subject KIND=VALUE or --file, or add --no-subjects if the payment has no identifiers")
+		return cli.Usagef("subject: required; use --subject KIND=VALUE or --file, or add --no-subjects if the payment has no identifiers")
 	}
 	payment := o.Question.Payment
 	if (payment.GetAmount() != 0 || payment.GetAmountDecimal() != "") && payment.GetCurrency() == "" {

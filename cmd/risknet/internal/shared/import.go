@@ -30,12 +30,12 @@ var ReportFlags = []struct{ Name, Value, Usage string }{
 	{
 		"advice",
 		"",
-		"action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe for the watch list, step_up for the hint list and for level 3 of the black list, otherwise deny)",
+		"action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe for the watch list, step_up for the hint list and for level 3 of the blacklist, otherwise deny)",
 	},
 	{
 		"origin",
 		"own",
-		"where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (somebody else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list",
+		"where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (someone else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list",
 	},
 	{"tier", "2", "strength of the evidence: 0 suspicion, 1 probable, 2 established by an inquiry, 3 judged or confessed"},
 	{"role", "suspect", "role of the listed party in the case: suspect, victim or linked"},

@@ -76,7 +76,7 @@ const maxShownEventTypes = 8
 func NewStatusCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show who you are, how your nodes are, and what waits for you",
+		Short: "Show your institution, the health of your nodes, and your open tasks",
 		Long: `Shows your institution and its role, the state and the warnings of its nodes, and the open entries
 of its inbox, with the earliest deadline first. The hub also sees the number of drafts on its nodes.
 For details, run "risknet cluster status" or "risknet inbox tail".

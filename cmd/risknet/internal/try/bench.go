@@ -177,7 +177,7 @@ func validatePlotFile(path string) error {
 			return nil
 		}
 	}
-	return cli.Usagef("plot: %q; name a file that ends in .svg or .png", path)
+	return cli.Usagef("plot: %q; specify a file that ends in .svg or .png", path)
 }
 
 // plotLatency draws latencies over their percentiles, as HdrHistogram does: each decade

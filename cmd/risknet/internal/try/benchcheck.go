@@ -62,7 +62,7 @@ type benchCheckOptions struct {
 func newBenchCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Measure how fast one node answers checks",
+		Short: "Measure how fast one node handles checks",
 		Long: `Send checks to one node, and measure throughput and latency. --mode selects how the checks are sent:
 
   unary   one gRPC call for each check
@@ -71,15 +71,16 @@ func newBenchCheckCommand() *cobra.Command {
   client  many callers share the Go client library, which groups their checks into batches
   json    one HTTPS request for each check
 
-To size a machine, use --customers 1000000 in a test network, as the hub. This realistic load sends
+For sizing, use --customers 1000000 in a test network, as the hub. This realistic load sends
 distinct payments with six raw identifiers. It lists as many devices as there are customers, and
-activates the starter rules and two that read counters. Without it, 2,048 checks are repeated, which
-are tokens already.
+activates the starter rules and two velocity rules. Without it, the benchmark repeats 2,048 checks
+whose identifiers are already tokens.
 
-Latency is measured per call or message. Without --rate, each caller waits for an answer before it
-sends the next check. A slow answer therefore delays later checks, which hides part of the latency
+Latency is measured per call or message. Without --rate, each caller waits for a response before it
+sends the next check. A slow response therefore delays later checks, which hides part of the latency
 ("coordinated omission"). The reported latencies are corrected for this. With --rate, checks are
-scheduled at a fixed rate. Latency is then measured from the scheduled time, and needs no correction.
+scheduled at a fixed rate. Latency is then measured from the scheduled time, and needs no
+correction.
 
 Some fields of the JSON output:
 
@@ -90,7 +91,7 @@ Some fields of the JSON output:
   not_in_journal  checks that can get no look-back alert
   uncounted       payments that the counters missed
 
-If one of the last three is not 0, the node skipped a part of its work. Try a lower --rate.
+If one of the last three is not 0, the node skipped part of its work. Try a lower --rate.
 
 The benchmark changes the network's data. Unless --hits is 0, it first reports made-up devices for the
 checks to find. These listings expire after an hour. With --rules, it also activates its own rule set.
@@ -107,8 +108,8 @@ If another rule set was active before, the benchmark activates that set again at
 	flags.IntVar(&o.Customers, "customers", 0, "send the realistic load, with this number of customers; --hits is then a fraction of the payments")
 	flags.IntVar(&o.Subjects, "subjects", 6, "number of identifiers in each check")
 	flags.Float64Var(&o.Hits, "hits", 0.01, "fraction of the checked identifiers that are listed, from 0 to 1")
-	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary and json mode, 256 in client mode, 512 by gRPC with --rate), or number of in-flight messages per stream (default: 32 in stream mode, 4 in batch mode, or 1 there with --customers)")
-	flags.Float64Var(&o.Rate, "rate", 0, "number of checks to send per second (default: as many as the node can answer)")
+	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary and json mode, 256 in client mode, 512 over gRPC with --rate), or number of in-flight messages per stream (default: 32 in stream mode, 4 in batch mode, or 1 in batch mode with --customers)")
+	flags.Float64Var(&o.Rate, "rate", 0, "number of checks to send per second (default: as many as the node can handle)")
 	flags.StringVar(&o.plot, "plot", "", "write a plot of the latencies to this `FILE`, whose name must end in .svg or .png")
 	flags.IntVar(&o.rules, "rules", 0, "activate a rule set with this number of generated rules before sending checks")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -124,7 +125,7 @@ If another rule set was active before, the benchmark activates that set again at
 func (o *benchCheckOptions) validate() error {
 	switch {
 	case !slices.Contains(checkModes, o.Mode):
-		return cli.Usagef("mode: %q is not known; use %s", o.Mode, strings.Join(checkModes, ", "))
+		return cli.Usagef("mode: unknown value %q; use %s", o.Mode, strings.Join(checkModes, ", "))
 	case o.Duration <= 0:
 		return cli.Usagef("duration: must be positive, such as 10s")
 	case o.Subjects < 1 || o.Subjects > risk.MaxSubjects:
@@ -138,7 +139,7 @@ func (o *benchCheckOptions) validate() error {
 	case o.Customers < 0 || o.Customers > benchload.MaxCustomers:
 		return outOfRange("customers", o.Customers, 0, benchload.MaxCustomers)
 	case o.Customers > 0 && (o.Mode == "client" || o.Subjects != benchload.SubjectCount):
-		return cli.Usagef("customers: the realistic load has six raw identifiers; leave out --subjects and --mode client")
+		return cli.Usagef("customers: the realistic load uses six raw identifiers; omit --subjects and --mode client")
 	case !(o.Rate >= 0 && o.Rate <= maxRate):
 		return cli.Usagef("rate: %g is out of range; specify 0 to %s checks per second", o.Rate, cli.FormatCount(maxRate))
 	}
@@ -219,7 +220,7 @@ func (o *benchCheckOptions) summarizeResult(r *client.LoadResult, latency *hdrhi
 }
 
 func (out *benchCheckJSON) print(w io.Writer) {
-	cli.Printf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
+	cli.Printf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s rejected); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
 		cli.FormatCount(int64(out.ChecksPerSecond)), cli.FormatCount(out.Checks), out.Seconds, cli.FormatCount(out.ServerChecks), cli.FormatCount(out.Errors), cli.FormatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
 	if out.Rate > 0 {
 		cli.Printf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n",
@@ -229,10 +230,10 @@ func (out *benchCheckJSON) print(w io.Writer) {
 		cli.Printf(w, "the node did not record %s checks for look-back alerts, and did not count %s payments; try a lower --rate\n",
 			cli.FormatCount(out.NotInJournal), cli.FormatCount(out.Uncounted))
 	} else if out.NotStored == 0 {
-		cli.Printf(w, "the node dropped no record and no count\n")
+		cli.Printf(w, "the node dropped no records or counts\n")
 	}
 	if out.NotStored > 0 {
-		cli.Printf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",
+		cli.Printf(w, "the node did not store %s of its %s decisions; its decisions.allowed setting limits how many \"allow\" decisions it stores per second, and its log shows failed writes\n",
 			cli.FormatCount(out.NotStored), cli.FormatCount(out.ServerChecks))
 	}
 }

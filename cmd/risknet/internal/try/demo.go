@@ -23,7 +23,7 @@ func NewDemoCommand() *cobra.Command {
 		Use:   "demo",
 		Short: "Run a whole network in one process, as a demonstration",
 		Long: `Runs a whole network in one process, and demonstrates its main features. The network then keeps
-running until you press Ctrl-C: it checks made-up payments, reports the false shops among their
+running until you press Ctrl-C: it checks made-up payments, reports the fake shops among their
 payees, and lets a node fail and recover.
 
 The demo prints links to the web consoles of an acquirer, the hub and the auditor, and to a

@@ -44,7 +44,7 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 	group.Go(serveDesk)
 	fmt.Fprintf(out, "\n   %s: %s\n\n   %s\n   %s: %s\n   %s: %s\n   %s: %s\n",
 		cli.Tr("See what the network did for the acquirer"), links[acquirerProfile],
-		cli.Tr("Other roles, for later; the link to a console works in one browser only"),
+		cli.Tr("Other roles to explore later (each console link works in only one browser)"),
 		cli.Tr("{demo console}hub"), links["hub"],
 		cli.Tr("{demo console}auditor"), links["auditor"],
 		cli.Tr("the acquirer's desk, for a team"), deskAddress)

@@ -76,7 +76,7 @@ func (p *demoProvider) signIn(w http.ResponseWriter, r *http.Request) {
 		_ = demoSignInPage.Execute(w, map[string]any{
 			"Style": webstatic.InlineStyle(),
 			"Title": i18n.Textf("{act}Sign in"),
-			"Text":  i18n.Textf("Choose a role. For example, propose an exception as the officer, sign out, and release it as the approver."),
+			"Text":  i18n.Textf("Choose a role. For example, propose an exception as the officer, sign out, and approve it as the approver."),
 			"Roles": []i18n.Text{i18n.Textf("{role}viewer"), i18n.Textf("{role}officer"), i18n.Textf("{role}approver")},
 		})
 	}

@@ -29,12 +29,12 @@ type replayOptions struct {
 	listFlags             []string
 }
 
-const replayHelp = `Shows what rules and shared reports would have done to your past payments: the frauds and the good
-payments that they stop, in all and by rule. It uses the real checks, needs no node, and changes
-nothing.
+const replayHelp = `Backtests rules and shared reports on your past payments. It shows the frauds that they would have
+stopped and the false positives, in total and by rule. It runs the same logic as live checks, needs
+no node, and changes nothing.
 
-The files are tables as for "risknet check --file", and may be gzipped. Rows may come in any order.
-Identifiers may be any text. These fields exist in addition:
+The files use the same format as "risknet check --file", and may be gzipped. Rows may come in any
+order. Identifiers may be any text. These additional fields are supported:
 
   payer, payee   hashed identifiers; the payee is an online merchant, and a terminal is a place
   fraud          1 or 0, or an outcome such as Chargeback, Settled or Refused
@@ -45,9 +45,9 @@ Identifiers may be any text. These fields exist in addition:
 A row with a negative amount, or with true in the column is_refund, is a refund. Rules can read the
 refunds before a payment, but the tables count only payments.
 
-A label acts only once it is known. Then the payer's institution reports the payee, as "risknet
-decision report" does. The replay assumes that a stopped fraud still gets its label. The first table
-compares these policies, whose JSON keys are in parentheses:
+A label takes effect only once it is known. Then the payer's institution reports the payee, as
+"risknet decision report" does. The backtest assumes that a stopped fraud still gets its label. The
+first table compares these policies, whose JSON keys are in parentheses:
 
   risknet                  the default policy and the rules advise more than observe; the
                            result and the other tables are about this one (default)
@@ -56,10 +56,11 @@ compares these policies, whose JSON keys are in parentheses:
     two reporters          at least two institutions have reported it (shared_two)
     without sharing        the payer's own institution has reported it (alone)
 
-"First stop after" is the median time from a payee's report to the first fraud that is stopped there.
+"First stop after" is the median time from a payee's report to the first fraud stopped at that
+payee.
 
-Columns that you map are read in major units and in UTC, and so are those of the Fraud Detection
-Handbook, such as tx_amount and tx_datetime. The output names the unit and the zone.`
+Columns that you map are read in major units and in UTC, as are the Fraud Detection Handbook's
+columns, such as tx_amount and tx_datetime. The output shows the unit and the zone.`
 
 // NewReplayCommand returns "risknet replay".
 func NewReplayCommand() *cobra.Command {
@@ -67,7 +68,7 @@ func NewReplayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "replay FILE…",
 		Aliases: []string{"backtest"},
-		Short:   "Try rules and shared reports on your past payments",
+		Short:   "Backtest rules and shared reports on your past payments",
 		Long:    replayHelp,
 		Example: "  risknet replay payments.csv --outcomes chargebacks.csv --currency CNY --own-rules own.yaml\n" +
 			"  risknet replay export.csv.gz --column at=time --column card_hash=payer --column shop=payee --column label=fraud -o json",
@@ -85,9 +86,9 @@ func NewReplayCommand() *cobra.Command {
 	flags.StringVar(&o.since, "since", "", "count only the payments from this `time` on, such as 2026-07-01; earlier ones still fill the counters and the lists")
 	o.life = cli.PeriodFlag(cmd, "life", simulation.DefaultLife,
 		"how long a payee stays on a plain blacklist")
-	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops amounts above 220, which runs only on simulated payments")
+	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "omit the rule that stops amounts above 220, which runs only on simulated payments")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
-	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rules unusual-amount and unusual-amount-after-sign, which stop amounts far above a payer's habit")
+	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rules unusual-amount and unusual-amount-after-sign, which stop amounts far above a payer's usual amounts")
 	flags.StringVar(&o.plot, "plot", "", "write a chart of the results to `FILE`, which must end in .svg or .png")
 	cmd.AddCommand(newGenerateCommand())
 	return cmd
@@ -149,7 +150,7 @@ func (o *replayOptions) readFlags(cmd *cobra.Command) (err error) {
 		o.Code = parsed.Code
 	}
 	if o.plot != "" && filepath.Clean(o.plot) == filepath.Clean(o.answers) {
-		return cli.Usagef("answers: %s is also the chart; name another file", o.answers)
+		return cli.Usagef("answers: %s is also the chart file; choose another file name", o.answers)
 	}
 	if o.Rules, err = readRuleSet(cmd, o.rules, compileForNetwork); err != nil || o.ownRules == "" {
 		return err
@@ -160,7 +161,7 @@ func (o *replayOptions) readFlags(cmd *cobra.Command) (err error) {
 
 func compileForNetwork(source []byte) (*rules.Program, error) {
 	if rules.DeclaresFacts(source) {
-		return nil, cli.Usagef("rules: only an own set can declare facts; give this file with --own-rules")
+		return nil, cli.Usagef("rules: only your own rule set can declare facts; pass this file with --own-rules")
 	}
 	return rules.CompileNew(source)
 }
@@ -181,7 +182,7 @@ func parseSince(text string, h *history.History) (int64, error) {
 		return 0, cli.TimeError("since", err)
 	}
 	if last := h.Payments[len(h.Payments)-1].At; span.First > last {
-		return 0, cli.Usagef("since: the last payment is of %s; give an earlier time", cli.TimeText(last))
+		return 0, cli.Usagef("since: the last payment is dated %s; specify an earlier time", cli.TimeText(last))
 	}
 	return span.First, nil
 }

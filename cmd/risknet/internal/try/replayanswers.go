@@ -50,18 +50,18 @@ func createAnswerFile(path string, inputs []string) (*answerFile, error) {
 func refuseToReplace(path string, inputs []string) error {
 	existing, err := os.Stat(path)
 	if path == "-" || err == nil && !existing.Mode().IsRegular() {
-		return cli.Usagef("answers: %s is not a file; name one, such as answers.csv", path)
+		return cli.Usagef("answers: %s is not a file; specify a file, such as answers.csv", path)
 	}
 	for _, input := range inputs {
 		if info, _ := os.Stat(input); err == nil && os.SameFile(existing, info) {
-			return cli.Usagef("answers: %s is also read; name another file", path)
+			return cli.Usagef("answers: %s is also an input file; choose another file name", path)
 		}
 	}
 	return nil
 }
 
 func answerFileError(err error) error {
-	return problem.Errorf("answers: %w; name a file that you can write", err)
+	return problem.Errorf("answers: %w; specify a writable file", err)
 }
 
 // writerFor returns the function for [simulation.Options].
@@ -100,7 +100,7 @@ func (f *answerFile) finish(cmd *cobra.Command) error {
 	if err := os.Rename(f.file.Name(), f.path); err != nil {
 		return answerFileError(err)
 	}
-	cli.Note(cmd, "wrote the answers to %s", f.path)
+	cli.Note(cmd, "wrote the decisions to %s", f.path)
 	return nil
 }
 

@@ -19,7 +19,7 @@ func (out *replayJSON) printConclusion(w io.Writer) {
 		stopped := out.Card.Stopped.Payments()
 		cli.Printf(w, "risknet would have stopped %s of %s (%s).\n",
 			cli.FormatCount(stopped), i18n.Count(out.Payments, "payment"), scorecard.Share(stopped, out.Payments))
-		cli.Printf(w, "warning: no payment has a label, so none counts as a fraud; add --column TITLE=fraud, or --outcomes with the same transaction ids\n")
+		cli.Printf(w, "warning: no payment has a label, so none counts as fraud; add --column TITLE=fraud, or --outcomes with the same transaction ids\n")
 		return
 	}
 	cli.Printf(w, "risknet would have stopped %s of %s (%s), with %s (%s).\n",

@@ -24,8 +24,8 @@ terminals near their homes. There are three kinds of fraud: payments of large am
 that fraudsters have taken over, and stolen card data. The same flags always give the same
 output.
 
-Large merchants, a long tail of amounts, bursts and cheating merchants make the payments more like
-real ones. Each is off unless you give its flag. Merchants are online, and are in the column
+Large merchants, a long tail of amounts, bursts and cheating merchants make the payments more
+realistic. Each is off unless you pass its flag. Merchants are online, and are in the column
 "payee". A burst is scenario 4, and a cheating merchant is scenario 5.
 
 With --long-tail, an amount above 220 is no longer a fraud in itself. "risknet replay" then treats
@@ -55,12 +55,12 @@ the file like real payments, and does not add the rule that stops such amounts.`
 	flags.IntVar(&g.TerminalDays, "terminal-days", g.TerminalDays, "number of days that fraudsters control a terminal")
 	flags.IntVar(&g.CustomersPerDay, "cards-per-day", g.CustomersPerDay, "number of cards whose data is stolen each day")
 	flags.IntVar(&g.CustomerDays, "card-days", g.CustomerDays, "number of days that a stolen card is misused")
-	flags.IntVar(&g.LargeMerchants, "large-merchants", 0, "number of honest online merchants that together take 40% of the payments")
-	flags.BoolVar(&g.LongTail, "long-tail", false, "draw amounts from a lognormal distribution, so that some good payments are very large")
+	flags.IntVar(&g.LargeMerchants, "large-merchants", 0, "number of legitimate online merchants that together take 40% of the payments")
+	flags.BoolVar(&g.LongTail, "long-tail", false, "draw amounts from a lognormal distribution, so that some legitimate payments are very large")
 	flags.IntVar(&g.BurstsPerDay, "bursts-per-day", 0,
 		"number of stolen cards each day that make 3 to 8 payments of ordinary amounts within minutes")
 	flags.IntVar(&g.CheatingMerchants, "cheating-merchants", 0, "number of online merchants that cheat all their customers, each for 28 days")
 	flags.Var(&complaintShare, "complaint-share",
-		"share of a cheating merchant's victims who complain; the payments of the others are labelled good")
+		"share of a cheating merchant's victims who complain; the payments of the others are labeled legitimate")
 	return cmd
 }

@@ -38,7 +38,7 @@ func readListFiles(cmd *cobra.Command, flags []string, ownRules []byte) (files l
 			return nil, err
 		}
 		if !slices.Contains(needed, file.name) {
-			return nil, cli.Usagef("list: no rule of --own-rules reads the list %.40q%s", file.name, rules.SuggestText(file.name, needed))
+			return nil, cli.Usagef("list: no rule in --own-rules reads the list %.40q%s", file.name, rules.SuggestText(file.name, needed))
 		}
 		if file.values, err = readListValues(cmd, file.path); err != nil {
 			return nil, err
@@ -47,7 +47,7 @@ func readListFiles(cmd *cobra.Command, flags []string, ownRules []byte) (files l
 	}
 	for _, name := range needed {
 		if !slices.ContainsFunc(files, func(f listFile) bool { return f.name == name }) {
-			return nil, cli.Usagef("list: your rules read the list %[1]q; give its file, as in --list %[1]s:merchant=FILE", name)
+			return nil, cli.Usagef("list: your rules read the list %[1]q; pass its file, as in --list %[1]s:merchant=FILE", name)
 		}
 	}
 	return files, nil
@@ -57,7 +57,7 @@ func parseListFlag(flag string) (file listFile, err error) {
 	list, path, _ := strings.Cut(flag, "=")
 	name, field, _ := strings.Cut(list, ":")
 	if name == "" || field == "" || path == "" {
-		return file, cli.Usagef("list: needs a name, a kind and a file; write it as in vip:merchant=vip.txt")
+		return file, cli.Usagef("list: requires a name, a kind and a file, as in vip:merchant=vip.txt")
 	}
 	kind, err := history.ListKind(field)
 	return listFile{name: name, path: path, kind: kind}, err
@@ -79,7 +79,7 @@ func readListValues(cmd *cobra.Command, path string) (values []string, err error
 	if errors.Is(err, io.EOF) {
 		return values, nil
 	}
-	return nil, problem.Errorf("list: cannot read %s (%w); give a text file with one identifier in each line", path, err)
+	return nil, problem.Errorf("list: cannot read %s (%w); pass a text file with one identifier per line", path, err)
 }
 
 func (files listFiles) paths() (paths []string) {

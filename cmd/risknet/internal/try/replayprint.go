@@ -60,7 +60,7 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 		i18n.Count(out.Payments, "payment"), out.dayText(out.first), out.dayText(out.last), cli.FormatCount(out.Frauds))
 	switch {
 	case out.AreInstitutionsMadeUp:
-		cli.Printf(w, "institutions: %d, made up by dividing the payers among them; each counts only its own payments\n", out.Institutions)
+		cli.Printf(w, "institutions: %d, simulated by dividing the payers among them; each counts only its own payments\n", out.Institutions)
 	case out.Institutions > 1:
 		cli.Printf(w, "institutions: %d; each counts only its own payments\n", out.Institutions)
 	default:
@@ -72,7 +72,7 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	case out.Frauds:
 		cli.Printf(w, "labels: a fraud is known when it was reported\n")
 	default:
-		cli.Printf(w, "labels: a fraud is known when it was reported, and %s without that time after %s\n",
+		cli.Printf(w, "labels: a fraud is known when it was reported; for %s without a report time, after %s\n",
 			cli.FormatCount(out.Frauds-out.FraudsWithReportTime), periodText(out.DelayHours))
 	}
 	if out.Input.HasChargebacks {
@@ -83,21 +83,21 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 		cli.Printf(w, "simulated payments: half of the stopped ones get their label at once\n")
 	}
 	if out.AddedRule != "" {
-		cli.Printf(w, "simulated payments: the rule %s stops amounts above 220; leave it out with --without-amount-rule\n", out.AddedRule)
+		cli.Printf(w, "simulated payments: the rule %s stops amounts above 220; omit it with --without-amount-rule\n", out.AddedRule)
 	}
 }
 
 // printRemarks says what else may make the figures wrong.
 func (out *replayJSON) printRemarks(w io.Writer) {
 	if out.Input.HasLabels && out.Young != nil {
-		cli.Printf(w, "too young to have all their labels: %s from %s on; frauds among them may count as good\n",
+		cli.Printf(w, "too recent to be fully labeled: %s from %s on; frauds among them may count as legitimate\n",
 			i18n.Count(out.Young.Payments, "payment"), out.dayText(out.Young.first))
 	}
 	for _, name := range slices.Sorted(maps.Keys(out.DefaultedFacts)) {
 		cli.Printf(w, "facts.%s: missing or not of the declared type, so its default applies unless it is required: %s\n", name, i18n.Count(out.DefaultedFacts[name], "row"))
 	}
 	if out.HasLostCounts {
-		cli.Printf(w, "warning: the counters were full, so rules on counters may have missed payments; replay fewer payers at a time\n")
+		cli.Printf(w, "warning: the velocity counters were full, so velocity rules may have missed payments; replay fewer payers at a time\n")
 	}
 }
 

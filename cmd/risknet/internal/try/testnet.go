@@ -271,7 +271,7 @@ new time too.`,
 	cli.RequireFlags(cmd, "dir", "by")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *duration <= 0 {
-			return cli.Usagef("by: must be more than 0, such as 25h or 3d")
+			return cli.Usagef("by: must be greater than 0, such as 25h or 3d")
 		}
 		plan, err := testnet.Load(dir)
 		if err != nil {
