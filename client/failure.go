@@ -176,7 +176,7 @@ var refusalHints = map[risk.Refusal]error{
 	risk.NothingToDo:   problem.Errorf("{refusal}there is nothing to do"),
 	risk.Cleared: problem.Errorf("the listing was lifted as an error; to list the subject again, %s; otherwise remove it from the file",
 		problem.Remedy("import this record alone with the reference or date of the new evidence (--reference, --occurred-to)",
-			"import this record alone with the reference or date of the new evidence (“Number of the case”, “It ended on”)")),
+			"import this record alone with the reference or date of the new evidence (“Case number”, “Incident end date”)")),
 }
 
 func refusalHint(name string) error {

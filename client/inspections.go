@@ -271,7 +271,7 @@ func RefuseInspectionFile(unusedTitles []string) error {
 		return nil
 	}
 	return problem.Errorf("file: the file contains inspection results, so importing it would also list the merchants that passed; %s",
-		problem.Remedy("use risknet attest add --file", "send it under “Inspections of merchants”"))
+		problem.Remedy("use risknet attest add --file", "send it under “Merchant inspections”"))
 }
 
 // OpenInspections opens a file of inspections.

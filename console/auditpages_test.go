@@ -155,25 +155,25 @@ func TestVerificationReportsFaultyNodes(t *testing.T) {
 		err    error
 		want   []string
 	}{
-		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them verified earlier", "n2 (Acme Bank) at"}},
+		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"No problems found", "41 in total, 30 of them verified earlier", "n2 (Acme Bank) at"}},
 		// Wrong means that the node's records contradict the ledger.
 		{"a node lacks a record", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
-			[]string{"Something is wrong", "n2 (Acme Bank): the records of the node differ from the ledger", "record 07 is missing"}},
+			[]string{"Problems found", "n2 (Acme Bank): the node&#39;s records differ from the ledger", "record 07 is missing"}},
 		{"a node that is down", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("no answer")}}}, nil,
-			[]string{"Nothing is wrong", "was not checked: n2 (Acme Bank)", "could not be read"}},
-		{"an invalid entry", audit.VerificationResult{}, &audit.BadLeaf{Leaf: 17, Reason: "another state"}, []string{"n1 (Hub): entry 17 of the ledger breaks the rules", "the verification has failed"}},
+			[]string{"No problems found", "was not verified: n2 (Acme Bank)", "could not be read"}},
+		{"an invalid entry", audit.VerificationResult{}, &audit.BadLeaf{Leaf: 17, Reason: "another state"}, []string{"n1 (Hub): ledger entry 17 violates the network&#39;s rules", "; verification failed"}},
 		{"a changed history", audit.VerificationResult{Alarms: []audit.Alarm{{Text: "n2 signed two histories", Accused: []string{"n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, &audit.ChangedError{Before: 30},
-			[]string{"n2 (Acme Bank): the ledger does not begin with the 30 entries", "Save the evidence"}},
-		{"contradicting checkpoints", audit.VerificationResult{Report: passedReport, Alarms: []audit.Alarm{{Text: "two histories", Accused: []string{"n1", "n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, nil, []string{"n1 (Hub), n2 (Acme Bank): there are signed checkpoints"}},
-		{"a node that signs no checkpoint", audit.VerificationResult{Report: passedReport, Alarms: []audit.Alarm{{Text: "it has diverged", Accused: []string{"n2"}}}}, nil, []string{"n2 (Acme Bank): the node signs no checkpoint"}},
-		{"damaged results of the last verification", audit.VerificationResult{}, &audit.SavedStateError{Dir: "x", Reason: "is damaged"}, []string{"No node is to blame"}},
+			[]string{"n2 (Acme Bank): the ledger does not begin with the 30 entries", "Download evidence"}},
+		{"contradicting checkpoints", audit.VerificationResult{Report: passedReport, Alarms: []audit.Alarm{{Text: "two histories", Accused: []string{"n1", "n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, nil, []string{"n1 (Hub), n2 (Acme Bank): signed checkpoints contradict each other"}},
+		{"a node that signs no checkpoint", audit.VerificationResult{Report: passedReport, Alarms: []audit.Alarm{{Text: "it has diverged", Accused: []string{"n2"}}}}, nil, []string{"n2 (Acme Bank): the node has not signed a checkpoint"}},
+		{"damaged results of the last verification", audit.VerificationResult{}, &audit.SavedStateError{Dir: "x", Reason: "is damaged"}, []string{"This does not indicate a problem with any node"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			ledger := &fakeLedger{result: tc.result, verifyError: tc.err, nodes: nodes}
 			console.UseAuditLedger(t, ledger)
 			node := withAuditorRole(t, &fakeNode{profile: client.Profile{HTTP: "127.0.0.1:3"}})
 			web := openConsole(t, node, "")
-			wantTexts(t, web.get(200, "verify"), "Nothing was verified on this machine yet")
+			wantTexts(t, web.get(200, "verify"), "Nothing has been verified on this machine yet")
 			web.post(200, "verify")
 			page := web.waitForPage("verify")
 			wantTexts(t, page, tc.want...)
@@ -192,10 +192,10 @@ func TestFailedVerificationKeepsLastReport(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong")
+	wantTexts(t, web.waitForPage("verify"), "No problems found")
 	ledger.verifyError = &audit.ForbiddenError{Text: "not for you"}
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "The last verification did not finish", "not for you", "Nothing is wrong")
+	wantTexts(t, web.waitForPage("verify"), "The last verification did not finish", "not for you", "No problems found")
 	wantTexts(t, web.waitForPage("verify?lang=zh-CN"), "最近一次核验未完成", "节点不向该证书提供这些内容")
 }
 
@@ -205,16 +205,16 @@ func TestVerificationPageCountsNewEntries(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong.</strong>", "Everything was checked")
+	wantTexts(t, web.waitForPage("verify"), "No problems found.</strong>", "Everything was verified")
 	ledger.lines = append([]*audit.Line{newLedgerLine(2, "listings", audit.Phrase{}), newLedgerLine(1, "listings", audit.Phrase{})}, ledger.lines...)
 	wantTexts(t, web.get(200, "ledger"), "Entries not yet verified on this machine: 2.")
 	page := web.get(200, "verify")
-	wantTexts(t, page, "Nothing is wrong. Newer entries, not verified yet: 2.")
+	wantTexts(t, page, "No problems found. Newer entries, not verified yet: 2.")
 	wantTexts(t, web.get(200, "verify?lang=zh-CN"), "另有新增记录 2 条，尚未核验")
 	ledger.checkpointError = errors.New("no answer")
 	pageWithoutCheckpoint := web.get(200, "verify?lang=en")
 	wantTexts(t, pageWithoutCheckpoint, "There may be newer entries")
-	if strings.Contains(page+pageWithoutCheckpoint, "Everything was checked") {
+	if strings.Contains(page+pageWithoutCheckpoint, "Everything was verified") {
 		t.Error("page claims that everything was checked, although there are unverified entries")
 	}
 }
@@ -250,7 +250,7 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.get(200, "then?size=12"), `value="12"`)
-	wantTexts(t, web.post(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size” is missing", `value="203.0.113.9"`)
+	wantTexts(t, web.post(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size”: required", `value="203.0.113.9"`)
 	wantTexts(t, web.post(400, "then", "size", "12", "at", "2026-01-31T12:00", "kind", "ip", "value", "203.0.113.9"), "enter either a ledger size or a time, not both")
 	for i, size := range []string{"12", "12", "13"} {
 		web.post(200, "then", "size", size, "kind", "ip", "value", "203.0.113.9")

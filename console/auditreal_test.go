@@ -79,9 +79,9 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
 	web := openConsole(t, auditor, "")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "since the network was founded", "as the ledger says", "member-1")
+	wantTexts(t, web.waitForPage("verify"), "No problems found", "since the network was created", "as the ledger says", "member-1")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "of them verified earlier")
+	wantTexts(t, web.waitForPage("verify"), "No problems found", "of them verified earlier")
 
 	page := web.get(200, "ledger?kind=listings")
 	wantTexts(t, page, "report or end listings", "created 1", `<td class="p2">institution A</td>`)
@@ -90,7 +90,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	_, entry, _ = strings.Cut(entry, "ledger/")
 	wantTexts(t, web.get(200, "ledger/"+entry), "ledger?listing="+entry+".0")
 	wantTexts(t, web.get(200, "ledger?listing="+entry+".0"), "created 1")
-	wantTexts(t, web.get(200, "listings/"+entry+".0"), "What was reported")
+	wantTexts(t, web.get(200, "listings/"+entry+".0"), "Report details")
 	wantTexts(t, web.get(400, "listings/"+entry+".9"), "has no listing with this number")
 	page, _ = web.searchFor("91200")
 	wantTexts(t, page, "No results for", "The latest ledger entry is ")
@@ -103,7 +103,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	}
 
 	// Entries are numbered from zero, so an entry's number is the ledger size before it was added.
-	wantTexts(t, web.checkPastState("size", entry), "Nothing was found", "allow")
+	wantTexts(t, web.checkPastState("size", entry), "No results for", "allow")
 	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the black list", "when the ledger had")
 
 	// Withdrawing a listing as a false report erases its contents, so the past answer can no longer
@@ -111,11 +111,11 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
 	withdrawAsFalseReport(t, network, entry+".0")
 	wantTexts(t, web.checkPastState("size", size), "Can no longer be determined", "listing "+entry+".0 was ended as an error on ")
-	wantTexts(t, web.checkPastState("size", entry), "Nothing was found", "allow")
+	wantTexts(t, web.checkPastState("size", entry), "No results for", "allow")
 
 	institution := corruptListing(t, network)
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Something is wrong", "("+institution+"): the records of the node differ from the ledger")
+	wantTexts(t, web.waitForPage("verify"), "Problems found", "("+institution+"): the node&#39;s records differ from the ledger")
 }
 
 // withdrawAsFalseReport withdraws one of the hub's listings as erroneous.

@@ -29,7 +29,7 @@ func (chrome *testBrowser) checkPrintView(texts ...string) {
 func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
 	cases := []struct{ language, notVerifiedText, passedText, entryText, proofText, pastFormText, answerText string }{
-		{"en", "Nothing was verified", "Nothing is wrong", "report or end listings", "Save a proof", "Point in time", "Decision when the ledger had 8"},
+		{"en", "Nothing has been verified", "No problems found", "report or end listings", "Download proof", "Point in time", "Decision when the ledger had 8"},
 		{"zh-CN", "未进行过核验", "未发现问题", "报送或解除名单记录", "保存本条记录的证明", "查询时点", "账本有 8 条记录时的应答"},
 	}
 	for _, tc := range cases {
@@ -63,7 +63,7 @@ func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	}
 
 	institution := corruptListing(t, network)
-	for _, tc := range []struct{ language, wantProblem string }{{"en", "(" + institution + "): the records of the node differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
+	for _, tc := range []struct{ language, wantProblem string }{{"en", "(" + institution + "): the node's records differ from the ledger"}, {"zh-CN", "（" + institution + "）：节点存储的内容与账本不一致"}} {
 		t.Run("corrupted node, "+tc.language, func(t *testing.T) {
 			chrome := startBrowser(t, tc.language)
 			chrome.run(chromedp.Navigate(startConsole(t, auditor).Link("verify")))

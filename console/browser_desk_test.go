@@ -150,7 +150,7 @@ func TestTeamSignsInAtKeycloak(t *testing.T) {
 		signOut()
 	}
 	signIn("arno", proposal)
-	chrome.wantShown("review", "#release", badMerchant, "Its listings now: 1")
+	chrome.wantShown("review", "#release", badMerchant, "Current listings: 1")
 	press("#release", kb.Enter)
 	chrome.checkPage("released", ".advice.allow", "bodo Test (bodo) + arno Test (arno)")
 	for _, page := range []string{"proposals", "own-rules"} {

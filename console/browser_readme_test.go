@@ -68,7 +68,7 @@ func showRefusedFraud(t *testing.T, path, language, want string) {
 
 	visitor := openLink(t, pages, "")
 	wantTexts(t, visitor.get(200, page+"?lang="+language), want)
-	wantInOrder(t, visitor.get(200, "inbox?lang=en"), "Network benefits", "Waiting for you")
+	wantInOrder(t, visitor.get(200, "inbox?lang=en"), "Network benefits", "Needs your action")
 	wantTexts(t, visitor.get(200, "holds/"+newestHold(t, acquirer)+"?lang=zh-CN"), demostory.NothingArrived.Chinese())
 }
 

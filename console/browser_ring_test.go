@@ -41,7 +41,7 @@ func TestOfficerFindsARingAndHandsItOver(t *testing.T) {
 	press(`main a[href*="/decisions/"].first`, kb.Enter)
 	visit("payment", "#result", "Other payments by this payer")
 	press(`dd > a[href*="subject=merchant"]`, kb.Enter)
-	visit("merchant", "#others", desktest.SecondName, desktest.ThirdName, "1 of its 12 payments proved fraud")
+	visit("merchant", "#others", desktest.SecondName, desktest.ThirdName, "1 of its 12 payments were confirmed as fraud")
 	press("#tasks small a", kb.Enter)
 	chrome.wantShown("task", "#save", desktest.ShopName)
 	press("#note", "Two more merchants have the same payers.")

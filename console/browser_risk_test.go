@@ -59,7 +59,7 @@ func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 func TestUploadReportWithBadLinesByKeyboard(t *testing.T) {
 	member, _ := startRealNodes(t)
 	for _, tc := range []struct{ language, phones, dryRun, wantErr, done string }{
-		{"en", "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n", "Would be listed", "has no country code", "The report is done"},
+		{"en", "phone,note\n13800138001,ring\nabc,\n13800138002,\n12,\n", "To be listed", "has no country code", "The report was submitted"},
 		{"zh-CN", "手机号,备注\n13900139001,团伙\nabc,\n13900139002,\n12,\n", "可报送", "缺少国家代码", "报送完成"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {

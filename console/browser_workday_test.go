@@ -29,7 +29,7 @@ func TestDailyWorkByKeyboard(t *testing.T) {
 	chrome.checkPage("inbox", ".bulk")
 	chrome.typeAt("[name=all_until]", " ")
 	chrome.typeAt("[name=by]", "Li", kb.Enter)
-	chrome.checkPage("taken", ".taken", "Entries changed: 1", "Mine 1")
+	chrome.checkPage("taken", ".taken", "Tasks updated: 1", "Mine 1")
 
 	chrome.run(chromedp.Navigate(root + "listings"))
 	chrome.checkPage("uploads", "a[href*='/undo?']")

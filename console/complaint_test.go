@@ -24,11 +24,11 @@ func TestComplaintsAwaitingOurAnswerComeFirst(t *testing.T) {
 	}
 	web := openConsole(t, node, "")
 	page := web.get(200, "complaints")
-	wantTexts(t, page, "Waiting for you: 60", "late: 2", "late by 1 day", "complaints?page=2", `risknet console "complaints"`)
-	if rows := strings.Count(page, "<tr><td>"); rows != 50 || strings.Contains(page, "the hub decides") {
+	wantTexts(t, page, "Needs your action: 60", "overdue: 2", "overdue by 1 day", "complaints?page=2", `risknet console "complaints"`)
+	if rows := strings.Count(page, "<tr><td>"); rows != 50 || strings.Contains(page, "awaiting the hub&#39;s decision") {
 		t.Errorf("got %d rows; want 50, all waiting for this institution", rows)
 	}
-	wantTexts(t, web.get(200, "complaints?page=2"), "the hub decides", `console "complaints?page=2"`)
+	wantTexts(t, web.get(200, "complaints?page=2"), "awaiting the hub&#39;s decision", `console "complaints?page=2"`)
 	if lines := strings.Count(web.get(200, "complaints.csv"), "\n"); lines != 62 {
 		t.Errorf("got %d CSV lines, want 62", lines)
 	}
@@ -46,13 +46,13 @@ func TestLateDecisionStaysInListOfClosedComplaints(t *testing.T) {
 	node.complaints = []*apiv1.Complaint{decidedComplaint(1, 3*day), decidedComplaint(2, 17*day)}
 	web, lateComplaint := openConsole(t, node, ""), node.complaints[1]
 	due := time.UnixMilli(lateComplaint.Steps[1].AtMs).Add(14 * day).Format("2006-01-02 15:04")
-	wantTexts(t, web.get(200, "complaints?view=ended"), "complaints?view=late", "complaints/"+node.complaints[0].Id, "complaints/"+lateComplaint.Id, "late by 3 days", due, "is calculated from the times")
+	wantTexts(t, web.get(200, "complaints?view=ended"), "complaints?view=late", "complaints/"+node.complaints[0].Id, "complaints/"+lateComplaint.Id, "overdue by 3 days", due, "is calculated from the times")
 	page := web.get(200, "complaints?view=late")
-	wantTexts(t, page, "complaints/"+lateComplaint.Id, "late by 3 days", due)
+	wantTexts(t, page, "complaints/"+lateComplaint.Id, "overdue by 3 days", due)
 	if strings.Contains(page, node.complaints[0].Id) {
 		t.Error("the late view includes a complaint that was decided on time")
 	}
-	wantTexts(t, web.get(200, "complaints/"+lateComplaint.Id), "late by 3 days", due)
+	wantTexts(t, web.get(200, "complaints/"+lateComplaint.Id), "overdue by 3 days", due)
 	wantTexts(t, web.get(200, "complaints/"+lateComplaint.Id+"?lang=zh-CN"), "逾期 3 天", "答复期限按各步骤时间及现行节假日推算")
 }
 
@@ -76,6 +76,6 @@ func TestPersonIsNotToldOfMoneyLaunderingListing(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 29, Advice: "deny"}}} // code 29 is money laundering
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "decisions/"+decisionID+"/appeal"), "The law forbids telling the person")
-	wantTexts(t, web.get(400, "complaints/new?decision="+decisionID), "The law forbids telling the person")
+	wantTexts(t, web.get(200, "decisions/"+decisionID+"/appeal"), "The law forbids informing the person")
+	wantTexts(t, web.get(400, "complaints/new?decision="+decisionID), "The law forbids informing the person")
 }

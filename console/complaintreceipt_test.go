@@ -43,7 +43,7 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
 	wantTexts(t, web.postWithDocument(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
 	wantTexts(t, web.post(400, "complaints/"+c.Id, "act", "send_papers", "seen", c.State), "the hub opened this complaint")
-	wantTexts(t, web.post(200, "complaints/"+c.Id, "act", "send_papers receipt", "receipt", receipt, "seen", c.State), "The hub has received your answer")
+	wantTexts(t, web.post(200, "complaints/"+c.Id, "act", "send_papers receipt", "receipt", receipt, "seen", c.State), "The hub has received your response")
 	if len(node.forwardedToHub) != 1 || len(node.forwardedToHub[0].Answers) != 1 || node.forwardedToHub[0].Answers[0].Act != "send_papers" || node.forwardedToHub[0].Answers[0].Receipt != receipt {
 		t.Errorf("hub received %+v, want one send_papers answer with the receipt", node.forwardedToHub)
 	}

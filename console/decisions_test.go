@@ -59,7 +59,7 @@ func TestDecisionPageShowsFacts(t *testing.T) {
 func TestOutcomeIsRecordedForPayment(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.post(400, "decisions/"+decisionID, "note", "called back"), "result: an outcome is required", `value="called back"`)
+	wantTexts(t, web.post(400, "decisions/"+decisionID, "note", "called back"), "result: required; select the payment", `value="called back"`)
 	web.post(200, "decisions/"+decisionID, "result", "confirmed_fraud", "note", "called back")
 	node.pastDecisions = pastDecisions("")
 	web.post(200, "decisions/"+decisionID, "result", "approved")
@@ -91,7 +91,7 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 	}
 	decision.Answer.Advice = "step_up"
 	wantTexts(t, web.get(200, page), button, page+"/identified") // the URL that records the verification
-	wantTexts(t, web.post(200, page+"/identified"), "ask about the payment again")
+	wantTexts(t, web.post(200, page+"/identified"), "check the payment again")
 	if len(node.identifiedDecisions) != 1 || node.identifiedDecisions[0] != decisionID {
 		t.Errorf("got identity checks for %v, want 1 for the decision", node.identifiedDecisions)
 	}

@@ -27,13 +27,13 @@ func TestOnePersonContestsAComplaintAndTwoConcede(t *testing.T) {
 		return complaint, officer.Post(complaint, "act", act, "seen", confirmation.Find(`name="seen" value="(\w+)"`))
 	}
 	complaint, proposal := answer("0102/M-2", "concede")
-	officer.Get(complaint).Want(200, "Waits for a second person", "Accept the objection")
-	seen := approver.Get(proposal.Path).Want(200, "0102/M-2", "Its listings now: 1").Find(`name="seen" value="(\w+)"`)
-	approver.Post(proposal.Path+"/release", "seen", seen).Want(200, "proposed by olga, released by arno")
+	officer.Get(complaint).Want(200, "Awaiting approval", "Accept the objection")
+	seen := approver.Get(proposal.Path).Want(200, "0102/M-2", "Current listings: 1").Find(`name="seen" value="(\w+)"`)
+	approver.Post(proposal.Path+"/release", "seen", seen).Want(200, "proposed by olga, approved by arno")
 	if officer.Get(complaint).Has("Accept the objection") {
 		t.Error("the complaint is still open")
 	}
 
 	_, contested := answer("0102/M-1", "confirm facts_checked")
-	contested.Want(200, "Answer a complaint", "<bdi>olga</bdi>")
+	contested.Want(200, "Respond to a complaint", "<bdi>olga</bdi>")
 }

@@ -17,14 +17,14 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 	}
 	web := openConsole(t, node, "inbox")
 	for path, texts := range map[string][]string{
-		"inbox?all=no&lang=en":    {"Decide about 3 orders in escrow", "on the escrow&#39;s page", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
+		"inbox?all=no&lang=en":    {"Decide on 3 orders in escrow", "on the escrow&#39;s page", "after a complaint", "risknet escrow rekey 5a", "/escrows/5a"},
 		"inbox?all=no&lang=zh-CN": {"3 笔监管订单待决定", "可对一个被报送的商户启动资金监管", "经申诉", "新订单请照常结算"},
 	} {
 		page := web.get(200, path)
 		wantTexts(t, page, texts...)
 	}
 	web.get(200, "ask?lang=en")
-	wantTexts(t, web.post(200, "inbox-many?all=no", "all_until", "0", "state", "done"), "Entries changed: 5.", "on their own pages: 1.")
+	wantTexts(t, web.post(200, "inbox-many?all=no", "all_until", "0", "state", "done"), "Tasks updated: 5.", "on each task&#39;s page: 1.")
 }
 
 const escrowID = "e74da2302a58f936f1e4b5afb8a99953"

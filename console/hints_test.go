@@ -41,7 +41,7 @@ func TestFailedFeedbackAboutAlertIsNotConfirmed(t *testing.T) {
 	node.alerts = []*apiv1.Alert{newAlert(1, "T-1", "listed", "")}
 	page := openConsole(t, nodeWithoutSigner{node}, "alerts").post(400, "alerts/41.7", "action", "deny")
 	wantTexts(t, page, "no signing key here")
-	if strings.Contains(page, "Noted.") {
+	if strings.Contains(page, "Recorded.") {
 		t.Error("the page confirms feedback that was not sent")
 	}
 }

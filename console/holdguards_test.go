@@ -47,7 +47,7 @@ func TestHubSeesTheWarningsAndChoicesOfTheCommandLine(t *testing.T) {
 	web, id := openConsole(t, node, ""), node.complaints[0].Id
 	node.sealingKeys[node.profile.Reporter] = node.sealingKeys[node.institutions[1].Reporter]
 	page := web.postWithDocument(200, "complaints/papers", "lease.pdf", "", "do", "answer", "id", id, "act", "amend allow", "note", strings.Repeat("x", 5000))
-	wantTexts(t, page, "Its strictest advice is then: allow", "Document lease.pdf is empty", "can also read the text")
+	wantTexts(t, page, "Its strictest advice becomes: allow", "Document lease.pdf is empty", "can also read the text")
 	wantTexts(t, web.post(400, "complaints/share/"+id, "reader", warningID), "has no sealing key")
 	wantTexts(t, web.post(400, "complaints/"+id, "act", "concede receipt"), "you can only send documents or withdraw")
 }

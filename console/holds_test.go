@@ -51,7 +51,7 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 	node := acquirerNode()
 	web := openConsole(t, node, "holds")
 	page := web.get(200, "holds")
-	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether to hold the funds", "Not yet delivered to the partner", "the merchant has no balance")
+	wantTexts(t, page, "awaiting your decision: 1", "1,250.00 CNY", "100 JPY", "Decide whether to hold the funds", "Not yet delivered to the partner", "the merchant has no balance")
 	if first, second := strings.Index(page, "A-2"), strings.Index(page, "A-3"); first > second || second > strings.Index(page, "A-1") {
 		t.Error("wrong order of holds; want A-2, A-3, A-1")
 	}
@@ -78,20 +78,20 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
 	page := web.get(200, holdPage)
 	// The page shows how many of the partner's earlier requests proved right.
-	wantTexts(t, page, "the payer was deceived", "1,250.00 CNY", "proved right: 5", "Allow it", "Refuse")
-	if strings.Contains(page, "It is held") || strings.Contains(page, "It is released") {
+	wantTexts(t, page, "the payer was deceived", "1,250.00 CNY", "proved right: 5", "Approve hold", "Refuse")
+	if strings.Contains(page, "Mark as held") || strings.Contains(page, "Mark as released") {
 		t.Error("the page offers answers that are not possible yet")
 	}
 	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is missing", `value="sorry"`)
 	web.post(200, holdPage, "act", "allow")
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
 	// The next form confirms the hold. Its field "held-whole" is the total amount of the order.
-	wantTexts(t, web.get(200, holdPage), "It is held", `value="1,250.00"`)
+	wantTexts(t, web.get(200, holdPage), "Mark as held", `value="1,250.00"`)
 	for _, tc := range []struct {
 		name, wantErr string
 		fields        []string
 	}{
-		{"no payer", "“Whose customer paid the order?” is missing", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
+		{"no payer", "“Whose customer paid the order?”: required", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
 		{"a payer at another institution", "must not be held", []string{"held-amount", "1,250.00", "held-whole", "2000", "held-payer", "another"}},
 		{"more than the requested amount", "the requested amount (1,250.00 CNY)", []string{"held-amount", "1,250.01", "held-whole", "2000", "held-payer", "theirs"}},
 		{"more than the amount of the order", "the order amount (3.00 CNY)", []string{"held-amount", "2000", "held-whole", "3", "held-payer", "theirs"}},
@@ -112,7 +112,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 func TestHoldPageShowsEffectsAndAssignee(t *testing.T) {
 	node := acquirerNode()
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
-	wantTexts(t, web.get(200, holdPage), "holds up to 1,250.00 CNY of order A-2 at once, for 24 hours at most")
+	wantTexts(t, web.get(200, holdPage), "immediately holds up to 1,250.00 CNY of order A-2, for up to 24 hours")
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}
 	wantTexts(t, web.get(200, holdPage), "Li Wei has it")
 	if strings.Contains(web.get(200, "holds/a3"), "Li Wei") {
@@ -126,7 +126,7 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 	web := openConsole(t, node, "")
 	fields := []string{"partner", "wallet", "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12", "note", "a scam", "hours", "24"}
 	page := web.post(200, "holds/ask", fields...)
-	wantTexts(t, page, "wallet to hold 12.50 CNY of order W-9", "24 hours at most", "a scam", "Send the request")
+	wantTexts(t, page, "You are asking wallet to hold 12.50 CNY of order W-9", "for up to 24 hours", "a scam", "Send request")
 	if len(node.requests) != 0 {
 		t.Fatal("the request was sent before it was confirmed")
 	}
@@ -156,13 +156,13 @@ func TestMerchantNoticeIsPrintedInTwoLanguages(t *testing.T) {
 func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 	node := acquirerNode()
 	web, warningPage := openConsole(t, node, "warnings"), "warnings/"+warningID
-	wantTexts(t, web.get(200, "warnings"), "wait for your answer: 1", "B-1", "B-2")
+	wantTexts(t, web.get(200, "warnings"), "awaiting your response: 1", "B-1", "B-2")
 	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner we are investigating")
 	if len(node.requests) != 0 {
 		t.Error("merely viewing the warning sent an answer")
 	}
 	web.post(200, warningPage, "act", "seen")
-	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done”: no result was selected", `value="we look"`)
+	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done”: required; select what was done", `value="we look"`)
 	web.post(200, warningPage, "result", "3", "words", "closed")
 	web.post(200, warningPage, "result", "not_confirmed")
 	for i, want := range []*apiv1.AnswerWarningRequest{{Id: warningID, Answer: "seen"}, {Id: warningID, Answer: "done", Result: 3, Words: "closed"}, {Id: warningID, Answer: "not_confirmed"}} {
@@ -170,7 +170,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 			t.Errorf("got request %v, want %v", node.requests[i], want)
 		}
 	}
-	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders (one per line, up to 10)”: no order number was entered")
+	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders (one per line, up to 10)”: required; enter the order number")
 	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
 	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
 		t.Errorf("unexpected requests %v", node.requests[3])
@@ -180,8 +180,8 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 func TestSmallHoldsCanBeApprovedAutomatically(t *testing.T) {
 	node := acquirerNode()
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "holds/partners"), "500.00 CNY", "Requests from partners", "End automatic approval")
-	wantTexts(t, web.post(400, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", ""), "amount: is missing")
+	wantTexts(t, web.get(200, "holds/partners"), "500.00 CNY", "Requests from partners", "Stop automatic approval")
+	wantTexts(t, web.post(400, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", ""), "amount: required")
 	web.post(200, "holds/partners", "partner", "wallet", "currency", "RMB", "amount", "1,000", "hours", "24")
 	web.post(200, "holds/partners", "partner", "wallet", "currency", "CNY", "amount", "0")
 	if want := (&apiv1.SetAcceptanceRequest{Partner: "wallet", Currency: "CNY", Amount: 100_000, Hours: 24}); !proto.Equal(node.requests[0], want) || node.requests[1].(*apiv1.SetAcceptanceRequest).Amount != 0 {
@@ -211,7 +211,7 @@ func TestInboxLinksToHoldsWarningsAndPartners(t *testing.T) {
 		{Id: "3", What: "holds_not_theirs", State: "new", Partner: "wallet", Count: 4},
 		{Id: "4", What: "warning_answered", State: "new", Partner: "wallet", Warning: warningID, Order: "B-1", Outcome: "not_confirmed"}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox?all=yes"), "Hold request from a partner: decision needed", "wallet, order A-2", "1,250.00 CNY", "answer by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
+	wantTexts(t, web.get(200, "inbox?all=yes"), "Hold request from a partner: decision needed", "wallet, order A-2", "1,250.00 CNY", "respond by", "/holds/"+holdID, "Returned to the payer", "requests: 4", "/holds/partners", "/warnings/"+warningID)
 	wantTexts(t, web.get(200, "inbox?all=yes&lang=zh-CN"), "收到止付请求，请决定", "本机构的风险交易通知已获答复")
 	wantTexts(t, web.get(200, "inbox.csv"), "1250.00,CNY,"+holdID)
 }
@@ -225,21 +225,21 @@ func TestApprovedHoldIsShownAsPending(t *testing.T) {
 	for _, page := range []string{"inbox?all=no", "holds/" + holdID} {
 		text := web.get(200, page)
 		wantTexts(t, text, "Approved, not yet held")
-		if strings.Contains(text, "held until") || strings.Contains(text, "Awaiting an answer") {
+		if strings.Contains(text, "held until") || strings.Contains(text, "Awaiting a response") {
 			t.Errorf("%s shows the hold as held or unanswered, want approved:\n%s", page, text)
 		}
 	}
-	wantTexts(t, web.get(200, "inbox?all=no"), "answer by")
+	wantTexts(t, web.get(200, "inbox?all=no"), "respond by")
 	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "已批准，尚未止付")
 }
 
 func TestTodayPageRedirectsOtherRolesToTheirStartPage(t *testing.T) {
-	for role, start := range map[string]string{"member": "Waiting for you", "auditor": "Verify"} {
+	for role, start := range map[string]string{"member": "Needs your action", "auditor": "Verify"} {
 		web := openConsole(t, withRole(t, acquirerNode(), role), "")
 		page := web.get(200, "today")
 		wantTexts(t, page, start)
 		for _, page := range []string{page, web.get(200, "today?since="+time.Now().Format(time.DateOnly))} {
-			if strings.Contains(page, "Onboard an institution") || strings.Contains(page, "Write a rule") || strings.Contains(page, "Count the hits") {
+			if strings.Contains(page, "Onboard an institution") || strings.Contains(page, "Write a rule") || strings.Contains(page, "Count hits") {
 				t.Errorf("the %s sees tasks of the hub:\n%s", role, page)
 			}
 		}

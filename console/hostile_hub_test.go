@@ -166,7 +166,7 @@ func TestChangedDraftIsNotSigned(t *testing.T) {
 	_, rest, _ := strings.Cut(page, `name="read" value="`)
 	commandsHash, _, _ := strings.Cut(rest, `"`)
 
-	wantTexts(t, web.post(400, "drafts/"+draft.ID().String(), "do", "both", "read", "00"), "has changed since you read it")
+	wantTexts(t, web.post(400, "drafts/"+draft.ID().String(), "do", "both", "read", "00"), "has changed since you reviewed it")
 	if signers, _ := draft.Signers(); len(signers) != 1 || len(node.sentCommands) != 0 {
 		t.Fatalf("got signers %v and %d commands; want 1 signer and no command", signers, len(node.sentCommands))
 	}
@@ -180,7 +180,7 @@ func TestCommandWithoutExplanationCannotBeSigned(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1}}}
 	draft := newDraft(t, node, &risk.RevokeCertificate{Fingerprint: risk.Hash{1}}, "") // not allowed in drafts
 	web := openConsole(t, node, "drafts")
-	wantTexts(t, web.get(200, "drafts"), "do not sign it")
+	wantTexts(t, web.get(200, "drafts"), ">do not sign<")
 	page := web.get(400, "drafts/"+draft.ID().String())
 	wantTexts(t, page, "which is never signed as a draft; do not sign it")
 	if strings.Contains(page, `value="sign"`) || strings.Contains(page, `value="both"`) {

@@ -60,7 +60,7 @@ type hubWorkflowTexts struct {
 }
 
 var hubWorkflowTextsByLanguage = []hubWorkflowTexts{
-	{"en", "Applied", "Admission approved", "Conformance test", "Passed: all", "Trial in production", "A second person has to sign this", "Sent: it is in the ledger", "Contract signed", "its reports take effect", "You",
+	{"en", "Applied", "Admission approved", "Conformance test", "Passed: all", "Shadow mode", "A second person must sign this", "Sent and recorded in the ledger", "Contract signed", "its reports take effect", "You",
 		"to signed", "hub-en", "No errors", "1 rule added: hub-en", "Rule set 2, in force", "Rule set 2 was activated."},
 	{"zh-CN", "已申请", "机构准入", "联调测试", "通过：", "生产验证", "该操作需要第二人签署", "已提交并写入账本", "协议签约", "其报送开始生效", "您",
 		"协议签约", "hub-zh", "没有错误", "新增 1 条规则：hub-zh", "规则集 2, 生效中", "规则集 2 已启用。"},

@@ -48,12 +48,12 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	waitForTextsInOrder("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")
-	waitForTextsInOrder("today?lang=en", "Unusual events in the last 24 hours</strong>: ", "/network", "n2 (bank) is not responding</a>. Other news: ", "the rules changed")
+	waitForTextsInOrder("today?lang=en", "Unusual events in the last 24 hours</strong>: ", "/network", "n2 (bank) is not responding</a>. Also: ", "the rules changed")
 
 	setStatus("voter")
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
-	waitForTextsInOrder("today", "n2 (bank) did not respond at", ", ", "1 hint that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
+	waitForTextsInOrder("today", "n2 (bank) did not respond at", ", ", "1 alert that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command rejected", ". Also: ", "the rules changed 1 time",
 		"What has happened", "was undone")
 }
 
@@ -65,8 +65,8 @@ func TestHubStartPageHasNoFiguresBeforeLedgerIsRead(t *testing.T) {
 	release := c.BlockLedger()
 	defer release()
 	page := openLink(t, c, "today").get(200, "today")
-	wantInOrder(t, page, "New listings</dt><dd>–</dd>", "reading the ledger", "Refused commands</dt><dd>–</dd>", "Reading the ledger.")
-	if strings.Contains(page, "Nothing was reported") || strings.Contains(page, "no command was refused") {
+	wantInOrder(t, page, "New listings</dt><dd>–</dd>", "reading the ledger", "Rejected commands</dt><dd>–</dd>", "Reading the ledger.")
+	if strings.Contains(page, "Nothing has been reported") || strings.Contains(page, "no command was rejected") {
 		t.Errorf("page claims that nothing happened: %s", page)
 	}
 }

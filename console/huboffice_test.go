@@ -58,27 +58,27 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	ann, bea := openLink(t, office.startConsole(office.ann), "rules"), openLink(t, office.startConsole(office.bea), "drafts")
 	ruleSource := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
 	page := ann.postFile(200, "rules/edit", "rule.yaml", []byte(ruleSource), "do", "publish")
-	wantTexts(t, page, `aria-current="true">1. In shadow`)
+	wantTexts(t, page, `aria-current="true">1. Shadow mode`)
 	page = ann.get(200, "rules/change?do=activate&version=2&stage=everywhere")
-	wantTexts(t, page, "puts rule set 2", "1 rule added: large-today", "A second person has to sign this", "not run yet")
+	wantTexts(t, page, "activates rule set 2", "1 rule added: large-today", "A second person must sign this", "not run yet")
 	wantTexts(t, ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "case 2026-17"), "Still to sign", "case 2026-17")
 
 	page = bea.get(200, "drafts")
-	wantTexts(t, page, "puts rule set 2", "case 2026-17", "you")
+	wantTexts(t, page, "activates rule set 2", "case 2026-17", "you")
 	id := textBetween(t, page, `/drafts/`, `"`)
 	page = bea.get(200, "drafts/"+id)
-	wantTexts(t, page, "in place of 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
+	wantTexts(t, page, "replacing 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
 	// The action "both" signs and sends. The field "read" holds a hash of the commands that were
 	// shown.
-	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent and recorded in the ledger")
 	wantTexts(t, ann.get(200, "rules"), "Rule set 2, in force", "large-today")
 	wantTexts(t, ann.get(200, "rules/compare"), "1 rule added: large-today")
-	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "restores rule set 1", "large-today</td><td>ends")
+	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "rolls back to rule set 1", "large-today</td><td>ends")
 
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
 	shownHash := shownValuesHash(t, bea.post(200, "rules/change", switchOffForm...))
 	changedForm := append(slices.Clone(switchOffForm[:len(switchOffForm)-1]), "3", "read", shownHash)
-	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing is signed yet", "off for 3h")
+	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing has been signed", "off for 3h")
 	wantTexts(t, bea.post(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")
 	wantTexts(t, ann.post(200, "rules/change", "do", "restore", "active", "2", "version", "1"), "Rule set 1, in force")
 	wantTexts(t, ann.post(400, "rules/change", "do", "restore", "active", "1", "version", "1"), "rule set 1 is in force already")
@@ -86,7 +86,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 		page = ann.get(200, "today")
 		return !strings.Contains(page, "is still being read")
 	})
-	wantTexts(t, page, "Rule set 2 was activated.", "Rule large-today was turned off for up to 2 hours.", "Rule set 1 from 2.", "member-1 was taken in.")
+	wantTexts(t, page, "Rule set 2 was activated.", "Rule large-today was turned off for up to 2 hours.", "Rolled back to rule set 1 from 2.", "member-1 was onboarded.")
 	wantTexts(t, ann.get(200, "today.csv"), "Rule set 2 was activated.")
 }
 

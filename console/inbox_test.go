@@ -15,7 +15,7 @@ func TestCloseInboxEntry(t *testing.T) {
 		{Id: "complaint-5a", What: "complaint_waits", State: "taken", By: "Li", Complaint: "5a", DueMs: 1_790_000_000_000}}
 	web := openConsole(t, node, "inbox")
 	page := web.get(200, "inbox?all=yes")
-	wantTexts(t, page, "One of your customers was listed", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
+	wantTexts(t, page, "One of your customers was listed", "High-risk merchant", "Rule set 7", "days overdue", "by 21 Sep", "Li", "/complaints/5a")
 	if strings.Index(page, "A complaint about a report needs your response") > strings.Index(page, "The rules have changed") {
 		t.Error("the entry with the earliest deadline does not come first")
 	}
@@ -24,9 +24,9 @@ func TestCloseInboxEntry(t *testing.T) {
 		t.Errorf("got actions %q and updates %v; want one of each", node.reportedActions, node.handledEntries)
 	}
 	wantTexts(t, web.post(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "the inbox watches now: 1")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "the inbox watches now: 0")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "the inbox watches now: 1", "<bdi>0102/M-7</bdi>")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "now being watched: 1")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "now being watched: 0")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "now being watched: 1", "<bdi>0102/M-7</bdi>")
 	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉")
 }
 
@@ -42,7 +42,7 @@ func TestChangingClaimedEntryNeedsConfirmation(t *testing.T) {
 	c.SetUserName("Wang")
 	web := openLink(t, c, "inbox")
 	page := web.get(200, "inbox?all=no&what=notices")
-	wantTexts(t, page, "43.1", "Ended: ")
+	wantTexts(t, page, "43.1", "Closed: ")
 	page += web.get(200, "inbox?all=no")
 	if strings.Contains(page, `name="action"`) {
 		t.Error("page asks for an action although the listing has ended")

@@ -25,19 +25,19 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	ledger := &fakeLedger{lines: []*audit.Line{newEntryAt(1, "activate_rules", time.Hour), newEntryAt(0, "found", 25*time.Hour)}, result: audit.VerificationResult{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time</a>.")
-	if strings.Contains(web.get(200, "verify"), "Verify all again") {
+	wantInOrder(t, web.get(200, "verify"), "Needs your action", "Verify the ledger for the first time: 2 entries", "no deadline", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time</a>.")
+	if strings.Contains(web.get(200, "verify"), "Re-verify all") {
 		t.Error("the page offers to repeat a verification before the first one")
 	}
 
 	web.post(200, "verify")
-	wantInOrder(t, web.waitForPage("verify"), "Nothing needs your action.", "Nothing is wrong.", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
+	wantInOrder(t, web.waitForPage("verify"), "Nothing needs your action.", "No problems found.", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time", "Re-verify all")
 
 	refused := newEntryAt(2, "activate_rules", time.Minute)
 	refused.Refusal = "not_found"
 	ledger.lines = append([]*audit.Line{newEntryAt(3, "listings", time.Minute), refused}, ledger.lines...)
-	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new ledger entries", "last verification: just now", "no deadline",
-		"Ledger activity was unusual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
+	wantInOrder(t, web.get(200, "verify"), "Needs your action", "Verify 2 new ledger entries", "last verification: just now", "no deadline",
+		"Ledger activity was unusual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command rejected</a>. Also: ", "the rules changed 1 time</a>, ", "other entries: 1")
 	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待您处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒命令 1 条", "其他记录 1 条")
 }
 
@@ -67,7 +67,7 @@ func TestSingleNewEntryUsesSingular(t *testing.T) {
 	web.post(200, "verify")
 	web.waitForPage("verify")
 	ledger.lines = append([]*audit.Line{newLedgerLine(1, "set_sealing_key", audit.Phrase{})}, ledger.lines...)
-	wantTexts(t, web.get(200, "verify"), "Verify 1 new entry in the ledger")
+	wantTexts(t, web.get(200, "verify"), "Verify 1 new ledger entry")
 	wantTexts(t, web.get(200, "ledger"), "set a sealing key")
 }
 

@@ -20,7 +20,7 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 		name, stage, want string
 		row               *apiv1.StatusRow
 	}{
-		{"no problem", "live", "All nodes answer", healthyNode},
+		{"no problem", "live", "All nodes are responding", healthyNode},
 		{"a node that is down", "live", "n2 (acme) is not responding", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "down"}},
 		{"a node with old data", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 31_000}},
 		{"a node that was never up to date", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 1<<63 - 1}},
@@ -32,7 +32,7 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 			node := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{healthyNode, tc.row}}, institution: &apiv1.Institution{Stage: tc.stage}}, profile: client.Profile{Reporter: "1"}}
 			page := openConsole(t, node, "network").get(200, "network")
 			wantTexts(t, page, tc.want, "abcd")
-			if tc.name != "no problem" && strings.Contains(page, "All nodes answer") {
+			if tc.name != "no problem" && strings.Contains(page, "All nodes are responding") {
 				t.Error("page reports a problem but also that all nodes answer")
 			}
 		})
@@ -49,11 +49,11 @@ func TestDownNodeShowsItsLastStatus(t *testing.T) {
 	row := &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", Size: 41, Root: []byte{0xab, 0xcd}, CertificateExpiresAtMs: time.Now().AddDate(1, 0, 0).UnixMilli()}
 	node := &fakeNode{fakeAuditData: fakeAuditData{status: &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}}}
 	web := openConsole(t, node, "network")
-	wantInOrder(t, web.get(200, "network"), "All nodes answer", "What ends next", "Certificate of n2 (acme)") // the heading of the upcoming expiries
+	wantInOrder(t, web.get(200, "network"), "All nodes are responding", "Upcoming expirations", "Certificate of n2 (acme)") // the heading of the upcoming expiries
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n2", Institution: "acme", Role: "down"}}}
 	wantInOrder(t, web.get(200, "network"), "n2 (acme) has not responded since ", "values from its last response", "abcd", "Certificate of n2 (acme)")
 	node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{row}}
-	wantInOrder(t, web.get(200, "network"), "All nodes answer", "Recent outages", "n2 (acme) did not respond from ", " to ")
+	wantInOrder(t, web.get(200, "network"), "All nodes are responding", "Recent outages", "n2 (acme) did not respond from ", " to ")
 }
 
 func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
@@ -66,8 +66,8 @@ func TestDisabledRuleIsNotANodeProblem(t *testing.T) {
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted))
 	web := openLink(t, c, "today")
 	for _, page := range []string{web.getWhenLoaded("today"), web.get(200, "network")} {
-		wantTexts(t, page, "All nodes answer", until.Format("15:04")+`. <a href="`)
-		if strings.Count(page, "The hub has turned off rule large off until") != 1 || strings.Contains(page, "risknet rules off") {
+		wantTexts(t, page, "All nodes are responding", until.Format("15:04")+`. <a href="`)
+		if strings.Count(page, "The hub has turned off rule large until") != 1 || strings.Contains(page, "risknet rules off") {
 			t.Errorf("want the rule mentioned once and no shell command, got: %s", page)
 		}
 	}

@@ -112,8 +112,8 @@ func TestStartPageCountsEachPaymentOnce(t *testing.T) {
 	node := oneDay()
 	node.pay("RETRIED", 900, "deny allow")
 	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"),
-		"Stopped payments</dt><dd>27</dd>", "7 went through", "Amount refused", ">7,710.00", "14 payments", "Good customers stopped</dt><dd>2</dd>",
-		"others reported</dt><dd>12</dd><dd>2,400.00", "proved fraud</dt><dd>1</dd><dd>200.00",
+		"Stopped payments</dt><dd>27</dd>", "7 went through", "Amount denied", ">7,710.00", "14 payments", "False positives</dt><dd>2</dd>",
+		"others reported</dt><dd>12</dd><dd>2,400.00", "confirmed fraud</dt><dd>1</dd><dd>200.00",
 		"or a retry</dt><dd>6</dd><dd>1,200.00", "Fraud that went through</dt><dd>3</dd><dd>600.00")
 }
 

@@ -22,21 +22,21 @@ func TestHoldLifecycle(t *testing.T) {
 	network := newComplaintNetwork(t)
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
 	request := []string{"partner", "member-2", "order", "A-1", "amount", "1,250.50", "currency", "CNY", "code", "12", "words", "the payer was deceived", "hours", "24"}
-	wantTexts(t, wallet.post(200, "holds/ask", request...), "member-2 to hold 1,250.50 CNY of order A-1")
+	wantTexts(t, wallet.post(200, "holds/ask", request...), "You are asking member-2 to hold 1,250.50 CNY of order A-1")
 	page := wallet.post(200, "holds/ask", append(request, "do", "send")...)
-	wantTexts(t, page, "Awaiting an answer", "Withdraw request")
+	wantTexts(t, page, "Awaiting a response", "Withdraw request")
 	holdURL := "holds/" + findID(t, page, "<code>")
 	wantTexts(t, wallet.post(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: is missing", `value="A-1"`)
 
-	wantTexts(t, acquirer.waitForText("holds", "A-1"), "wait for a decision here: 1", "1,250.50 CNY")
+	wantTexts(t, acquirer.waitForText("holds", "A-1"), "awaiting your decision: 1", "1,250.50 CNY")
 	wantTexts(t, acquirer.waitForText("inbox?all=no", "A partner requested a hold"), "/"+holdURL)
 	confirmation := []string{"act", "held", "held-amount", "1,000", "held-whole", "1250.50", "held-payer", "theirs"}
-	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "nobody has allowed this hold", "Allow it")
+	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "nobody has allowed this hold", "Approve hold")
 	wantTexts(t, acquirer.post(200, holdURL, "act", "allow"), "Approved: hold the funds, then confirm the hold")
-	wantTexts(t, acquirer.post(200, holdURL, confirmation...), "Funds partly held", "1,000.00 CNY", "It is released")
+	wantTexts(t, acquirer.post(200, holdURL, confirmation...), "Funds partly held", "1,000.00 CNY", "Mark as released")
 	wantTexts(t, acquirer.get(200, holdURL+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")
 
-	wantTexts(t, wallet.waitForText(holdURL, "Funds partly held"), "holds the money")
+	wantTexts(t, wallet.waitForText(holdURL, "Funds partly held"), "held the funds")
 	until := time.Now().AddDate(0, 1, 0).Format(time.DateOnly)
 	wantTexts(t, wallet.post(200, holdURL, "act", "extend", "extend-reference", "Jing No. 7", "extend-until", until), "Jing No. 7")
 	wantTexts(t, acquirer.waitForText(holdURL, "Jing No. 7"), "Decide whether to extend the hold until", "Refuse the extension")
@@ -53,7 +53,7 @@ func TestWarningLifecycle(t *testing.T) {
 	wantTexts(t, wallet.post(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "appears twice")
 	page := wallet.post(200, "warnings/send", "partner", "member-2", "orders", "B-1\nB-2", "code", "12", "words", "one device paid both")
 	warningURL := "warnings/" + findID(t, page, "<code>")
-	wantTexts(t, acquirer.waitForText("warnings", "B-2"), "wait for your answer: 1")
+	wantTexts(t, acquirer.waitForText("warnings", "B-2"), "awaiting your response: 1")
 	acquirer.post(200, warningURL, "act", "seen")
 	wallet.waitForText(warningURL, "Under review")
 	wantTexts(t, acquirer.post(200, warningURL, "result", "3", "words", "the merchant is closed"), "Closed: action taken")
@@ -61,7 +61,7 @@ func TestWarningLifecycle(t *testing.T) {
 	wallet.waitForText("inbox?what=notices", "Your warning got a response")
 	wantTexts(t, acquirer.get(200, "inbox?all=yes"), "A partner sent a warning about orders")
 
-	wantTexts(t, acquirer.post(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "500", "hours", "24"), "500.00 CNY", "End automatic approval")
+	wantTexts(t, acquirer.post(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "500", "hours", "24"), "500.00 CNY", "Stop automatic approval")
 	acquirer.post(200, "holds/partners", "partner", "member-1", "currency", "CNY", "amount", "0")
 	wantTexts(t, acquirer.get(200, "holds/partners"), "Every request is approved manually.")
 }

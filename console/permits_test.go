@@ -28,7 +28,7 @@ func TestHubGrantsRequestedProduct(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: "0103"}, Institution: "member-2"}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "permits"), "App payment", "member-2", "0102 = MEMBER-1", "open until", "pass the tests")
+	wantTexts(t, web.get(200, "permits"), "App payment", "member-2", "0102 = MEMBER-1", "enabled until", "pass the tests")
 	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0103&until=2027-12-31"), "opens app to acquirer 0103 until ", "Last day")
 	wantTexts(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"), "refuses app to acquirer 0103", "connect your production")
 	wantTexts(t, web.get(400, "permits/change?act=grant&product=app&acquirer=0199"), "no institution has the code or name")
@@ -54,7 +54,7 @@ func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 	node.institutions = []*apiv1.Institution{node.institution}
 	dir, page := t.TempDir(), "institutions/"+member.Reporter.String()+"/move?to=suspended"
 	web := openLink(t, startConsoleInDirectory(t, node, dir), "")
-	wantTexts(t, web.get(200, page), "The directory of institution codes has no code for this institution")
+	wantTexts(t, web.get(200, page), "This institution has no code in the institution code directory")
 	// The console reads the institutions' names from openings.txt.
 	if err := client.AddOpening(filepath.Join(dir, "openings.txt"), member); err != nil {
 		t.Fatal(err)
@@ -71,7 +71,7 @@ func TestPermitEndingMiddayShowsTime(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	node.permits.Permits[0].UntilMs = time.Date(2027, 12, 31, 14, 0, 0, 0, time.Local).UnixMilli()
 	web := openConsole(t, node, "")
-	want := "open until " + client.LastDay(node.permits.Permits[0].UntilMs)
+	want := "enabled until " + client.LastDay(node.permits.Permits[0].UntilMs)
 	wantTexts(t, web.get(200, "permits"), want+"<")
 	wantTexts(t, web.get(200, "permits.csv"), want+",")
 	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0102"), `value="2027-12-31"`)
@@ -81,13 +81,13 @@ func TestMemberListsAndRequestsProducts(t *testing.T) {
 	node := nodeWithProducts(t, "member")
 	web := openConsole(t, node, "")
 	page := web.get(200, "permits")
-	wantTexts(t, page, "All acquirers", "Ask the hub")
-	if strings.Contains(page, "Take it away") {
+	wantTexts(t, page, "All acquirers", "Submit request")
+	if strings.Contains(page, ">Revoke<") {
 		t.Error("page lets a member revoke products")
 	}
 	wantTexts(t, web.get(200, "permits?lang=zh-CN"), "刷掌支付", "请先完成联调测试")
 	web.get(200, "permits?lang=en")
-	wantTexts(t, web.post(200, "permits/ask", "product", "palm", "acquirer", "0102"), "The hub has received your request at its node n1", "Waiting for the hub", "Palm payment: 0102")
+	wantTexts(t, web.post(200, "permits/ask", "product", "palm", "acquirer", "0102"), "The hub has received your request at its node n1", "Awaiting the hub", "Palm payment: 0102")
 	wantTexts(t, web.post(400, "permits/ask", "product", "palm", "acquirer", "0199"), "no institution has the code or name")
 	if len(node.permitRequests) != 1 {
 		t.Errorf("got %d requests, want 1", len(node.permitRequests))
@@ -114,11 +114,11 @@ func TestChangedHubCommandIsNotSigned(t *testing.T) {
 		if strings.Contains(page, "Sign and send") {
 			t.Error("a refusal without a reason could be signed")
 		}
-		wantTexts(t, page, "Choose one", "Refuse a product")
+		wantTexts(t, page, "Select one", "Decline a product request")
 	}
 	shownHash := shownValuesHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
 	page := web.post(400, "permits/change", append(refuseForm, "reason", "papers_missing", "read", shownHash)...)
-	wantTexts(t, page, "nothing is signed yet", "send the missing papers to the hub")
+	wantTexts(t, page, "nothing has been signed", "send the missing papers to the hub")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was signed although a value had changed")
 	}
@@ -156,8 +156,8 @@ func TestPermitEndDateField(t *testing.T) {
 
 func TestAuditorsCannotAskForProducts(t *testing.T) {
 	page := openConsole(t, nodeWithProducts(t, "auditor"), "").get(200, "permits")
-	wantTexts(t, page, "App payment", "open until")
-	if strings.Contains(page, "Ask the hub") {
+	wantTexts(t, page, "App payment", "enabled until")
+	if strings.Contains(page, "Submit request") {
 		t.Error("page lets an auditor request a product")
 	}
 }

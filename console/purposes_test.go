@@ -51,14 +51,14 @@ func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 		t.Errorf("want the current purposes ticked and no sign button, got: %s", page)
 	}
 	wantTexts(t, ann.post(400, institutionPath+"/purposes", "comment", ""), "at least one must remain")
-	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "payment systems will get no more answers")
+	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "payment systems will no longer get decisions")
 	wantTexts(t, signHubCommand(t, ann, institutionPath+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
 	draft := "drafts/" + textBetween(t, bea.get(200, "drafts"), `/drafts/`, `"`)
 	page := bea.get(200, draft)
 	wantTexts(t, page, "lets member-1", "removed: aml, investigation", "contract 2026/17")
 	// The action "both" signs and sends. The field "read" holds a hash of the commands that were
 	// shown.
-	wantTexts(t, bea.post(200, draft, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
+	wantTexts(t, bea.post(200, draft, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent and recorded in the ledger")
 
 	await.Condition(t, "the refusal of the purpose", func() bool { return status.Code(check("aml")) == codes.PermissionDenied })
 	if err := check("onboarding"); err != nil {
@@ -73,10 +73,10 @@ func TestHoldRequestWarnsOfASuspendedPartner(t *testing.T) {
 	node.partners = []*apiv1.Partner{{Institution: "wallet", Departure: "suspended"}, {Institution: "bank"}}
 	node.inbox = []*apiv1.InboxEntry{{Id: "partner-wallet", What: "partner_suspended", State: "new", Partner: "wallet"}}
 	web := openConsole(t, node, "")
-	const warning = "the hub has suspended wallet, which might not answer"
+	const warning = "the hub has suspended wallet, which might not respond"
 	for partner, want := range map[string]bool{"wallet": true, "bank": false} {
 		page := web.post(200, "holds/ask", "partner", partner, "order", "W-9", "amount", "12.5", "currency", "cny", "code", "12")
-		if wantTexts(t, page, "Send the request"); strings.Contains(page, warning) != want {
+		if wantTexts(t, page, "Send request"); strings.Contains(page, warning) != want {
 			t.Errorf("partner %s: want a warning only if it is suspended, got: %s", partner, page)
 		}
 	}

@@ -87,7 +87,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	payment := checkPayment(t, member, "payee.merchant", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
 	page := web.post(200, "ask", "phase", "in", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
 	// payee-black-grave is the id of the rule for payees with a severe blacklist entry.
-	wantTexts(t, page, "merchant is on the black list", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent origins: 1")
+	wantTexts(t, page, "merchant is on the black list", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent sources: 1")
 
 	lookUp := web.find(page, `decisions/[0-9a-f]{32}`)
 	if record := web.get(200, lookUp); !strings.Contains(record, "This is a look-up") || strings.Contains(record, "Payment outcome") {
@@ -105,13 +105,13 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 		t.Errorf("want only the payment's answer %s, got: %s", payment, page)
 	}
 
-	wantTexts(t, web.get(200, "decisions/"+link), "payee.black &amp;&amp; payee.level == 1", "black, codes [12]", "No outcome was noted yet")
+	wantTexts(t, web.get(200, "decisions/"+link), "payee.black &amp;&amp; payee.level == 1", "black, codes [12]", "No outcome recorded yet")
 	wantTexts(t, web.post(200, "decisions/"+link, "result", "confirmed_fraud", "note", "call 13800138000"), "confirmed fraud", "call 13")
 	wantTexts(t, web.get(200, "decisions?outcome=confirmed_fraud"), "T-1")
-	wantTexts(t, web.get(200, "network"), "All nodes answer", "member-1")
+	wantTexts(t, web.get(200, "network"), "All nodes are responding", "member-1")
 	wantTexts(t, web.get(200, "rules?hits=24h"), "Rule set 1, in force", "Payments examined: 1.", "<small>payee-black-grave<")
 
-	if page := openConsole(t, auditor, "").get(200, "network"); strings.Contains(page, "Decisions") || !strings.Contains(page, "All nodes answer") {
+	if page := openConsole(t, auditor, "").get(200, "network"); strings.Contains(page, "Decisions") || !strings.Contains(page, "All nodes are responding") {
 		t.Errorf("want the auditor's network page without a Decisions menu, got: %s", page)
 	}
 }

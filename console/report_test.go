@@ -69,7 +69,7 @@ func TestReportStartsWithDryRun(t *testing.T) {
 	node := &fakeNode{}
 	web := openConsole(t, node, "")
 	page := web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
-	wantTexts(t, page, "Would be listed</dt><dd>2", "Skipped because of errors</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
+	wantTexts(t, page, "To be listed</dt><dd>2", "Skipped because of errors</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the dry run sent a command")
 	}
@@ -82,8 +82,8 @@ func TestReportIsSentOnce(t *testing.T) {
 	node := &reportAcceptingNode{fakeNode: &fakeNode{}}
 	web := openConsole(t, node, "")
 	web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
-	wantTexts(t, web.post(200, "report/0"), "The report is done", "Newly listed</dt><dd>2", "/undo?range=")
-	wantTexts(t, web.post(200, "report/0"), "The report is done")
+	wantTexts(t, web.post(200, "report/0"), "The report was submitted", "Newly listed</dt><dd>2", "/undo?range=")
+	wantTexts(t, web.post(200, "report/0"), "The report was submitted")
 	if len(node.sentCommands) != 1 || len(node.sentCommands[0].Bodies) != 2 {
 		t.Errorf("got %d commands, want 1 with 2 listings", len(node.sentCommands))
 	}
@@ -91,7 +91,7 @@ func TestReportIsSentOnce(t *testing.T) {
 
 func TestOneIdentifierIsReportedWithoutFile(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
-	wantTexts(t, web.postReport(200, "", "", "kind", "ip", "value", "203.0.113.9", "code", "12"), "203.0.113.9</bdi>", "Would be listed</dt><dd>1")
+	wantTexts(t, web.postReport(200, "", "", "kind", "ip", "value", "203.0.113.9", "code", "12"), "203.0.113.9</bdi>", "To be listed</dt><dd>1")
 	page := web.postReport(200, "", "", "kind", "ip", "value", "nowhere", "code", "12")
 	wantTexts(t, page, "Nothing can be reported", "is not an IP address")
 }
@@ -102,12 +102,12 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 		name, file, text, wantErr string
 		fields                    []string
 	}{
-		{"no file and no identifier", "", "", ": no file was selected; choose a file", nil},
-		{"a file and an identifier", "a.csv", "x", "“One identifier”: both an identifier and a file were provided", []string{"value", "13800138000"}},
+		{"no file and no identifier", "", "", ": required; choose a file", nil},
+		{"a file and an identifier", "a.csv", "x", "“Single identifier”: both an identifier and a file were provided", []string{"value", "13800138000"}},
 		{"an invalid level", "a.txt", "13800138000", "“Risk level”: ", []string{"kind", "phone", "level", "9"}},
 		{"an expiry in the past", "a.txt", "13800138000", "“Listed through”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
 		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind” is missing; choose it under", []string{"kind", ""}},
-		{"an authority without a name", "a.txt", "13800138000", "“Name of the authority or list”: no source was entered", []string{"kind", "phone", "origin", "authority"}},
+		{"an authority without a name", "a.txt", "13800138000", "“Name of the authority or list”: required; enter the name", []string{"kind", "phone", "origin", "authority"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			wantTexts(t, web.postReport(400, tc.file, tc.text, append(tc.fields, "reference", "case 17")...), tc.wantErr, `value="case 17"`)
@@ -119,9 +119,9 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 // number of the earlier upload.
 func TestUploadedFileIsReused(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
-	wantTexts(t, web.postReport(400, "list.txt", "13800138000", "kind", ""), "If you choose no other file, list.txt is used", `name="again" value="0"`)
-	wantTexts(t, web.postReport(200, "", "", "kind", "phone", "again", "0"), "Would be listed</dt><dd>1")
-	wantTexts(t, web.get(200, "report?again=1"), "If you choose no other file, list.txt is used")
+	wantTexts(t, web.postReport(400, "list.txt", "13800138000", "kind", ""), "list.txt is used unless you choose another file", `name="again" value="0"`)
+	wantTexts(t, web.postReport(200, "", "", "kind", "phone", "again", "0"), "To be listed</dt><dd>1")
+	wantTexts(t, web.get(200, "report?again=1"), "list.txt is used unless you choose another file")
 	wantTexts(t, web.get(400, "report/77"), "this report is no longer available")
 }
 
@@ -168,7 +168,7 @@ func TestChineseFormErrorsUseFieldLabels(t *testing.T) {
 func TestDryRunHidesOverriddenFormValues(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	page := web.postReport(200, "list.csv", "phone,code\n13800138000,12\n", "kind", "", "code", "99", "code_table", "merchant")
-	wantTexts(t, page, "Would be listed</dt><dd>1", "Risk level 2; established by an inquiry; black")
+	wantTexts(t, page, "To be listed</dt><dd>1", "Risk level 2; established by an inquiry; black")
 	if strings.Contains(page, "Other;") {
 		t.Error("page shows the form's overridden risk type")
 	}

@@ -17,8 +17,8 @@ func TestAmbiguousRiskCodesNeedCodeTable(t *testing.T) {
 	wantTexts(t, page, "04 is Selling stolen goods", "Lost or stolen card (victim)", "specify whether the list uses merchant or person risk types")
 	wantTexts(t, web.get(400, "report/0?lang=zh-CN"), "风险类型编号 04 在商户风险类型中为“销赃或协助转移赃款”", "文件中的风险类型编号")
 	web.get(400, "report/0?lang=en")
-	wantTexts(t, web.postReport(200, "cards.csv", cards, "kind", "", "code_table", "person", "role", "suspect"), "Would be listed</dt><dd>1")
-	wantTexts(t, web.post(200, "report/1"), "The report is done")
+	wantTexts(t, web.postReport(200, "cards.csv", cards, "kind", "", "code_table", "person", "role", "suspect"), "To be listed</dt><dd>1")
+	wantTexts(t, web.post(200, "report/1"), "The report was submitted")
 	signedCommand := node.sentCommands[0]
 	command, err := risk.DecodeCommand(signedCommand.Header)
 	if err != nil {

@@ -27,7 +27,7 @@ func TestAlertsAreGroupedBySubject(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", ""), otherAlert}}}
 	web := openConsole(t, node, "")
 	page := web.get(200, "alerts")
-	wantTexts(t, page, "High-risk merchant", "Payments: 3", "<strong>199.00 CNY</strong>", "decisions?transaction=T-2", "Listed now")
+	wantTexts(t, page, "High-risk merchant", "Payments: 3", "<strong>199.00 CNY</strong>", "decisions?transaction=T-2", "Now listed")
 	if strings.Contains(page, "<strong>99.50 USD") {
 		t.Error("total of passed payments includes a refused payment")
 	}
@@ -45,7 +45,7 @@ func TestSuspendedListingIsNotShownAsCleared(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-1", "lifted", "suspended")}}}
 	web := openConsole(t, node, "")
 	for _, page := range []string{web.get(200, "alerts"), web.get(200, "alerts/41.7")} {
-		wantTexts(t, page, "Suspended, not cleared", "Release no money yet")
+		wantTexts(t, page, "Suspended, not cleared", "Do not release any funds yet")
 	}
 	wantTexts(t, web.get(200, "alerts.csv"), ",suspended,T-1,")
 	node.listings = []*apiv1.Listing{{Id: "41.7", Kind: "phone", State: "lifted_error"}} // the hub's later decision
@@ -66,10 +66,10 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned off a rule", "Payments: 2", "<strong>199.00 CNY</strong>")
 	page := web.get(200, "alerts/rules-7-ab")
 	wantTexts(t, page, "refuse-all", "T-1", "T-2", `<span class="advice observe">`)
-	if strings.Contains(page, "T-3") || strings.Contains(page, "Tell the network") {
+	if strings.Contains(page, "T-3") || strings.Contains(page, "Share with network") {
 		t.Errorf("want neither T-3 nor the form for listings, got:\n%s", page)
 	}
-	wantTexts(t, web.post(200, "alerts/rules-7-ab", "transaction", "T-1", "result", "approved"), "Noted. Payments: 1.")
+	wantTexts(t, web.post(200, "alerts/rules-7-ab", "transaction", "T-1", "result", "approved"), "Outcomes recorded: 1.")
 	wantTexts(t, web.get(200, "alerts.csv"), ",can go on,T-1,", ",deny,allow,refuse-all")
 	web.get(200, "alerts?lang=zh-CN")
 	wantTexts(t, web.get(200, "alerts/rules-7-ab"), "可继续的交易", "清算机构已停用规则", "当时拦截的规则")
@@ -78,16 +78,16 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
 	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{newAlert(1, "T-1", "listed", ""), newAlert(2, "T-2", "listed", "")}}}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "transaction", "T-99", "result", "confirmed_fraud"), "Noted. Payments: 1.")
+	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "transaction", "T-99", "result", "confirmed_fraud"), "Outcomes recorded: 1.")
 	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].TransactionId != "T-2" || node.reportedOutcomes[0].Result != "confirmed_fraud" {
 		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
-	wantTexts(t, web.post(200, "alerts/41.7", "action", "hold_funds"), "one more institution took this measure")
+	wantTexts(t, web.post(200, "alerts/41.7", "action", "hold_funds"), "one more institution took this action")
 	if len(node.sentCommands) != 1 {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
 	wantTexts(t, web.post(400, "alerts/41.7", "result", "", "transaction", "T-1"), "select at least one payment and an outcome")
-	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“Action your institution took on this listing” is missing")
+	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“Action your institution took on this listing”: required")
 }
 
 // Two payments share the transaction id T-2, and the alert concerns only one of them.
@@ -100,7 +100,7 @@ func TestAlertResolvesSharedTransactionID(t *testing.T) {
 	decisions := []*apiv1.Decision{newDecision("01", a.CheckedAtMs, 1), newDecision("02", a.CheckedAtMs+60_000, 2)}
 	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{a}, pastDecisions: &apiv1.ListDecisionsResponse{Decisions: decisions}}}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "Noted. Payments: 1.")
+	wantTexts(t, web.post(200, "alerts/41.7", "transaction", "T-2", "result", "confirmed_fraud"), "Outcomes recorded: 1.")
 	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].DecisionId != "01" {
 		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
@@ -117,7 +117,7 @@ func TestListingSearchCanBeResumed(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{currentListing()}, Next: "later", Read: 10_000}}}
 	node.profile.Reporter = "0b"
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "listings?view=review&code=12&kind=phone"), "The first 10000 records of all institutions were searched", "after=later", "listings/41.7?subject="+testSubject, "listings/41.7/lift?subject="+testSubject)
+	wantTexts(t, web.get(200, "listings?view=review&code=12&kind=phone"), "Searched the first 10000 records across all institutions", "after=later", "listings/41.7?subject="+testSubject, "listings/41.7/lift?subject="+testSubject)
 	if filter := node.listingFilter; filter.Reporter != "0b" || filter.Kind != "phone" || filter.GetCode() != 12 || len(filter.States) != 1 || filter.States[0] != "review_due" || filter.Limit != 50 {
 		t.Errorf("unexpected listing filter %v", filter)
 	}
@@ -136,7 +136,7 @@ func TestOwnListingsCanBeReadNewestFirst(t *testing.T) {
 	node.profile.Reporter = "0b"
 	web := openConsole(t, node, "")
 	wantInOrder(t, web.get(200, "listings"), ">52.0<", ">41.7<")
-	wantTexts(t, web.get(200, "listings?view=ending"), `view=newest">Newest reports`)
+	wantTexts(t, web.get(200, "listings?view=ending"), `view=newest">Latest reports`)
 }
 
 func TestHubReadsAnotherInstitutionsReports(t *testing.T) {
@@ -157,7 +157,7 @@ func TestHubReadsAnotherInstitutionsReports(t *testing.T) {
 		node.findResponse.Listings = append(node.findResponse.Listings, l)
 	}
 	hub := openConsole(t, withRole(t, node, "hub"), "")
-	wantInOrder(t, hub.get(200, page), "Newest first", "159.0", "158.0", "110.0", "from=50", "Older ones")
+	wantInOrder(t, hub.get(200, page), "Newest first", "159.0", "158.0", "110.0", "from=50", "Show older")
 	wantInOrder(t, hub.get(200, page+"&from=50"), "109.0", "100.0")
 	node.findResponse.Next = "later" // simulates more listings than the page can fetch
 	wantTexts(t, hub.get(200, page), "too many listings to sort them by time", "ledger?kind=listings&amp;institution="+otherReporter, "after=later")
@@ -179,7 +179,7 @@ func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
 		t.Errorf("URL %s or its page leaks the identifier, or the URL has no subject", address)
 	}
 	wantTexts(t, page, "41.7", `"listings?subject=phone~3.`)
-	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier” is missing")
+	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier”: required")
 }
 
 // withdrawingNode has a listing that the next command withdraws.
@@ -203,7 +203,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	subjectQuery := "?subject=" + testSubject
 	wantTexts(t, web.get(200, "listings/41.7"+subjectQuery), "/extend?subject=", "/lift?subject=")
 	wantTexts(t, web.get(200, "listings/41.7/extend"+subjectQuery), "it stays in force at all institutions")
-	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "it ends at all institutions", `name="reason" value="error">Lift: reported in error`)
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "ends it at all institutions", `name="reason" value="error">Lift: reported in error`)
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was sent before it was confirmed")
 	}
@@ -217,7 +217,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
 	wantTexts(t, web.post(400, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn", "note", strings.Repeat("x", 513)), "at most 512 bytes")
 	node.listings[0].State = "disputed"
-	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "the lift concedes it", "That cannot be undone")
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "the lift concedes it", "This cannot be undone")
 	node.listings[0].State = "withdrawn"
 	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "has ended, or is another")
 	node.listings[0].State, node.listings[0].Reporter = "active", "0c"
@@ -252,7 +252,7 @@ func TestExceptionsWithoutEffectComeFirst(t *testing.T) {
 	}}}
 	web := openConsole(t, node, "")
 	page := web.get(200, "exceptions")
-	wantTexts(t, page, "Exceptions without effect: 1.", "our office")
+	wantTexts(t, page, "Exceptions no longer in force: 1.", "our office")
 	if strings.Index(page, "ring 7") > strings.Index(page, "our office") || strings.Count(page, "exceptions/extend") != 1 {
 		t.Errorf("want ineffective exceptions first and not extendable, got:\n%s", page)
 	}
@@ -267,7 +267,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	}}}
 	web := openConsole(t, node, "")
 	page := web.get(200, "exceptions")
-	wantTexts(t, page, "the reporter has taken its listing back: 1", "not needed any more: 1", "our office")
+	wantTexts(t, page, "the reporter has lifted: 1", "no longer needed: 1", "our office")
 	if strings.Index(page, "ring 7") > strings.Index(page, "our office") {
 		t.Error("got the allow exception first, want the deny exception first")
 	}
@@ -277,7 +277,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	}
 	node.overrides = node.overrides[1:2]
 	subjectQuery := "?subject=" + testSubject
-	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "use the listings for this subject again")
+	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "apply the listings to this subject again")
 	node.overrides[0].ExpiresAtMs = time.Now().UnixMilli()
 	wantTexts(t, web.post(400, "exceptions/extend"+subjectQuery, "until", "2099-01-31"), "Valid through", "more than 180 days away")
 	web.post(200, "exceptions/extend"+subjectQuery, "until", dateInAMonth())

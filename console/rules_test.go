@@ -26,7 +26,7 @@ func TestRulesPageShowsStageOfRuleSet(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{sets: &apiv1.RuleSetsResponse{Active: 1, Running: 2, RuleSets: []*apiv1.RuleSet{{Version: 1, State: "active"}, {Version: 2, State: "published"}},
 		Staged: &apiv1.StagedRules{Version: 2, Stage: "some", Institutions: []string{"bank", "wallet"}}}}}
 	web := openConsole(t, node, "rules")
-	wantTexts(t, web.get(200, "rules"), "in force at bank, wallet, in shadow mode elsewhere", "Rule set 2 is being rolled out to your institution first. The other institutions still run rule set 1.")
+	wantTexts(t, web.get(200, "rules"), "active at bank, wallet, in shadow mode elsewhere", "Rule set 2 is being rolled out to your institution first. The other institutions still run rule set 1.")
 	node.sets.Running, node.sets.Staged = 1, &apiv1.StagedRules{Version: 2, Stage: "shadow"}
 	wantTexts(t, web.get(200, "rules"), "<small>in shadow</small>")
 }

@@ -110,7 +110,7 @@ func TestSearchWithoutResults(t *testing.T) {
 	wantTexts(t, page, "No results for", "Searched: payments, hold requests, warnings, listings, institutions, rules, pages.", "Payment check")
 	page, _ = web.searchFor("T-404\nT-405")
 	wantTexts(t, page, "T-405")
-	wantTexts(t, web.post(400, "search", "q", " "), "“Find everything about”: the search is empty")
+	wantTexts(t, web.post(400, "search", "q", " "), "“Search for”: the search is empty")
 	wantTexts(t, web.get(200, "search?lang=zh-CN"), "可以查找的内容", "查找")
 	wantTexts(t, web.post(400, "search", "q", "4.2E+27"), "4.2E")
 	wantTexts(t, web.get(400, "search/99"), `role="alert"><p>控制台已不再保留这次查找，请重新输入</p></div>`)
@@ -207,5 +207,5 @@ func TestRuleAndPageAreFoundByTheirNames(t *testing.T) {
 	page, _ := web.searchFor("large")
 	wantTexts(t, page, "rule-large")
 	page, _ = web.searchFor("certificate")
-	wantTexts(t, strings.ToLower(page), "what ends next")
+	wantTexts(t, strings.ToLower(page), "upcoming expirations")
 }

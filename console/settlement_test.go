@@ -14,5 +14,5 @@ func TestDecisionPageShowsSettlementAdvice(t *testing.T) {
 
 	decision.Answer = &apiv1.CheckResponse{Advice: "step_up", Settlement: "hold_funds", Reasons: []*apiv1.Reason{
 		{Rule: "held", Advice: "hold_funds", Text: "About the payee.", Subject: -1}, {Rule: "large", Advice: "step_up", Text: "About the payer.", Subject: -1}}}
-	wantTexts(t, web.get(200, "decisions/"+decisionID), "<strong>About the payer.</strong>", "money until the case is decided")
+	wantTexts(t, web.get(200, "decisions/"+decisionID), "<strong>About the payer.</strong>", "funds until the case is decided")
 }

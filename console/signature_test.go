@@ -19,7 +19,7 @@ func TestTrialPageLinksBackToDraft(t *testing.T) {
 	wantTexts(t, web.get(200, draft), "not run yet")
 	page := web.post(200, "rules/trials", "version", "2", "days", "7", "draft", strings.TrimPrefix(draft, "drafts/"))
 	wantTexts(t, page, "Payments in the last 7 days", "would stop 60 (about 1.2%) of 4,960 payments", "may therefore not add up", draft+`">Back to signing`)
-	wantTexts(t, web.get(200, draft), "Your own trial:", "would stop 60")
+	wantTexts(t, web.get(200, draft), "Your trial:", "would stop 60")
 	wantTexts(t, web.post(200, "rules/trials", "version", "2"), "Payments in the last 24 hours", `rules/change?do=activate&amp;version=2">Back to signing`)
 	node.institutions[0].Reporter = risk.ID{}.String() // as which the fake signs
 	wantTexts(t, web.get(200, "rules/change?do=activate&version=2"), "stopped an extra 1.2%", "raise the limit in the form")

@@ -68,10 +68,10 @@ func (web *webClient) getWhenLoaded(page string) string {
 func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox")
 	page := web.getWhenLoaded("inbox")
-	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 4 open", "Hold the funds for an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
-		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer",
-		"Unusual activity at ", " checks were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Checks since ", "Checks stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
-		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600649", "not noted yet")
+	wantInOrder(t, page, "<title>(1) Today", "Needs your action", "All tasks: 4 open", "Hold the funds for an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
+		"4200002817202600203", "Assigned to", "Li", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Respond",
+		"Unusual activity at ", " checks were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Checks since ", "Checks stopped or sent for verification", "Amount denied", "12,932.24", "False positives",
+		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Latest denials", "4200002817202600649", "not recorded")
 	if strings.Contains(page, "style=") {
 		t.Error("page has an inline style, which the Content-Security-Policy forbids")
 	}
@@ -116,7 +116,7 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 	node := busyNode(time.Now())
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "complaint_moved", State: "new", Complaint: "5a"}, {Id: "b", What: "complaint_passed", State: "new", Complaint: "5b"}}
 	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
-	wantInOrder(t, page, "Waiting for you", "Nothing needs your action.", "Newest refusals", "Good to know", "No action needed.", "A complaint was updated", "/complaints/5a")
+	wantInOrder(t, page, "Needs your action", "Nothing needs your action.", "Latest denials", "Updates", "No action needed.", "A complaint was updated", "/complaints/5a")
 	if strings.Contains(page, `class="count"`) {
 		t.Error("the menu counts notices as tasks")
 	}
@@ -125,5 +125,5 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node := busyNode(time.Now())
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
-	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 refused checks, because the answers for the other checks were not stored", "Based on only 10 out of", "because the answers")
+	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 denied checks, because the other decisions were not stored", "Based on only 10 out of", "because the answers")
 }

@@ -31,7 +31,7 @@ var tableInputs = func() map[string]*tableField {
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
 	return map[string]*tableField{
 		"report.html file": {merchants, func(web *webClient, text string) string {
-			return previewCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "Skipped because of errors</dt><dd>0")
+			return previewCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "To be listed</dt><dd>2", "Skipped because of errors</dt><dd>0")
 		}},
 		"inspections.html file": {[]string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格," + dateInAMonth() + ",王", "0102/7102,合格,,李"}, func(web *webClient, text string) string {
 			web.postFile(200, "inspections", "i.csv", []byte(text))

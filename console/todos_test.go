@@ -25,7 +25,7 @@ func TestStartPageTaskOrderAndPayeeCount(t *testing.T) {
 		node.alerts = append(node.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: node.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
 	}
 	web := openConsole(t, node, "inbox")
-	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees to review`)
+	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "Hold approved", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees to review`)
 	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
 	node.inbox = node.inbox[:2]
 	wantInOrder(t, web.getWhenLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee to review")
@@ -38,7 +38,7 @@ func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {
 	}
 	node.alerts[10].TransactionId, node.alerts[10].AdviceThen = "", "step_up" // AdviceThen: the original advice
 	web := openConsole(t, node, "")
-	wantInOrder(t, web.get(200, "alerts"), "about?subject="+testSubject, "Payments: 11", "with no order number", ">T-9<", "even if its payer had to be verified")
+	wantInOrder(t, web.get(200, "alerts"), "about?subject="+testSubject, "Payments: 11", "with no order number", ">T-9<", "even if the payer had to be verified")
 	for _, address := range []string{"alerts?lang=zh-CN", "alerts/41.7"} {
 		page := web.get(200, address)
 		if wantTexts(t, page, "无订单号", "已通过"); strings.Contains(page, "已放行") {

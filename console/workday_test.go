@@ -73,7 +73,7 @@ func (web *webClient) confirm(wantStatus int, plan string) string {
 
 func (web *webClient) reportMerchants(lines string, fields ...string) {
 	tried := web.postReport(200, "m.txt", lines, append(fields, "kind", "merchant", "level", "1")...)
-	wantTexts(web.t, web.finished(web.post(200, web.find(tried, `report/\d+`))), "The report is done")
+	wantTexts(web.t, web.finished(web.post(200, web.find(tried, `report/\d+`))), "The report was submitted")
 }
 
 // checkPayment checks a payment as a payment system does, and returns the address of its page.
@@ -124,8 +124,8 @@ func TestAnUploadIsFoundAndUndone(t *testing.T) {
 	web.reportMerchants(wrong.String(), "code", "12")
 	web.reportMerchants("0102/R1\n0102/R2\n", "code", "12")
 	page := web.waitForPage("listings")
-	wantInOrder(t, page, "An upload of 2 records", "An upload of 2,500 records")
-	wantTexts(t, web.waitForPage(web.find(page, `listings\?open=[^"]*`)), "about?subject=merchant~", "Take back")
+	wantInOrder(t, page, "Upload of 2 records", "Upload of 2,500 records")
+	wantTexts(t, web.waitForPage(web.find(page, `listings\?open=[^"]*`)), "about?subject=merchant~", ">Lift<")
 	span := web.find(web.find(textBetween(t, page, "2,500 records", "</tr>"), `range=[\d-]+`), `[\d-]+`)
 
 	byHub := []string{"range", span, "reporter", day.node.Profile().Reporter, "act"}
@@ -137,7 +137,7 @@ func TestAnUploadIsFoundAndUndone(t *testing.T) {
 	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Undo all 2,500")
 	wantTexts(t, web.pay("0102/W7", "T-1", "1"), "reported the merchant")
 	wantTexts(t, web.finished(web.post(200, "undo", "range", span)), "Records undone: 2500")
-	wantTexts(t, web.pay("0102/W7", "T-2", "1"), "Nothing was found")
+	wantTexts(t, web.pay("0102/W7", "T-2", "1"), "No results for")
 	wantTexts(t, web.pay("0102/R1", "T-3", "1"), "reported the merchant")
 	web.waitForText("listings", "2,500 undone")
 	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Skips 2,500 listings that an earlier undo already reverted.")
@@ -155,7 +155,7 @@ func TestALookBackTaskClosesWithItsWork(t *testing.T) {
 	web.postFile(200, "names", "m.txt", []byte("0102/A\n0102/B\n"))
 	page := web.get(200, "alerts?by=money")
 	wantInOrder(t, page, "0102/A", "9,000.00 CNY", "0102/B", "20.00 CNY")
-	wantTexts(t, web.post(200, web.find(page, `alerts/[\d.]+`), "action", "hold_funds"), "Its task in the inbox is closed")
+	wantTexts(t, web.post(200, web.find(page, `alerts/[\d.]+`), "action", "hold_funds"), "The related inbox task is closed")
 	wantTexts(t, web.get(200, "inbox?all=no"), "Look-back 1", "20.00 CNY")
 
 	web.post(200, "inbox-name", "name", "Li")
@@ -172,9 +172,9 @@ func TestManyEntriesLeaveOutThoseOfOthersAndNewOnes(t *testing.T) {
 		{Id: "later", Cursor: 4, What: "subject_listed", State: "new"},
 	}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.post(400, "inbox-many?what=customers", "state", "done"), "no open entry is chosen")
+	wantTexts(t, web.post(400, "inbox-many?what=customers", "state", "done"), "no open task is selected")
 	page := web.finished(web.post(200, "inbox-many?what=customers", "all_until", "3", "state", "taken", "by", "Wang"))
-	wantTexts(t, page, "Entries changed: 1.", "who have them: 1.")
+	wantTexts(t, page, "Tasks updated: 1.", "assigned to colleagues: 1.")
 	if got := node.handledEntries; len(got) != 1 || got[0].Id != "a" || got[0].By != "Wang" {
 		t.Errorf("handled %v", got)
 	}
@@ -191,11 +191,11 @@ func TestAnEscrowIsStartedFilledAndDecided(t *testing.T) {
 	}
 	wantTexts(t, add(400, "T-1,5.00,0102/4711\nT-2,x,0102/4711\n"), "line 3")
 	wantTexts(t, add(400, "T-1,5.00,0102/1\n"), "does not match")
-	wantTexts(t, web.postFile(400, escrow+"/orders", "o.csv", []byte("order,amount\nT-1,5.00\n"), "amount", "7"), "applies only to a typed order")
+	wantTexts(t, web.postFile(400, escrow+"/orders", "o.csv", []byte("order,amount\nT-1,5.00\n"), "amount", "7"), "applies only to a single order entered here")
 	older, plan := add(200, "T-9,1.00,4711\n"), add(200, "T-1,500.00,4711\nT-2,80.50,4711\n")
-	wantTexts(t, web.confirm(400, older), "a newer one has replaced it")
+	wantTexts(t, web.confirm(400, older), "replaced by a newer one")
 	web.confirm(200, plan)
-	wantTexts(t, web.finished(web.post(200, "search", "q", "0102/4711")), "It is under escrow")
+	wantTexts(t, web.finished(web.post(200, "search", "q", "0102/4711")), "It is in escrow")
 	wantTexts(t, web.post(400, escrow, "decision", "end", "kept", "2", "open", "5.00 CNY", "words", "x"), "have just changed")
 	wantInOrder(t, web.get(200, "escrows"), "0102/4711", "580.50 CNY")
 	wantTexts(t, web.confirm(200, web.post(200, escrow, "do", "preview", "decision", "return", "kept", "2", "words", "closed down")), "to be returned")
@@ -210,7 +210,7 @@ func TestADayIsClosedAndCorrected(t *testing.T) {
 		return web.postFile(status, "month/close", "p.csv", []byte("time,amount\n"+yesterday()+" 12:00,"+amount+"\n"), "amounts", "yuan", "rail", "netsunion")
 	}
 	wantTexts(t, send(400, "much"), "line 2")
-	wantTexts(t, web.confirm(200, send(200, "12345.00")), "The totals are sent")
+	wantTexts(t, web.confirm(200, send(200, "12345.00")), "The totals were sent")
 	plan := send(200, "54321.00")
 	wantInOrder(t, plan, "54,321", "This corrects the day", "12,345", "Replace previous totals")
 	web.confirm(200, plan)
@@ -246,10 +246,10 @@ func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
 	web := newWorkday(t).member
 	source, after := web.tryNewRule()
 	page := web.confirm(200, web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "shadow", "large-app"))
-	wantTexts(t, web.pay("0102/1", "T-1", "31"), "Nothing was found")
+	wantTexts(t, web.pay("0102/1", "T-1", "31"), "No results for")
 	web.confirm(200, web.postFile(200, "own-rules", "", nil, "after", textBetween(t, page, `name="after" value="`, `"`), "on", "own/large-app"))
 	wantTexts(t, web.pay("0102/1", "T-2", "31"), `class="advice step_up"`)
-	wantTexts(t, web.pay("0102/1", "T-3", "30"), "Nothing was found")
+	wantTexts(t, web.pay("0102/1", "T-3", "30"), "No results for")
 	after = textBetween(t, web.get(200, "own-rules"), `name="after" value="`, `"`)
 	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", source, "after", after, "may_stop", "200"), "up to 100")
 	page = web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "may_stop", "2.5")
@@ -288,7 +288,7 @@ func TestARuleSetComesIntoForceInStages(t *testing.T) {
 		}
 		await.Condition(t, fmt.Sprint("the stage ", step.fields), func() bool {
 			isStopped := func(web *webClient) bool {
-				return !strings.Contains(web.pay("0102/1", fmt.Sprint("T-", i), "31"), "Nothing was found")
+				return !strings.Contains(web.pay("0102/1", fmt.Sprint("T-", i), "31"), "No results for")
 			}
 			return isStopped(day.member) == step.atMember && isStopped(hub) == step.atHub
 		})
@@ -389,5 +389,5 @@ func TestATaskAboutOurOwnListingClosesWithAResult(t *testing.T) {
 	day.pay(t, "0102/A", "T-1", "9")
 	web.reportMerchants("0102/A\n", "code", "12")
 	entry := textBetween(t, web.waitForText("inbox?what=passed", "Look-back 1"), `name="entry" value="`, `"`)
-	wantTexts(t, web.finished(web.post(200, "inbox-many", "entry", entry, "state", "done", "result", "confirmed")), "Entries changed: 1.")
+	wantTexts(t, web.finished(web.post(200, "inbox-many", "entry", entry, "state", "done", "result", "confirmed")), "Tasks updated: 1.")
 }

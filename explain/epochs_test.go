@@ -26,8 +26,8 @@ func TestProtocolUpgradeIsRefusedIfNodesWouldStop(t *testing.T) {
 		wantError string
 	}{
 		"all nodes are new":                             {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("voter", 8), newStatus("follower", 8)}, ""},
-		"one follower is old":                           {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("follower", 7)}, "or say --anyway"},
-		"a minority of the voters is old":               {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("voter", 8), newStatus("voter", 7)}, "or say --anyway"},
+		"one follower is old":                           {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("follower", 7)}, "or use --anyway"},
+		"a minority of the voters is old":               {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("voter", 8), newStatus("voter", 7)}, "or use --anyway"},
 		"the majority of the voters is old":             {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("voter", 7), newStatus("voter", 7)}, "the whole network"},
 		"half of the voters is old, and a node is down": {[]*apiv1.StatusRow{newStatus("leader", 8), newStatus("voter", 7), newStatus("down", 0)}, "the whole network"},
 	} {

@@ -84,22 +84,22 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		{&risk.RetireKey{Reporter: acmeID}, "at once"},
 		{&risk.ReplaceHubKeys{Keys: []risk.PublicKey{key}}, "gives the hub 1 new keys"},
 		{&risk.OpenEpoch{Epoch: 2}, "n1 would stop"},
-		{&risk.CloseEpoch{Epoch: 1}, "exceptions of institutions would end"},
+		{&risk.CloseEpoch{Epoch: 1}, "some institutions' exceptions would stop working"},
 		{&risk.CloseEpoch{Epoch: 1}, "n2 () is not responding; start or upgrade each node and try again"},
 		{&risk.RaiseProtocol{Version: 5}, "raises the network from protocol 4 to 5"},
-		{&risk.SetPolicy{Policy: policy}, "the network will refuse this draft"},
+		{&risk.SetPolicy{Policy: policy}, "the network will reject this draft"},
 		{&risk.SetMaxLifetimes{Lives: []risk.MaxLifetime{{Code: 12, Days: 60}}}, "code 12: 60 days instead of 90"},
-		{&risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Closed: true}}, "imports refuse codes"},
+		{&risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Closed: true}}, "imports reject codes"},
 		{risk.StopOlderPrograms(), "locks out programs that support only protocols 1 and 2"},
 		{&risk.ActivateRules{Version: 2}, "rule payee-black-grave advises limit instead of deny"},
 		{&risk.ActivateRules{Version: 2}, "the new set may stop an extra 1% of all payments, compared with rule set 1"},
-		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesInShadow}, "runs rule set 2 in shadow on every node"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesInShadow}, "runs rule set 2 in shadow mode on every node"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesNotStaged}, "ends the rollout of rule set 2"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "in force at acme, bank, in place of 1; all other nodes run it in shadow"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "the new set may stop an extra 2.5% of all payments"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "no node belongs to acme, bank"},
-		{&risk.SetRulesStage{Version: 1, Stage: risk.RulesEverywhere, StopLimitPPM: 30_000}, "rule set 1, may stop an extra 3% of all payments"},
-		{&risk.RestoreRules{From: 2, To: 1}, "restores rule set 1"},
+		{&risk.SetRulesStage{Version: 1, Stage: risk.RulesEverywhere, StopLimitPPM: 30_000}, "the active rule set, 1, may stop an extra 3% of all payments"},
+		{&risk.RestoreRules{From: 2, To: 1}, "rolls back to rule set 1"},
 		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave", Millis: 3_600_000}, "off for 1h"},
 		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave"}, "on again"},
 		{&risk.SetProducts{Products: []risk.Product{{ID: "mini", Name: "Mini program", Chinese: "小程序"}}}, "mini: Mini program"},
@@ -139,7 +139,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2, Quiet: 1, LeftOut: 70, Cut: "time", OutcomesCut: true, Missing: []*apiv1.Missing{{Name: "acme", Why: "is\ndown"}}},
 		Passing: largeCount, Stopped: &apiv1.Change{All: &apiv1.Tally{All: largeCount, ConfirmedFraud: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}}
 	text := explain.Trial(result)
-	if want := "would stop 3,930+few (100.0%) of 3,930+few payments that currently pass: few proved fraudulent, 0 good; would let few through"; !strings.HasPrefix(text.String(), want) {
+	if want := "would stop 3,930+few (100.0%) of 3,930+few payments that currently pass: few confirmed as fraud, 0 as legitimate; would allow few that are currently stopped"; !strings.HasPrefix(text.String(), want) {
 		t.Errorf("got trial text %s", text)
 	}
 	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.NewlyStopped(result), explain.NewlyAllowed(result), explain.TrialCoverage(result.Reach), explain.ExplanationOfFew)...)
@@ -154,7 +154,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 		t.Fatal(err)
 	}
 	requireChinese(t, explain.Summary(before, after)...)
-	if summary := explain.Strings(explain.Summary(before, after)); summary[0] != "1 rule ends: payee-corroborated" || summary[1] != "1 rule added: payee-two-origins" {
+	if summary := explain.Strings(explain.Summary(before, after)); summary[0] != "1 rule removed: payee-corroborated" || summary[1] != "1 rule added: payee-two-origins" {
 		t.Errorf("got summary %q", summary)
 	}
 	for _, row := range risk.CommandPermissions() { // one row per kind of command

@@ -67,10 +67,10 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 func describeEndOfProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
 	index := slices.IndexFunc(protections, func(p *apiv1.Protection) bool { return p.Id == id.String() })
 	if index < 0 {
-		return i18n.Textf("ends protection %s, which does not exist in the network", id)
+		return i18n.Textf("removes protection %s, which does not exist in the network", id)
 	}
 	kind, _ := risk.ParseKind(protections[index].Kind)
-	return i18n.Textf("ends protection %s of a %s, which covers %q", id, pairText(protections[index].Kind, kind.Chinese()), protections[index].Covers)
+	return i18n.Textf("removes protection %s of a %s, which covers %q", id, pairText(protections[index].Kind, kind.Chinese()), protections[index].Covers)
 }
 
 func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) error {

@@ -25,7 +25,7 @@ func TestVictimReportIsExplained(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := strings.Join(explain.Strings(effect.Does), "\n")
-		if !strings.Contains(text, "code 1004") || strings.Contains(text, "the subject is a victim, who is warned but never refused") != wantVictimNote {
+		if !strings.Contains(text, "code 1004") || strings.Contains(text, "the subject is a victim, who is warned but never denied") != wantVictimNote {
 			t.Errorf("report about a %s: got unexpected text %s", part, text)
 		}
 		requireChinese(t, effect.Does...)

@@ -16,11 +16,11 @@ func TestOnlyNextEpochOpensAndOnlyOldestCloses(t *testing.T) {
 		epoch                 risk.Epoch
 		openError, closeError string // substring of the error; empty for success
 	}{
-		{[]uint32{1}, 1, "epoch 1 is open already", "epoch 1 is the only open epoch"},
+		{[]uint32{1}, 1, "epoch 1 is already open", "epoch 1 is the only open epoch"},
 		{[]uint32{1}, 2, "", "epoch 2 is not open"},
 		{[]uint32{1}, 3, "the next epoch is 2", "epoch 3 is not open"},
-		{[]uint32{1, 2}, 1, "epoch 1 is open already", ""},
-		{[]uint32{1, 2}, 2, "epoch 2 is open already", "the older of the two open epochs can be closed; that is epoch 1"},
+		{[]uint32{1, 2}, 1, "epoch 1 is already open", ""},
+		{[]uint32{1, 2}, 2, "epoch 2 is already open", "the older of the two open epochs can be closed; that is epoch 1"},
 		{[]uint32{1, 2}, 3, "epochs 1 and 2 are open, and at most two can be open at a time; once every institution has reimported its lists with the newer key, run risknet epoch close --number 1", "epoch 3 is not open"},
 		{[]uint32{2}, 1, "the next epoch is 3, not 1", "epoch 1 is not open"},
 	} {

@@ -134,7 +134,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.
 func NewlyAllowed(result *apiv1.TrialResult) Text {
 	released := result.GetReleased().GetAll()
-	return i18n.Textf("would let through %s that are currently stopped: %s", Payments(released.GetAll()), PaymentOutcomes(released))
+	return i18n.Textf("would allow %s that are currently stopped: %s", Payments(released.GetAll()), PaymentOutcomes(released))
 }
 
 // UnknownPayments describes how many payments a policy trial could not evaluate. It is empty if
@@ -158,7 +158,7 @@ func Trial(result *apiv1.TrialResult) Text {
 	if result.GetReach().GetWithoutBrake() > 0 {
 		remarks = i18n.Textf("%s; %s", remarks, MissingBrakes(result.GetReach()))
 	}
-	released := i18n.Textf("would let through %s that are currently stopped", Payments(result.GetReleased().GetAll().GetAll()))
+	released := i18n.Textf("would allow %s that are currently stopped", Payments(result.GetReleased().GetAll().GetAll()))
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}

@@ -15,7 +15,7 @@ func TestPolicyTrialReportsUnknownPayments(t *testing.T) {
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2}, Unknown: largeCount,
 		Stopped: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount, ConfirmedFraud: smallCount}}}
 	text := explain.Trial(result)
-	for _, want := range []string{"; would let few that are currently stopped: few proved fraudulent", "; the effect is not known for 3,930+few payments, because"} {
+	for _, want := range []string{"; would allow few that are currently stopped: few confirmed as fraud", "; the effect is not known for 3,930+few payments, because"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("got %s, want %s", text, want)
 		}

@@ -308,7 +308,7 @@ func TestFillDerivesMissingFields(t *testing.T) {
 		{"a merchant abroad", Dimensions{Channel: "app"}, "", "HK", "cross_border app outbound HK CNY"},
 		{"digital yuan", Dimensions{Channel: "ecny"}, "CN", "CN", "ecny ecny domestic  CNY"},
 		{"a given rail", Dimensions{Rail: "unionpay"}, "TH", "", "unionpay  inbound TH CNY"},
-		{"a wallet and a merchant abroad", Dimensions{}, "TH", "HK", "scene: is missing"},
+		{"a wallet and a merchant abroad", Dimensions{}, "TH", "HK", "scene: required"},
 		{"a wallet and a merchant abroad, and a given scene", Dimensions{Scene: "outbound"}, "TH", "HK", "cross_border  outbound HK CNY"},
 		{"an inbound payment with a Chinese wallet", Dimensions{Scene: "inbound"}, "CN", "CN", "scene: the payment is inbound"},
 	} {

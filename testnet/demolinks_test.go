@@ -63,7 +63,7 @@ func (v visitor) get(address string) (page string, at *url.URL) {
 		_, fault, _ := strings.Cut(page, `role="alert"`)
 		v.Errorf("%s: status %d: %.300s", address, response.StatusCode, fault)
 	}
-	if strings.Contains(page, "cannot say what a check") {
+	if strings.Contains(page, "cannot determine the current advice") {
 		v.Errorf("%s does not know its advice", address)
 	}
 	return page, response.Request.URL
@@ -159,7 +159,7 @@ func (v visitor) wantAdviceNow() {
 			}
 		}
 	}
-	want("deny", "Its listings give this advice")
+	want("deny", "This is the current advice from its listings")
 	_, err = c.PutOverrides(v.ctx, []*apiv1.Override{{Kind: "merchant", Advice: "allow", Comment: "<known>",
 		ExpiresAtMs: time.Now().Add(time.Hour).UnixMilli(), Tokens: []*apiv1.AskedListing{{Epoch: token.Epoch, Token: token.Token}}}})
 	v.must(err)

@@ -181,7 +181,7 @@ func newRow(line int, text string, err error) Row {
 
 // Remedies that several errors share.
 var (
-	omitSheetRemedy     = problem.Remedy("omit --sheet", "leave “Sheet of the workbook” empty")
+	omitSheetRemedy     = problem.Remedy("omit --sheet", "leave “Worksheet” empty")
 	selectColumnsRemedy = problem.Remedy("select the columns with --column NAME=FIELD",
 		"select the columns under “Columns”")
 )

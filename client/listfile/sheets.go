@@ -142,7 +142,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.unitName != rows.unit.unitName {
 			return problem.Errorf("sheet: %q has the columns %s, but %q has %s; %s",
 				r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns),
-				problem.Remedy("read each sheet separately with --sheet NAME", "read each sheet separately by naming it under “Sheet of the workbook”"))
+				problem.Remedy("read each sheet separately with --sheet NAME", "read each sheet separately by naming it under “Worksheet”"))
 		}
 		rows.skipCounts = r.skipCounts
 		rows.unknownStatuses = r.unknownStatuses

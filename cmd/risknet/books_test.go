@@ -80,16 +80,16 @@ func TestEveryFigureMatchesTheBooks(t *testing.T) {
 	a.expect("decision compare, verified", count(compared.Passed), len(all.where(isStopped))-len(denied))
 
 	browser, root := startConsole(a.Site, "member-1")
-	start := browser.Await(root, "Amount refused")
-	a.expectOnPage(start, "Amount refused", denied.total().yuan)
+	start := browser.Await(root, "Amount denied")
+	a.expectOnPage(start, "Amount denied", denied.total().yuan)
 	a.expectOnPage(start, "Stopped payments", len(all.where(isStopped)))
-	a.expectOnPage(start, "Good customers stopped", len(denied.where(func(p bookedPayment) bool { return p.finding == "confirmed_good" })))
+	a.expectOnPage(start, "False positives", len(denied.where(func(p bookedPayment) bool { return p.finding == "confirmed_good" })))
 
 	for i, order := range orders[:bookedMerchants] {
 		own := all.where(func(p bookedPayment) bool { return p.order.merchant() == order.merchant() })
 		page := browser.Await(browser.Post(root+"search", "q", order.merchant()).URL.String(), "Fraud or charged back")
 		a.expectOnPage(page, "Payments at your institution", len(own))
-		a.expectOnPage(page, "Their amount", own.total().yuan)
+		a.expectOnPage(page, "Payment amount", own.total().yuan)
 		a.expectOnPage(page, "Stopped", len(own.where(isStopped)))
 		a.expectOnPage(page, "Fraud or charged back", len(own.where(bookedPayment.isFraud)))
 		a.expectOnPage(page, "Payers:", (len(orders)-i+bookedMerchants-1)/bookedMerchants)

@@ -187,7 +187,7 @@ func fillInForm(t *testing.T, b *desktest.Browser, root string, job frontEndJob)
 	var tried desktest.Page
 	await.Condition(t, "the trial has ended", func() bool {
 		tried = b.Get(address)
-		return tried.Has("Change the form") || tried.Has("Whom to report")
+		return tried.Has("Edit form") || tried.Has("Subjects to report")
 	})
 	if !tried.Has(`<button class="first">Report `) && !tried.Has("Propose it") {
 		return tried.HTML, nil
@@ -220,7 +220,7 @@ func consoleFrontEnd(site *desktest.Site, institution string) func(frontEndJob) 
 	return func(job frontEndJob) string {
 		trial, sent := fillInForm(site.T, browser, root, job)
 		if sent != nil {
-			browser.Await(sent.URL.String(), "The report is done")
+			browser.Await(sent.URL.String(), "The report was submitted")
 		}
 		return trial
 	}
@@ -234,12 +234,12 @@ func deskFrontEnd(site *desktest.Site) func(frontEndJob) string {
 		case sent == nil:
 			return trial
 		case job.file == "":
-			officer.Await(sent.Path, "The report is done")
+			officer.Await(sent.Path, "The report was submitted")
 			return trial
 		}
 		proposal := approver.Get(sent.Path) // the second person must see the warnings too
 		approver.Post(sent.Path+"/release", "seen", proposal.Find(`name="seen" value="([^"]+)"`))
-		approver.Await(sent.Path, "The change was released and made")
+		approver.Await(sent.Path, "The change was approved and applied")
 		return proposal.HTML
 	}
 }

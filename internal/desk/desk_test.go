@@ -51,7 +51,7 @@ func TestNoFileHasAnIdentifierAfterADay(t *testing.T) {
 	payment := "decisions/" + answer.DecisionId
 	officer.Await(payment, order)
 	officer.Post(payment, "result", "confirmed_fraud", "note", words).Want(200, "Record an outcome · confirmed fraud", "<bdi>olga</bdi>")
-	officer.Post("warnings/send", "partner", "member-2", "orders", order, "code", "12").Want(200, "Who did what")
+	officer.Post("warnings/send", "partner", "member-2", "orders", order, "code", "12").Want(200, ">Activity<")
 	reportOne(officer, casino)
 	proposeException(officer, casino, "allow").Want(200, waiting)
 	release(approver, proposeException(officer, casino, "deny"))
@@ -88,7 +88,7 @@ func TestLimitsHoldOnEachPageAndAfterRestart(t *testing.T) {
 
 	site.Restart()
 	officer = site.SignIn("olga", "officers")
-	const third, refusal = "0102/THIRD", "may look up 2 a day"
+	const third, refusal = "0102/THIRD", "limit of 2 lookups a day"
 	for _, page := range []string{"listings", "decisions", "ask"} {
 		officer.Post(page, "role", "payee", "kind", "merchant", "value", third).Want(429, refusal)
 	}
@@ -96,9 +96,9 @@ func TestLimitsHoldOnEachPageAndAfterRestart(t *testing.T) {
 	proposeException(officer, third, "allow").Want(429, refusal)
 	report(officer, "value", third).Want(429, refusal)
 	officer.Get(site.SignIn("vera", "viewers").Post("listings", "kind", "merchant", "value", third).Want(200).Path).Want(429, refusal)
-	officer.Upload("report", "kind", "merchant", "file", third).Want(429, "may upload 1 a day")
-	officer.Upload("inspections", "file", "merchant,result\n0102/1,passed\n").Want(429, "may upload 1 a day")
-	officer.Post("inbox-watch", "kind", "merchant", "values", third).Want(429, "may upload 1 a day")
+	officer.Upload("report", "kind", "merchant", "file", third).Want(429, "limit of 1 uploads a day")
+	officer.Upload("inspections", "file", "merchant,result\n0102/1,passed\n").Want(429, "limit of 1 uploads a day")
+	officer.Post("inbox-watch", "kind", "merchant", "values", third).Want(429, "limit of 1 uploads a day")
 
 	site.Later(24 * time.Hour)
 	site.SignIn("olga", "officers").Post("listings", "kind", "merchant", "value", third).Want(200)
@@ -146,7 +146,7 @@ func TestBackupRestoresRetriesAndNoProposals(t *testing.T) {
 		site.Must(os.MkdirAll(filepath.Dir(file), 0o700))
 		site.Must(os.WriteFile(file, content, 0o600))
 	}
-	site.Start().SignIn("arno", "approvers").Get("proposals").Want(200, "There are no proposals")
+	site.Start().SignIn("arno", "approvers").Get("proposals").Want(200, "No proposals.")
 	cases.report("k", casino).Want(200, "created", id)
 	wantInTrail(site, 1, `"step":"proposed"`)
 }

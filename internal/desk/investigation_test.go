@@ -49,7 +49,7 @@ func TestPageOfAnUnlistedMerchantShowsItsRing(t *testing.T) {
 	officer, viewer := site.Start().SignIn("olga", "officers"), site.SignIn("vera", "viewers")
 	officer.Await("inbox?all=no", desktest.ShopName)
 
-	page := openMerchant(officer, desktest.Shop).Want(200, desktest.ShopName, "1 of its 12 payments proved fraud", "3,600.00", "8.33%",
+	page := openMerchant(officer, desktest.Shop).Want(200, desktest.ShopName, "1 of its 12 payments were confirmed as fraud", "3,600.00", "8.33%",
 		"Payers: 12", "Devices: 12", "Excluded because they are widely shared: 1.", "holds/"+hold.Id, "Open tasks")
 	others := page.Find(`(?s)id="others"(.*?)</section>`)
 	if second, third := strings.Index(others, desktest.SecondName), strings.Index(others, desktest.ThirdName); second < 0 || third < second {
@@ -61,7 +61,7 @@ func TestPageOfAnUnlistedMerchantShowsItsRing(t *testing.T) {
 	}
 	payment := officer.Get(page.Find(`(decisions/\w+)">` + desktest.FraudOrder + "<"))
 	payment.Want(200, "Other payments by this payer", "R-2-5", desktest.SecondName, "M-5")
-	wantNotOn(t, openMerchant(viewer, desktest.Shop).Want(200, "Payers: 12"), desktest.SecondName, "Whom else")
+	wantNotOn(t, openMerchant(viewer, desktest.Shop).Want(200, "Payers: 12"), desktest.SecondName, "Other payees of")
 	wantNotOn(t, viewer.Get(payment.Path).Want(200, "R-2-5"), desktest.SecondName)
 
 	reportOne(officer, desktest.Third)
@@ -73,7 +73,7 @@ func TestPageOfAnUnlistedMerchantShowsItsRing(t *testing.T) {
 		officer.Get(file).Want(200, "Merchant name", desktest.Shop+","+desktest.ShopName)
 	}
 	officer.Get("listings.csv?view=all").Want(200, desktest.ThirdName)
-	if found := officer.Await(officer.Post("search", "q", "便民商店").Path, "Enter more of it"); strings.Count(found.HTML, "about?subject=") != 20 {
+	if found := officer.Await(officer.Post("search", "q", "便民商店").Path, "Enter more of the name"); strings.Count(found.HTML, "about?subject=") != 20 {
 		t.Errorf("got %d merchants for a name, want 20", strings.Count(found.HTML, "about?subject="))
 	}
 	officer.Post("exceptions", "kind", "merchant", "value", desktest.Shop, "advice", "deny", "until", inDays(5), "comment", "as 恒通数码(浦东), 880003").Want(200, waiting)
@@ -90,13 +90,13 @@ func TestTableOfMerchantsFollowsItsFile(t *testing.T) {
 	officer.Await("inbox?all=no", desktest.ShopName)
 
 	site.Must(os.WriteFile(site.Config.Merchants.File, []byte("880001,无标题商行\n"), 0o600))
-	officer.Await("inbox?all=no", "The table of merchants cannot be read").Want(200, desktest.ShopName)
+	officer.Await("inbox?all=no", "The merchant table cannot be read").Want(200, desktest.ShopName)
 	site.Must(os.WriteFile(site.Config.Merchants.File, []byte("merchant,name\n880001,Renamed Shop\n880002,Renamed Too\n"), 0o600))
-	wantNotOn(t, officer.Await("inbox?all=no", "Renamed Shop"), "The table of merchants")
+	wantNotOn(t, officer.Await("inbox?all=no", "Renamed Shop"), "The merchant table")
 	wantNotStored(site, "无标题", "Renamed")
 
 	officer.Await(officer.Post("search", "q", "renamed").Path, "Renamed Too")
-	officer.Await(officer.Post("search", "q", "named").Path, "may look up 1 a day")
+	officer.Await(officer.Post("search", "q", "named").Path, "limit of 1 lookups a day")
 }
 
 func TestStartPageCountsWhatOnlyOthersHaveStopped(t *testing.T) {
@@ -114,6 +114,6 @@ func TestStartPageCountsWhatOnlyOthersHaveStopped(t *testing.T) {
 	site.Note("confirmed_fraud", "T-0", "T-4")
 	site.Note("charged_back", "T-1")
 	site.Note("confirmed_good", "T-2", "T-7")
-	officer.Await("inbox", "counted once an hour").Want(200,
-		"others reported</dt><dd>4</dd><dd>1,200.00 CNY", "proved fraud</dt><dd>2</dd><dd>600.00 CNY", "proved good</dt><dd>1</dd><dd>300.00 CNY")
+	officer.Await("inbox", "updated hourly").Want(200,
+		"others reported</dt><dd>4</dd><dd>1,200.00 CNY", "confirmed fraud</dt><dd>2</dd><dd>600.00 CNY", "false positives</dt><dd>1</dd><dd>300.00 CNY")
 }

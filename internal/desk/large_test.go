@@ -57,10 +57,10 @@ func TestPagesOfALargeAndASmallMerchant(t *testing.T) {
 	site := desktest.New(t)
 	fill(site)
 	officer := site.Start().SignIn("olga", "officers")
-	for merchant, want := range map[string]string{large: "Only its newest 5,000 checks were read", small: "institution</dt><dd>5</dd>"} {
+	for merchant, want := range map[string]string{large: "Only the latest 5,000 checks were read", small: "institution</dt><dd>5</dd>"} {
 		for range 3 {
 			began := time.Now()
-			openMerchant(officer, merchant).Want(200, want, "Whom else")
+			openMerchant(officer, merchant).Want(200, want, "Other payees of")
 			t.Logf("the search for %s and its page take %s", merchant, time.Since(began).Round(time.Millisecond))
 		}
 	}

@@ -55,7 +55,7 @@ func TestProgramReportsOnceAndLiftsOnlyItsOwn(t *testing.T) {
 	retrying.Wait()
 	wantInTrail(site, 1, `"who":"program/cases".*"step":"begun"`)
 	wantStopped(site, "member-2", casino, true)
-	cases.report("k", "0102/OTHER").Want(409, "other content")
+	cases.report("k", "0102/OTHER").Want(409, "different content")
 	crawler.call("GetReport", `{"key":"k"}`).Want(404)
 	crawler.call("Lift", `{"key":"k","reason":"error"}`).Want(404)
 
@@ -106,7 +106,7 @@ func TestProgramCannotTakeOverAListingWithoutSource(t *testing.T) {
 	site.Must(err)
 	_, err = importer.Run(t.Context(), rows)
 	site.Must(err)
-	newProgram(site, "member-1", "cases").report("k", casino).Want(400, "lists this already")
+	newProgram(site, "member-1", "cases").report("k", casino).Want(400, "already lists this")
 }
 
 func TestRetryAfterRestartSendsTheSameBytes(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 const (
 	casino  = "0102/CASINO-4711"
 	waiting = "Nothing has changed yet"
-	made    = "The change was released and made"
+	made    = "The change was approved and applied"
 	seen    = `name="seen" value="(\w+)"`
 )
 
@@ -43,12 +43,12 @@ func release(approver *desktest.Browser, proposal desktest.Page, texts ...string
 // report goes through the trial of a report, and presses its button.
 func report(b *desktest.Browser, pairs ...string) desktest.Page {
 	tried := b.Upload("report", append(pairs, "kind", "merchant", "code", "12", "level", "1")...).Want(200)
-	b.Await(tried.Path, "Would be listed")
+	b.Await(tried.Path, "To be listed")
 	return b.Post(tried.Path)
 }
 
 func reportOne(b *desktest.Browser, merchant string) {
-	b.Await(report(b, "value", merchant).Path, "The report is done")
+	b.Await(report(b, "value", merchant).Path, "The report was submitted")
 }
 
 func check(site *desktest.Site, institution, merchant string) *apiv1.CheckResponse {
@@ -85,14 +85,14 @@ func TestExceptionNeedsTwoPersonsAndIsReleasedOnce(t *testing.T) {
 	reportOne(officer, casino)
 	both := site.SignIn("bo", "officers", "approvers")
 	both.Post("exceptions", "kind", "domain", "value", "qq.com", "advice", "allow", "until", inDays(5), "comment", "a mail").Want(400, "everybody who has it")
-	proposal := proposeException(both, casino, "allow").Want(200, waiting, "another person must release it")
+	proposal := proposeException(both, casino, "allow").Want(200, waiting, "someone else must approve it")
 	if again := proposeException(both, casino, "allow"); again.Path != proposal.Path {
 		t.Error("a form that was sent twice has made two proposals")
 	}
-	digest := approver.Get(proposal.Path).Want(200, casino, "Its listings now: 1", "allow", inDays(5)).Find(seen)
-	both.Post(proposal.Path+"/release", "seen", digest).Want(403, "needs a second person")
-	site.SignIn("bo", "approvers").Post(proposal.Path+"/release", "seen", digest).Want(403, "needs a second person")
-	officer.Post(proposal.Path+"/withdraw").Want(403, "another person's")
+	digest := approver.Get(proposal.Path).Want(200, casino, "Current listings: 1", "allow", inDays(5)).Find(seen)
+	both.Post(proposal.Path+"/release", "seen", digest).Want(403, "requires a second person")
+	site.SignIn("bo", "approvers").Post(proposal.Path+"/release", "seen", digest).Want(403, "requires a second person")
+	officer.Post(proposal.Path+"/withdraw").Want(403, "belongs to someone else")
 	if officer.Get(proposal.Path).Has(casino) || officer.Get("proposals").Has(casino) {
 		t.Error("a third person sees the identifier")
 	}
@@ -138,9 +138,9 @@ func countContaining(texts []string, part string) (count int) {
 func TestApproverReleasesOnlyWhatHeHasSeen(t *testing.T) {
 	site, officer, approver := startTeam(t)
 	proposal := proposeException(officer, casino, "allow")
-	digest := approver.Get(proposal.Path).Want(200, "Its listings now: 0").Find(seen)
+	digest := approver.Get(proposal.Path).Want(200, "Current listings: 0").Find(seen)
 	reportOne(officer, casino)
-	approver.Post(proposal.Path+"/release", "seen", digest).Want(400, "have changed since", "Its listings now: 1")
+	approver.Post(proposal.Path+"/release", "seen", digest).Want(400, "have changed since", "Current listings: 1")
 
 	digest = approver.Get(proposal.Path).Find(seen)
 	site.Later(24 * time.Hour)
@@ -159,9 +159,9 @@ func TestRestartKeepsOnlyTokens(t *testing.T) {
 	site.Restart()
 	approver = site.SignIn("arno", "approvers")
 	approver.Post(upload.Path+"/release").Want(400, "Propose this again")
-	approver.Post(rejected.Path+"/release").Want(400, "no longer waiting")
+	approver.Post(rejected.Path+"/release").Want(400, "no longer awaiting approval")
 	approver.Post(exception.Path+"/release", "seen", digest).Want(400, "ask the proposer")
-	approver.Post(exception.Path+"/identifier", "value", "0102/OTHER").Want(400, "is not the identifier")
+	approver.Post(exception.Path+"/identifier", "value", "0102/OTHER").Want(400, "does not match the proposed identifier")
 	release(approver, approver.Post(exception.Path+"/identifier", "value", casino), casino)
 	wantStopped(site, "member-1", casino, true)
 }
@@ -179,7 +179,7 @@ func TestUploadAndUndoNeedTwoPersons(t *testing.T) {
 	approver.Get(upload.Path+"/file").Want(200, file)
 	officer.Post("sign-out").Want(200)
 
-	result := release(approver, upload, "list.csv", "Would be listed</dt><dd><bdi>2<")
+	result := release(approver, upload, "list.csv", "To be listed</dt><dd><bdi>2<")
 	wantStopped(site, "member-2", "0102/A-1", true)
 	wantInTrail(site, 1, `"step":"released".*"range":"\d+-"`)
 	entries := result.Find(`<dd>(\d+-\d+)<`)
@@ -206,9 +206,9 @@ func TestOneOfficerCannotWeakenAListingOrReportMany(t *testing.T) {
 	}
 	release(approver, inspection, "0102/B-4")
 	release(approver, extension, casino, inDays(60))
-	release(approver, lift, casino, "the case is over")
+	release(approver, lift, casino, "case closed")
 	wantStopped(site, "member-2", casino, false)
-	officer.Get(strings.Replace(liftPath, "/lift", "", 1)).Want(200, "proposed by olga, released by arno")
+	officer.Get(strings.Replace(liftPath, "/lift", "", 1)).Want(200, "proposed by olga, approved by arno")
 }
 
 func TestOwnRulesNeedTwoPersons(t *testing.T) {
@@ -220,7 +220,7 @@ func TestOwnRulesNeedTwoPersons(t *testing.T) {
 	}
 	submit("propose", "wrong", "facts.score > 1").Want(400, "facts.score")
 	longCondition := "payment.amount == 0 || payment.amount in [" + strings.Repeat("62220212, ", 4999) + "62220213]"
-	officer.Await(submit("try", "first", longCondition).Path, "Put it in force")
+	officer.Await(submit("try", "first", longCondition).Path, ">Activate<")
 	first, second := submit("propose", "first", longCondition), submit("propose", "second", "payment.amount == 1")
 	wantStopped(site, "member-1", casino, false)
 	release(approver, first, "payment.amount == 0")
@@ -239,20 +239,20 @@ func TestMoneyNeedsTwoPersonsAndPartnerGetsNoNames(t *testing.T) {
 	hold, err := partner.AskHold(t.Context(), &apiv1.AskHoldRequest{Partner: "member-1", Order: "A-1", Amount: 5000, Currency: "CNY", Code: 12, Hours: 24})
 	site.Must(err)
 	page := "holds/" + hold.Id
-	task := officer.Await(page, "Nobody has taken it").Find(`(inbox/[^"]+)"`)
+	task := officer.Await(page, "Unassigned.").Find(`(inbox/[^"]+)"`)
 	officer.Post(task, "state", "taken", "by", "somebody else").Want(200)
 	approver.Await(page, "olga has it")
-	officer.Post(page, "act", "allow").Want(200, "Allowed: hold the money")
+	officer.Post(page, "act", "allow").Want(200, "Approved: hold the funds")
 	release(approver, officer.Post(page, "act", "held", "held-amount", "50", "held-whole", "50", "held-payer", "theirs"), "A-1")
-	officer.Post(page, "act", "refused", "refused-reason", "other").Want(400, "has changed meanwhile")
+	officer.Post(page, "act", "refused", "refused-reason", "other").Want(400, "has changed in the meantime")
 	returned := officer.Post(page, "act", "returned").Want(200, waiting)
-	release(approver, officer.Post(page, "act", "released", "released-reason", "delivered"), "Release the money", "50.00 CNY")
-	approver.Post(returned.Path+"/release").Want(400, "has changed meanwhile")
+	release(approver, officer.Post(page, "act", "released", "released-reason", "delivered"), "Release the funds", "50.00 CNY")
+	approver.Post(returned.Path+"/release").Want(400, "has changed in the meantime")
 	release(approver, officer.Post("holds/partners", "partner", "member-2", "currency", "CNY", "amount", "500"), "500.00 CNY")
 	officer.Get("holds/partners").Want(200, "500.00 CNY")
 
 	site.Restart()
-	site.SignIn("vera", "viewers").Get(page).Want(200, "Act on a hold · Allow", "<bdi>olga</bdi>", "proposed by olga, released by arno")
+	site.SignIn("vera", "viewers").Get(page).Want(200, "Act on a hold · Allow", "<bdi>olga</bdi>", "proposed by olga, approved by arno")
 	var sent string
 	site.Must(site.Client("member-1").PartnerMessages(t.Context(), hold.Id, func(m *apiv1.KeptMessage) error {
 		sent += m.String()

@@ -45,7 +45,7 @@ func TestBadTokensAreRefused(t *testing.T) {
 	} {
 		site.Provider.QueueUser(oddUser{officer.User, c.change})
 		b := site.Nobody()
-		b.Get("inbox").Want(403, "The sign-in has failed")
+		b.Get("inbox").Want(403, "Sign-in failed")
 		wantSignedOut(b)
 		wantInLog(site, c.logged)
 	}
@@ -66,7 +66,7 @@ func TestCodeWorksOnceAndInOneBrowser(t *testing.T) {
 	b.Get(b.Get(callback.String()).Want(303).Location).Want(200, "Add an exception")
 
 	site.Provider.SessionStore.Store[callback.Query().Get("code")].Granted = false // a provider that takes it twice
-	other.Get(callback.String()).Want(403, "was used already")
+	other.Get(callback.String()).Want(403, "was already used")
 	wantSignedOut(other)
 
 	other.Jar.SetCookies(callback, b.Jar.Cookies(callback))
@@ -77,11 +77,11 @@ func TestCodeWorksOnceAndInOneBrowser(t *testing.T) {
 func TestRolesFollowTheProvider(t *testing.T) {
 	site, officer, approver := startTeam(t)
 	site.Provider.QueueUser(&mockoidc.MockUser{Subject: "7", PreferredUsername: "<b>nils", Groups: []string{"canteen"}})
-	site.Nobody().Get("inbox").Want(403, "is in no group").Find(`(&lt;b&gt;nils)`)
+	site.Nobody().Get("inbox").Want(403, "is not in a group").Find(`(&lt;b&gt;nils)`)
 
 	officer.User.Groups = []string{"viewers"}
 	site.Later(5 * time.Minute)
-	proposeException(officer, casino, "allow").Want(403, "needs the role officer")
+	proposeException(officer, casino, "allow").Want(403, "requires the role officer")
 	officer.User.Groups = nil
 	site.Later(5 * time.Minute)
 	wantSignedOut(officer)
@@ -104,7 +104,7 @@ func TestOtherSitesCanOnlyLinkToPages(t *testing.T) {
 		officer.Post("sign-out").Want(403, "another site")
 		officer.Get("decisions.csv").Want(403, "another site")
 	}
-	officer.Get("proposals").Want(200, "There are no proposals")
+	officer.Get("proposals").Want(200, "No proposals.")
 	wantInTrail(site, 0, "exception.add")
 }
 

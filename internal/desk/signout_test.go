@@ -96,10 +96,10 @@ func TestSigningOutNeedsNoProvider(t *testing.T) {
 	sso.Stop()
 	site.Later(5 * time.Minute)
 	button := first.Get("inbox").Want(503).Find(`<form method="post" action="([^"]+)"`)
-	first.Post(button).Want(200, "You have signed out of the desk", "does not answer")
+	first.Post(button).Want(200, "You have signed out of the desk", "is not responding")
 	wantSignedOut(first)
 	site.Restart()
-	second.Post("sign-out").Want(200, "You have signed out of the desk", "does not answer")
+	second.Post("sign-out").Want(200, "You have signed out of the desk", "is not responding")
 }
 
 func TestSigningOutLeadsToTheProvidersLogout(t *testing.T) {
@@ -158,9 +158,9 @@ func TestProviderThatDoesNotAskLetsNobodyIn(t *testing.T) {
 	b := signInAs(site, "olga")
 	site.Later(time.Minute)
 	b.Post("sign-out")
-	b.Get(withoutPrompt(beginSignIn(b))).Want(403, "did not ask who you are")
+	b.Get(withoutPrompt(beginSignIn(b))).Want(403, "did not re-authenticate you")
 	sso.Set(desktest.Quirks{IgnoresPrompt: true})
-	b.Get("inbox").Want(403, "did not ask who you are")
+	b.Get("inbox").Want(403, "did not re-authenticate you")
 	wantSignedOut(b)
 	wantInTrail(site, 2, `"act":"sign_in","step":"refused"`)
 }

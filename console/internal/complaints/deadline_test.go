@@ -30,12 +30,12 @@ func TestClosedComplaintDeadline(t *testing.T) {
 		wantLateText   string
 	}{
 		{"the hub decided in time", "upheld", newSteps([]string{"open", "confirm", "uphold"}, 100, 103, 116), nil, 117, false, ""},
-		{"the hub decided late", "overturned", newSteps([]string{"open", "confirm", "overturn", "share"}, 100, 103, 120, 130), nil, 117, false, "was late by 3 days"},
+		{"the hub decided late", "overturned", newSteps([]string{"open", "confirm", "overturn", "share"}, 100, 103, 120, 130), nil, 117, false, "was overdue by 3 days"},
 		{"the hub decided in time because of a holiday", "upheld", newSteps([]string{"open", "confirm", "uphold"}, 100, 103, 120), holiday, 124, false, ""},
-		{"the reporter answered late", "conceded", newSteps([]string{"open", "concede"}, 100, 108), nil, 107, false, "was late by 1 day"},
+		{"the reporter answered late", "conceded", newSteps([]string{"open", "concede"}, 100, 108), nil, 107, false, "was overdue by 1 day"},
 		{"papers were requested and sent", "conceded", newSteps([]string{"open", "ask_papers", "send_papers", "concede"}, 100, 102, 105, 109), nil, 110, false, ""},
-		{"papers were requested and not sent", "conceded", newSteps([]string{"open", "ask_papers", "concede"}, 100, 102, 115), nil, 114, false, "was late by 1 day"},
-		{"the reporter did not answer", "lapsed", newSteps([]string{"open", ""}, 100, 121), nil, 107, false, "was late by 14 days"},
+		{"papers were requested and not sent", "conceded", newSteps([]string{"open", "ask_papers", "concede"}, 100, 102, 115), nil, 114, false, "was overdue by 1 day"},
+		{"the reporter did not answer", "lapsed", newSteps([]string{"open", ""}, 100, 121), nil, 107, false, "was overdue by 14 days"},
 		{"the reporter did not answer, and the ledger has no step for it yet", "lapsed", newSteps([]string{"open"}, 100), nil, 0, false, ""},
 		{"the steps do not show who had to answer", "upheld", newSteps([]string{"open", "uphold"}, 100, 110), nil, 114, true, ""},
 		{"an open complaint", "open", newSteps([]string{"open", "share"}, 100, 101), nil, 0, false, ""},

@@ -219,8 +219,7 @@ func (h *Handlers) planSubmittedAct(pc *web.Page, hold *apiv1.Hold) (_ *usecase.
 	return request.Plan(pc.Context(), h.Node)
 }
 
-// Errors for invalid form input. The page replaces each prefix with the field's label, so that
-// "payer: is missing" reads as a sentence.
+// Errors for invalid form input. The page replaces each prefix with the field's label.
 var (
 	errInvalidDate              = web.Errorf("until: invalid date; use the format 2026-12-31")
 	errNoOrderAmount            = web.Errorf("whole: required; enter the order's total amount")

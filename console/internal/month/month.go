@@ -163,7 +163,7 @@ func (h *Handlers) monthPage(pc *web.Page) error {
 		page.Tables = m.Tables(lang)
 		page.Remarks = m.Remarks(lang)
 	}
-	return pc.Render(status, "month.html", "Month", web.URL("month", pc.URL.Query()), page)
+	return pc.Render(status, "month.html", "Monthly report", web.URL("month", pc.URL.Query()), page)
 }
 
 func (h *Handlers) monthCSV(pc *web.Page) error {

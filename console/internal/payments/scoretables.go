@@ -37,7 +37,7 @@ func stoppedTable(l web.Locale, card *scorecard.Card) scoreTable {
 	stopped := card.NetStopped()
 	table.Rows = slices.Concat(
 		stoppedRows(l, l.Translate("{score}Frauds"), stopped.Frauds, card.All.Frauds),
-		stoppedRows(l, l.Translate("{score}Good payments"), stopped.Good, card.All.Good),
+		stoppedRows(l, l.Translate("{score}Legitimate payments"), stopped.Good, card.All.Good),
 	)
 	if card.All.Neither.Payments > 0 {
 		table.Rows = append(table.Rows, stoppedRows(l, l.Translate("{score}Neither"), stopped.Neither, card.All.Neither)...)
@@ -53,7 +53,7 @@ func passedTable(l web.Locale, card *scorecard.Card) scoreTable {
 	}}
 	table.Rows = slices.Concat(
 		stoppedRows(l, l.Translate("{score}Frauds"), card.Passed.Frauds, card.All.Frauds),
-		stoppedRows(l, l.Translate("{score}Good payments"), card.Passed.Good, card.All.Good),
+		stoppedRows(l, l.Translate("{score}Legitimate payments"), card.Passed.Good, card.All.Good),
 	)
 	table.Note = l.Translate("These payments count as stopped, but the stopped amounts above exclude them.")
 	return table
@@ -76,7 +76,7 @@ func stoppedRows(l web.Locale, label string, stopped, all scorecard.Sum) (rows [
 
 func ruleTable(l web.Locale, card *scorecard.Card) scoreTable {
 	table := scoreTable{Title: l.Translate("{score}By rule"), TextColumns: 2, Head: []string{
-		l.Translate("Rule"), l.Translate("Mode"), l.Translate("{score}Frauds"), l.Translate("{score}Good payments"),
+		l.Translate("Rule"), l.Translate("Mode"), l.Translate("{score}Frauds"), l.Translate("{score}Legitimate payments"),
 		l.Translate("{score}Frauds alone"), l.Translate("{score}Good alone"), l.Translate("{score}Neither"),
 	}}
 	table.Note = l.Translate("“Alone” means that nothing else stops the payment. The “listing” row covers the shared list, and “local_override” covers your own lists and exceptions.")
@@ -92,7 +92,7 @@ func ruleTable(l web.Locale, card *scorecard.Card) scoreTable {
 
 func oldSystemTable(l web.Locale, card *scorecard.Card) scoreTable {
 	table := scoreTable{Title: l.Translate("Old system vs. risknet"), TextColumns: 1, Head: []string{
-		l.Translate("{score}Payments"), l.Translate("{score}Frauds"), l.Translate("{score}Good payments"), l.Translate("{score}Neither"),
+		l.Translate("{score}Payments"), l.Translate("{score}Frauds"), l.Translate("{score}Legitimate payments"), l.Translate("{score}Neither"),
 	}}
 	for _, line := range oldSystemLines(l, card.Old) {
 		table.Rows = append(table.Rows, []string{

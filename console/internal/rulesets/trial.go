@@ -171,8 +171,11 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 		}
 	}
 	view.Charts = newTrialCharts(pc.Locale, r.Stopped)
-	view.Tallies = append(changeRows(pc.Locale, pc.Translate("would stop"), r.Stopped),
-		changeRows(pc.Locale, pc.Translate("would let through"), r.Released)...)
+	view.Tallies = changeRows(pc.Locale, pc.Translate("would stop"), r.Stopped)
+	for _, row := range changeRows(pc.Locale, pc.Translate("would allow"), r.Released) {
+		row.exportedEffect = pc.Translate("would let through")
+		view.Tallies = append(view.Tallies, row)
+	}
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
 		view.SuppressionNote = pc.Format(explain.ExplanationOfFew) // explains why small counts are shown as "few"
 	}

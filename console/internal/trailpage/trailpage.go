@@ -122,7 +122,7 @@ func (h Handlers) changeActs() []string {
 }
 
 func (h Handlers) fields(pc *web.Page) []web.Field {
-	people := []web.Option{{Text: pc.Translate("everybody")}}
+	people := []web.Option{{Text: pc.Translate("everyone")}}
 	for _, actor := range h.Desk.Trail.Actors() {
 		option := web.Option{Value: actor.Who, Text: actor.Name}
 		if people[len(people)-1].Text == actor.Name {
@@ -154,10 +154,10 @@ var steps = map[trail.Step]struct {
 	tone  string
 	badge web.Phrase
 }{
-	trail.Begun:     {"", web.Phrase("{step}begun")},
+	trail.Begun:     {"", web.Phrase("{step}started")},
 	trail.Refused:   {"bad", web.Phrase("{step}not permitted")},
 	trail.Proposed:  {"warn", web.Phrase("{step}proposed")},
-	trail.Released:  {"info", web.Phrase("{step}released")},
+	trail.Released:  {"info", web.Phrase("{step}approved")},
 	trail.Rejected:  {"", web.Phrase("{proposal}rejected")},
 	trail.Withdrawn: {"", web.Phrase("{proposal}withdrawn")},
 	trail.Done:      {"good", web.Phrase("{proposal}done")},

@@ -72,13 +72,13 @@ shows the decision without that listing.`,
 	flags := cmd.Flags()
 	flags.Uint64Var(&o.until, "until", 0, "stop after this number of ledger entries (default: replay all entries)")
 	at := flags.String("at", "", "stop at this `time`, such as \"10:00\", \"2026-12-31 10:00\" or \"2h\" (two hours ago)")
-	flags.StringVar(&o.check.File, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
+	flags.StringVar(&o.check.File, "check", "", "run the checks in this csv or ndjson `file`; use - for standard input")
 	o.check.Table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
 	shared.AddAmountUnitFlag(cmd, &o.check.Question)
 	flags.StringSliceVar(&o.braked, "braked", nil,
-		"run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
+		"run the previous version of these `rules`; copy their names from \"braked_rules\" in the original decision")
 	flags.StringVar(&o.institution, "institution", "",
-		"`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
+		"`name` of the institution whose node made the decision; required if a rule set was active at only some institutions")
 	flags.StringVar(&o.keys, "token-keys", "", "`file` with the keys that were used to hash identifiers; needed if those keys are no longer in use (default: get the current keys from the node)")
 	shared.AddNoSubjectsFlag(cmd, &o.check.Question)
 	kind := cli.KindFlag(cmd, "read the --check file as one identifier per line, all of this kind")

@@ -57,7 +57,7 @@ func TestRefusedTimeIsRecognisedByItsField(t *testing.T) {
 	refusal := OutcomeError("at_ms: any wording")
 	for millis, want := range map[int64]string{
 		0:                 refusal.Error(), // no time was typed
-		915_148_800_000:   "is too long ago",
+		915_148_800_000:   "is too far in the past",
 		7_226_582_400_000: "is more than a day ahead",
 	} {
 		if got := RewordRefusedTime(refusal, "at_ms", millis); !strings.Contains(got.Error(), want) {

@@ -178,7 +178,7 @@ allowed to respond, for example because it is suspended or has left the network.
                     ADVICE is allow, observe, step_up, limit, delay_settlement or hold_funds.
   --victim          Keep the listing, but mark the listed person or merchant as a victim. The listing
                     then no longer stops payments.
-  --overturn        End the listing. Of all decisions, this one counts most against the reporter.
+  --overturn        Lift the listing. Of all decisions, this one counts most against the reporter.
 
 If the hub itself reported the listing, an auditor must also sign the decision. Add --draft FILE to
 save the decision in a file. The auditor signs the file with "risknet sign FILE". Then send it with

@@ -72,7 +72,7 @@ Values for --ground:
 	flags := cmd.Flags()
 	o.ids = shared.AddListingFlags(cmd)
 	flags.StringVar(&o.decision, "decision", "",
-		"`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
+		"`id` of the decision that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
 	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
 	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
 	flags.StringVar(&o.note, "note", "",

@@ -55,8 +55,8 @@ units. Decisions are missing if "unreachable", "left_out" or "complete_from" has
 		Args:    cobra.NoArgs,
 	}
 	since := cmd.Flags().String("since", "30d",
-		"only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
-	until := cmd.Flags().String("until", "", "only answers before this `time`; if you pass a date, that day is included")
+		"only decisions since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	until := cmd.Flags().String("until", "", "only decisions before this `time`; if you pass a date, that day is included")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		request := comparison.Request{Now: wallclock.Now()}
 		request.FromMs, request.ToMs, err = cli.ParsePastPeriodWithEndFlag("until", *since, *until, request.Now)

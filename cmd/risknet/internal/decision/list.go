@@ -27,15 +27,15 @@ type decisionFilter struct {
 func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.since, "since", "",
-		"only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+		"only decisions since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	f.StringVar(&o.from, "from", "", "the same as --since")
-	f.StringVar(&o.to, "to", "", "only answers before this `time`; if you pass a date, that day is included")
+	f.StringVar(&o.to, "to", "", "only decisions before this `time`; if you pass a date, that day is included")
 	f.StringVar(&o.request.TransactionId, "transaction", "", "only decisions for the payment with this transaction id")
 	f.StringVar(&o.request.Advice, "advice", "", "only decisions with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
 	f.StringVar(&o.request.Rule, "rule", "", "only decisions in which the rule with this id matched, including in shadow mode")
 	f.StringVar(&o.request.Listing, "listing", "", "only decisions that cite this listing id, such as 41.7, as a reason")
 	f.StringVar(&o.subject, "subject", "",
-		"only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
+		"only decisions about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
 	f.StringVar(&o.request.Phase, "phase", "",
 		"only checks made in this phase: pre (before the payment), in (during it) or post (after it)")
 	f.StringVar(&o.request.Outcome, "outcome", "", "only payments with this outcome: "+

@@ -10,7 +10,7 @@ import (
 )
 
 func TestEveryCommandNamesItsMissingArgument(t *testing.T) {
-	want := regexp.MustCompile(`^the argument (node:)?[A-Z][A-Z|-]* is missing; usage: risknet `)
+	want := regexp.MustCompile(`^the argument (node:)?[A-Z][A-Z|-]* is required; usage: risknet `)
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		if err := cmd.ValidateArgs(nil); err != nil && !want.MatchString(err.Error()) {

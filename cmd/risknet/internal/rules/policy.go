@@ -88,7 +88,7 @@ network protocol 8 or later.`,
 			}
 			printPolicyChanges(cmd, active, policy)
 			signer.AttachTrial(previewPolicy(cmd, policy))
-			err = cli.Confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version)
+			err = cli.Confirm(cmd, *yes, "Policy %d will apply to every check in the network. Activate it?", policy.Version)
 			if err != nil {
 				return err
 			}

@@ -150,7 +150,7 @@ func (t *trialJSON) print(w io.Writer) {
 			tally.Name, tally.CountJSON)
 	}
 	t.Stopped.printBreakdown(w, cli.Tr("{column}would stop"))
-	t.NewlyAllowed.printBreakdown(w, cli.Tr("{column}would let through"))
+	t.NewlyAllowed.printBreakdown(w, cli.Tr("{column}would allow"))
 	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.NewlyAllowed.Few > 0 {
 		cli.Printf(w, "%s\n", explain.ExplanationOfFew)
 	}

@@ -51,7 +51,7 @@ func TestIDsAreReadFromAllFormats(t *testing.T) {
 		if got := fmt.Sprint(ids); got != "[41.0 41.10]" || err != nil {
 			t.Errorf("%s: got %s, %v; want [41.0 41.10]", name, got, err)
 		}
-		if isLeftOut := strings.Contains(notes, "left out (1)"); isLeftOut != (name == "output of inbox tail" || name == "a table in Chinese" || name == "a heading line") {
+		if isLeftOut := strings.Contains(notes, "records skipped (1)"); isLeftOut != (name == "output of inbox tail" || name == "a table in Chinese" || name == "a heading line") {
 			t.Errorf("%s: notes %q", name, notes)
 		}
 	}

@@ -81,7 +81,7 @@ func NewReplayCommand() *cobra.Command {
 	flags.StringVar(&o.ownRules, "own-rules", "", "`file` with an own rule set; the payments are then one institution's, unless you or the table say otherwise")
 	flags.StringArrayVar(&o.listFlags, "list", nil, "a named list that the own rules read, as `name:kind=file`, such as vip:merchant=vip.txt, with one identifier in each line; may be repeated")
 	flags.StringVar(&o.code, "code", "", "report the payee of every fraud with this risk `type`, as \"risknet decision report --code\" does")
-	flags.StringVar(&o.answers, "answers", "", "write the answer to each payment to this CSV `file`")
+	flags.StringVar(&o.answers, "answers", "", "write the decision on each payment to this CSV `file`")
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
 	flags.StringVar(&o.since, "since", "", "count only the payments from this `time` on, such as 2026-07-01; earlier ones still fill the counters and the lists")
 	o.life = cli.PeriodFlag(cmd, "life", simulation.DefaultLife,

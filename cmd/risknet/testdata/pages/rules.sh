@@ -8,13 +8,13 @@ as member-1 risknet decision outcome confirmed_good --transaction T-7
 
 page hub/trials#try-rules-on-past-payments 1
 as member-1 page hub/trials#try-rules-on-past-payments 2
-says '1 rule is new: large'
+says '1 rule added: large'
 says '^1,000 payments, '
 for row in 'rule large' 'advice hold_funds' 'channel none' 'amount 10,000 to 99,999'; do says "^ $row  *50  *0  *0  *1  *0  *0"; done
 says 'hold_funds  *T-7  *12000.00 CNY  *large  *confirmed_good'
 run risknet rules try large.yaml
 says 'payments at 1 institution (few or none at 1 more)'
-says 'would stop .* payments that pass today: few proved fraudulent, few good'
+says 'would stop .* payments that currently pass: few confirmed as fraud, few as legitimate'
 as member-1 page hub/trials#the-hub-asks-the-members 1
 says 'trial of "industry-starter" ([0-9]* rules) on payments since .* would stop'
 says 'large: hold_funds when'
@@ -31,7 +31,7 @@ as member-1 page hub/trials#what-rules-have-stopped 1
 says '^1,001 payments, '
 says '^ large  *1  *0  *0  *0  *0  *0  *hold_funds 1'
 says '^matched no payments: '
-says 'rule large: 1 refusal like this; no outcome is known'
+says 'rule large: 1 similar payment stopped; no outcome is known'
 as member-1 page hub/brake#if-you-run-a-node 1
 as member-1 page hub/brake#if-you-run-a-node 2
 
