@@ -28,5 +28,5 @@ func TestRulesPageShowsStageOfRuleSet(t *testing.T) {
 	web := openConsole(t, node, "rules")
 	wantTexts(t, web.get(200, "rules"), "active at bank, wallet, in shadow mode elsewhere", "Rule set 2 is being rolled out to your institution first. The other institutions still run rule set 1.")
 	node.sets.Running, node.sets.Staged = 1, &apiv1.StagedRules{Version: 2, Stage: "shadow"}
-	wantTexts(t, web.get(200, "rules"), "<small>in shadow</small>")
+	wantTexts(t, web.get(200, "rules"), "<small>in shadow mode</small>")
 }

@@ -53,7 +53,7 @@ at ca
 changed request.txt
 refused risknet ca sign changed.txt --institution acme --node acme-1 --out signed.txt
 heard='' refused risknet ca sign request.txt --institution acme --node acme-1 --out signed.txt
-says 'fingerprint: is missing'
+says 'fingerprint: required'
 page hub/admit#sign-the-certificates 1
 cp signed.txt request.txt ../ann && cp signed.txt ../bea
 risknet ca sign request.txt --institution other --node other-1 --out ../ann/renamed.txt
