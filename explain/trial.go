@@ -28,9 +28,9 @@ func TrialCoverage(reach *apiv1.Reach) Text {
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
 	switch {
 	case institutions == 0 && quietInstitutions > 0:
-		return i18n.Textf("few payments or none at %s", i18n.Count(quietInstitutions, "institution"))
+		return i18n.Textf("few or no payments at %s", i18n.Count(quietInstitutions, "institution"))
 	case institutions == 0:
-		return i18n.Textf("no institution has answered")
+		return i18n.Textf("no institution has responded")
 	case institutions > 1 || quietInstitutions > 0:
 		institutionsText = i18n.Textf(" at %s", i18n.Count(institutions, "institution"))
 	}
@@ -48,13 +48,13 @@ func percentCoveredText(r *apiv1.Reach) Text {
 	}
 	covered := r.GetPayments().GetPayments()
 	percent := 100 * float64(covered) / float64(covered+r.GetLeftOut())
-	return i18n.Textf("; about %.1f%% of all checks, because %s answers were not kept", percent, FormatNumber(r.GetLeftOut()))
+	return i18n.Textf("; about %.1f%% of all checks, because %s decisions were not stored", percent, FormatNumber(r.GetLeftOut()))
 }
 
 // truncationReasons explains why a result covers a shorter period than requested.
 var truncationReasons = map[string]Text{
-	"kept": i18n.Textf("older answers are no longer stored"),
-	"time": i18n.Textf("time ran out before older answers were read; allow more time with --within"),
+	"kept": i18n.Textf("older decisions are no longer stored"),
+	"time": i18n.Textf("time ran out before older decisions were read; allow more time with --within"),
 	"room": i18n.Textf("the trial has reached its payment limit; select older payments with --since and --until"),
 }
 
@@ -92,7 +92,7 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 	if isUnknown(fraud) || isUnknown(good) {
 		return i18n.Textf("confirmed fraud %s, confirmed good %s", Payments(fraud), Payments(good))
 	}
-	return i18n.Textf("%s proved fraudulent, %s good", Payments(fraud), Payments(good))
+	return i18n.Textf("%s confirmed as fraud, %s as legitimate", Payments(fraud), Payments(good))
 }
 
 // isUnknown reports whether a count has no lower bound, because it consists of withheld counts.
@@ -147,7 +147,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 	case total == 0 && passing.GetFew()+count.Few > 0:
 		return i18n.Textf("would stop an unknown number of payments")
 	case isUnknown(count):
-		return i18n.Textf("would stop an unknown number of %s payments that pass today", Payments(passing))
+		return i18n.Textf("would stop an unknown number of %s payments that currently pass", Payments(passing))
 	}
 	share := Text{}
 	if total > 0 && count.Payments > 0 {
@@ -164,7 +164,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 		}
 	}
 	outcomes := PaymentOutcomes(result.GetStopped().GetAll())
-	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(count), share, Payments(passing), outcomes)
+	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that currently pass: %[4]s", Payments(count), share, Payments(passing), outcomes)
 }
 
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.
@@ -173,7 +173,7 @@ func NewlyAllowed(result *apiv1.TrialResult) Text {
 	if isUnknown(released.GetAll()) {
 		return i18n.Textf("would let an unknown number through that are stopped today")
 	}
-	return i18n.Textf("would let %s through that are stopped today: %s", Payments(released.GetAll()), PaymentOutcomes(released))
+	return i18n.Textf("would allow %s that are currently stopped: %s", Payments(released.GetAll()), PaymentOutcomes(released))
 }
 
 // UnknownPayments describes how many payments a policy trial could not evaluate. It is empty if
@@ -198,7 +198,7 @@ func Trial(result *apiv1.TrialResult) Text {
 		remarks = i18n.Textf("%s; %s", remarks, MissingBrakes(result.GetReach()))
 	}
 	releasedCount := result.GetReleased().GetAll().GetAll()
-	released := i18n.Textf("would let %s through that are stopped today", Payments(releasedCount))
+	released := i18n.Textf("would allow %s that are currently stopped", Payments(releasedCount))
 	if isUnknown(releasedCount) || result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}

@@ -68,40 +68,40 @@ func newAuditReplayCommand() *cobra.Command {
 	var o replayOptions
 	cmd := &cobra.Command{
 		Use:   "replay [--at TIME | --until SIZE] [--check FILE]",
-		Short: "Replay the ledger, and show how checks would have been answered in the past",
+		Short: "Replay the ledger, and show what checks would have returned in the past",
 		Long: `Run the commands in the ledger again on this machine, and verify that each has the recorded result.
 Use --at to stop at a time, or --until to stop after a number of ledger entries.
 
-With --check, the command then answers the checks in a file as a node would have answered them at
-that point. To reproduce a past answer, pass the "size" field of that answer to --until. This is
-more exact than --at, because a node can be a few seconds behind the ledger.
+With --check, the command then runs the checks in a file as a node would have run them at that
+point. To reproduce a past decision, pass the "size" field of that decision to --until. This is more
+exact than --at, because a node can be a few seconds behind the ledger.
 
-If a rule set was active at only some institutions, use --institution to specify whose node answered.
-By default, the command answers for an institution where that rule set was not active.
+If a rule set was active at only some institutions, use --institution to specify whose node made the
+decision. By default, the command decides for an institution where that rule set was not active.
 
 A node falls back to the previous version of a rule if the new version stops too many payments. The
-ledger does not record this, but the node's answer lists such rules in "braked_rules". Pass their
+ledger does not record this, but the node's decision lists such rules in "braked_rules". Pass their
 names to --braked. If the node went back more than one rule set, add the set's number: "too-large@2"
 means the rule "too-large" as it was in set 2. The node's institution can look up the number with
 "risknet rules brake".
 
 The contents of some listings may have been erased or replaced in the meantime. The JSON field
-"bodies_missing" counts these listings. If such a listing could have changed an answer, the advice
+"bodies_missing" counts these listings. If such a listing could have changed a decision, the advice
 is "not_known" and the exit code is 1. The field "error" then names the listing, and "remaining"
-shows the answer without that listing.`,
+shows the decision without that listing.`,
 		Example: "  risknet --profile auditor.yaml audit replay\n  risknet --profile auditor.yaml audit replay --until 1200 --check payments.csv --column ip_address=ip\n  risknet --profile auditor.yaml audit replay --at \"2026-03-04 10:00\" --check phones.txt --kind phone",
 		Args:    cobra.NoArgs,
 	}
 	flags := cmd.Flags()
 	flags.Uint64Var(&o.until, "until", 0, "stop after this number of ledger entries (default: replay all entries)")
 	at := flags.String("at", "", "stop at this `time`, such as \"10:00\", \"2026-12-31 10:00\" or \"2h\" (two hours ago)")
-	flags.StringVar(&o.check.File, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
+	flags.StringVar(&o.check.File, "check", "", "run the checks in this csv or ndjson `file`; use - for standard input")
 	o.check.Table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
 	shared.AddAmountUnitFlag(cmd, &o.check.Question)
 	flags.StringSliceVar(&o.braked, "braked", nil,
-		"run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
+		"run the previous version of these `rules`; copy their names from \"braked_rules\" in the original decision")
 	flags.StringVar(&o.institution, "institution", "",
-		"`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
+		"`name` of the institution whose node made the decision; required if a rule set was active at only some institutions")
 	flags.StringVar(&o.keys, "token-keys", "", "`file` with the keys that were used to hash identifiers; needed if those keys are no longer in use (default: get the current keys from the node)")
 	shared.AddNoSubjectsFlag(cmd, &o.check.Question)
 	kind := cli.KindFlag(cmd, "read the --check file as one identifier per line, all of this kind")

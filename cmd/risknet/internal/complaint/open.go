@@ -47,7 +47,7 @@ func newComplaintOpenCommand() *cobra.Command {
 		Short: "Object to the listings that stopped a payment",
 		Long: `File a complaint about each listing that stopped a payment. Set --decision to the decision_id that
 the check returned. Run the command at the institution that checked the payment, because only its
-nodes store the check's answer.
+nodes store the decision.
 
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who objected. With --request, the command writes the
@@ -72,7 +72,7 @@ Values for --ground:
 	flags := cmd.Flags()
 	o.ids = shared.AddListingFlags(cmd)
 	flags.StringVar(&o.decision, "decision", "",
-		"`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
+		"`id` of the decision that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
 	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
 	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
 	flags.StringVar(&o.note, "note", "",
