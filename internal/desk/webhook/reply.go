@@ -39,7 +39,7 @@ func refusalOf(response *http.Response) error {
 	}
 	switch {
 	case response.StatusCode/100 != 2 || code != 0:
-		return problem.Errorf("webhook: has refused the message with the status %d and the code %d; check webhook.body, and the robot's settings", response.StatusCode, code)
+		return problem.Errorf("webhook: rejected the message with status %d and code %d; check webhook.body and the bot's settings", response.StatusCode, code)
 	case len(failures) > 0:
 		return problem.Errorf("webhook: the response does not confirm delivery; check the address in webhook.url_file, and whether a proxy or the chat blocks this machine")
 	}
