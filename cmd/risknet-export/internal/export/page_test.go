@@ -36,7 +36,7 @@ A gap is a span of time in which records are missing. The exporter's alarm names
 | ´dropped´ | The node could not record some answers, because its disk was slow or full, or ´decisions.allowed´ limits them. |
 | ´unclean_stop´ | The node was killed or lost power, so the last two seconds before the stop may be missing. Earlier releases do not record a clean stop, so running one has the same result. |
 | ´rebuilt´ | The node was rebuilt, because it found its data untrustworthy. If the disk had been reset to an old copy, such as a snapshot of the machine, the answers since that copy are missing. A node notices such a reset only if the ledger has grown since the copy. |
-| ´set_back´ | The node lost its stored answers, or they were restored from a backup. If [a later restore](../operate/replace.md#a-large-node) adds more, they are exported too. |
+| ´set_back´ | The node lost its stored answers, or they were restored from a backup. If [a later restore](../operate/replace.md#restore-a-large-node-faster) adds more, they are exported too. |
 | ´damaged´ | The node cannot read a part of its files. |
 | ´node_left´ | The hub has removed the node, perhaps before its last records were read. |
 `
