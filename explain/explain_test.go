@@ -77,7 +77,7 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		params risk.Params
 		want   string
 	}{
-		{&risk.Admit{Reporter: acmeID, Role: risk.RoleMember, Keys: []risk.PublicKey{key}, Commitment: risk.CommitInstitution([16]byte{7}, acmeID, "acme")}, "admits acme as member"},
+		{&risk.Admit{Reporter: acmeID, Role: risk.RoleMember, Keys: []risk.PublicKey{key}, Commitment: risk.CommitInstitution([16]byte{7}, acmeID, "acme")}, "onboards acme as member"},
 		{&risk.ChangeStage{Reporter: acmeID, To: risk.StageLive, Comment: "x"}, "moves acme (" + acmeID.String() + ") from signed to live"},
 		{&risk.ChangeStage{Reporter: acmeID, To: risk.StageSigned, Purposes: 3}, "it may use shared data for "},
 		{&risk.AddKey{Reporter: hubID, Key: key}, "to the hub: the key's holder can sign"},
@@ -95,15 +95,15 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		{&risk.ActivateRules{Version: 2}, "the new set may stop an extra 1% of all payments, compared with rule set 1"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesInShadow}, "runs rule set 2 in shadow mode on every node"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesNotStaged}, "ends the rollout of rule set 2"},
-		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "at acme, bank, replacing 1; all other nodes run it in shadow"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "at acme, bank, replacing 1; all other nodes run it in shadow mode"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "the new set may stop an extra 2.5% of all payments"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "no node belongs to acme, bank"},
 		{&risk.SetRulesStage{Version: 1, Stage: risk.RulesEverywhere, StopLimitPPM: 30_000}, "the active rule set, 1, may stop an extra 3% of all payments"},
 		{&risk.RestoreRules{From: 2, To: 1}, "rolls back to rule set 1"},
-		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave", Millis: 3_600_000}, "off for 1h"},
-		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave"}, "on again"},
+		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave", Millis: 3_600_000}, "turns off rule payee-black-grave in rule set 1 for 1h"},
+		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave"}, "back on"},
 		{&risk.SetProducts{Products: []risk.Product{{ID: "mini", Name: "Mini program", Chinese: "小程序"}}}, "mini: Mini program"},
-		{&risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.GrantPermit, Until: 1}}}, "opens app to acquirer 0102 until 1970"},
+		{&risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.GrantPermit, Until: 1}}}, "enables app for acquirer 0102 until 1970"},
 		{&risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.RefusePermit, Reason: risk.TestsMissing}}}, "pass the tests"},
 		{&risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.RevokePermit, Reason: risk.GivenBack}}}, "revokes app from acquirer 0102"},
 	} {

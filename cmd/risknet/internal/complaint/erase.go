@@ -37,7 +37,8 @@ func newComplaintEraseCommand() *cobra.Command {
 can do this, and it cannot be undone. A listing must have ended before you can erase it.
 
 For each erased listing, the network keeps a hash of the identifier, so that it can reject the same
-false report if it is sent again. Erasing does not prevent auditors from verifying the ledger.` + fmt.Sprintf(shared.ListingIDsHelp, "risknet complaint erase --yes"),
+false report if it is sent again. Erasing does not prevent auditors from verifying the ledger.
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet complaint erase --yes"),
 		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65",
 	}
 	o := &complaintEraseOptions{ids: shared.AddListingFlags(cmd)}

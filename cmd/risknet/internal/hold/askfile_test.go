@@ -85,7 +85,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 		"T-2,,":                 "line 3: amount: no amount was given",
 		"T-2,-5,":               `line 3: amount: "-5" is not an amount`,
 		"13800138000,5,":        "line 3: order: the value looks like personal data (phone)",
-		"unknown,5,":            "line 3: order: is missing",
+		"unknown,5,":            "line 3: order: required",
 		"########,5,":           "line 3: order: \"########\" is how a spreadsheet shows a number in a narrow column",
 		"T-1,6,":                "line 3: order: line 2 has the same order number",
 		"T-2,5,100":             "line 3: hours: 100 must be from 1 to 72",
@@ -149,7 +149,7 @@ func TestMoreSpecificColumnWins(t *testing.T) {
 
 func TestMissingOrderIsNotReadFromAnotherColumn(t *testing.T) {
 	defaults := testHoldDefaults
-	if _, err := readHoldFile(t, "订单号,商户订单号,金额\nG-1,M-1,5\n,M-2,6\nG-3,M-3,7\n", &defaults); err == nil || !strings.Contains(err.Error(), `line 3, column "订单号": order: is missing`) {
+	if _, err := readHoldFile(t, "订单号,商户订单号,金额\nG-1,M-1,5\n,M-2,6\nG-3,M-3,7\n", &defaults); err == nil || !strings.Contains(err.Error(), `line 3, column "订单号": order: required`) {
 		t.Error(err)
 	}
 }
@@ -255,7 +255,7 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 	// The value "no sum" is not an error. It means that the last row is a normal order.
 	for lastLine, wantErr := range map[string]string{
 		",,1330.00,": "", ",共2笔,1330,": "", "合计,,1330,": "", ",合计,\"1,330.00\",": "", "Total,,¥1330,": "",
-		",,1300,": "order: is missing; give the number", "合计,1330": "", ",T-3,1330,合计": "no sum",
+		",,1300,": "order: required; enter the order number", "合计,1330": "", ",T-3,1330,合计": "no sum",
 	} {
 		defaults := testHoldDefaults
 		lines, notes, err := readHoldFileWithColumns(t, table+lastLine+"\n", &defaults)
@@ -273,7 +273,7 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 		}
 	}
 	defaults := testHoldDefaults
-	if _, err := readHoldFile(t, "订单号,金额\nT-1,80\n,80\n", &defaults); err == nil || !strings.Contains(err.Error(), "order: is missing") {
+	if _, err := readHoldFile(t, "订单号,金额\nT-1,80\n,80\n", &defaults); err == nil || !strings.Contains(err.Error(), "order: required") {
 		t.Errorf("row without an order number: got %v, want an error", err)
 	}
 }

@@ -41,7 +41,8 @@ func NewFeedbackCommand() *cobra.Command {
 		Long: `Tells the network what action your institution took because of a listing (--action), or what your
 own investigation found (--result). "risknet list get" shows how many institutions reported each
 action and result, but not their names. New feedback on a listing replaces your earlier feedback on
-it. --result works only if the network uses protocol version 6 or later.` + fmt.Sprintf(shared.ListingIDsHelp, "risknet feedback --action hold_funds"),
+it. --result works only if the network uses protocol version 6 or later.
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet feedback --action hold_funds"),
 		Example: "  risknet feedback --listing 12.0 --action hold_funds\n  risknet inbox tail -o ndjson | grep subject_listed | risknet feedback --action hold_funds -",
 	}
 	o := &feedbackOptions{listings: shared.AddListingFlags(cmd)}

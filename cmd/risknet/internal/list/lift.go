@@ -47,7 +47,8 @@ listings, and when your listings of the identifier come from several imports.
 
 If you lift a listing with the default reason, "withdrawn", you can restore it within 7 days: the
 output shows the "risknet list undo" command to run. A listing that you lift with "--reason error"
-cannot be restored, and the network rejects the same report from then on.` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
+cannot be restored, and the network rejects the same report from then on.
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -",
 	}
