@@ -30,8 +30,8 @@ type orphanedExceptions struct {
 	nextExpiry  int64      // earliest expiry of an orphan, in Unix ms
 	lastError   string     // last error logged
 	// stillListed is the result of countStillListed for oldestEpoch. It is read only once, because it
-	// needs a lookup for each token.
-	stillListed map[check.Exception]int
+	// needs a lookup for each token. The pointer keeps Keeper comparable, as it was when released.
+	stillListed *map[check.Exception]int
 }
 
 // countTied returns the number of an epoch's orphans that are tied to a listing.
@@ -74,12 +74,12 @@ func (o *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 	if o.countedSet == k.currentSet() && o.oldestEpoch == oldest && now < o.nextExpiry {
 		return nil
 	}
-	if o.oldestEpoch != oldest {
-		o.stillListed = k.countStillListed(oldest, now)
+	if o.oldestEpoch != oldest || o.stillListed == nil {
+		o.stillListed = new(k.countStillListed(oldest, now))
 	}
 	var scan closedEpochScan
 	if _, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		scan = scanClosedEpochs(set, openEpochs, o.stillListed, now, k.nodeTiebreaker())
+		scan = scanClosedEpochs(set, openEpochs, *o.stillListed, now, k.nodeTiebreaker())
 		return scan.removals
 	}); err != nil {
 		return err
