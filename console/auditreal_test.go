@@ -103,7 +103,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	}
 
 	// Entries are numbered from zero, so an entry's number is the ledger size before it was added.
-	wantTexts(t, web.checkPastState("size", entry), "No results for", "allow")
+	wantTexts(t, web.checkPastState("size", entry), "No risk was found", "allow")
 	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the black list", "when the ledger had")
 
 	// Withdrawing a listing as a false report erases its contents, so the past answer can no longer
@@ -111,7 +111,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
 	withdrawAsFalseReport(t, network, entry+".0")
 	wantTexts(t, web.checkPastState("size", size), "Can no longer be determined", "listing "+entry+".0 was ended as an error on ")
-	wantTexts(t, web.checkPastState("size", entry), "No results for", "allow")
+	wantTexts(t, web.checkPastState("size", entry), "No risk was found", "allow")
 
 	institution := corruptListing(t, network)
 	web.post(200, "verify")

@@ -77,5 +77,5 @@ func TestPersonIsNotToldOfMoneyLaunderingListing(t *testing.T) {
 	node.pastDecisions.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "41.7", Code: 29, Advice: "deny"}}} // code 29 is money laundering
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "decisions/"+decisionID+"/appeal"), "The law forbids informing the person")
-	wantTexts(t, web.get(400, "complaints/new?decision="+decisionID), "The law forbids informing the person")
+	wantTexts(t, web.get(400, "complaints/new?decision="+decisionID), "The law forbids disclosing such a report to the person")
 }

@@ -64,7 +64,7 @@ func TestEscrowDecisionForm(t *testing.T) {
 	node := busyNode(time.Now())
 	web := openConsole(t, node, page)
 	wantTexts(t, web.get(200, page), "3,600.00", "3,000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
-	wantTexts(t, web.get(400, "escrows/5a"), "there is no such escrow")
+	wantTexts(t, web.get(400, "escrows/5a"), "escrow not found")
 	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "a decision is required; select one", `value="closed"`)
 	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "the next decision date must be")
 	wantTexts(t, web.post(400, page, "decision", "pay", "words", "delivered", "kept", "1", "until", "2099-01-31"), "omit the date")

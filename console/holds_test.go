@@ -114,7 +114,7 @@ func TestHoldPageShowsEffectsAndAssignee(t *testing.T) {
 	web, holdPage := openConsole(t, node, ""), "holds/"+holdID
 	wantTexts(t, web.get(200, holdPage), "immediately holds up to 1,250.00 CNY of order A-2, for up to 24 hours")
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "taken", By: "Li Wei"}}
-	wantTexts(t, web.get(200, holdPage), "Li Wei has it")
+	wantTexts(t, web.get(200, holdPage), "Assigned to Li Wei")
 	if strings.Contains(web.get(200, "holds/a3"), "Li Wei") {
 		t.Error("page of an ended hold shows the colleague who claimed another hold")
 	}

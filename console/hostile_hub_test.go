@@ -162,7 +162,7 @@ func TestChangedDraftIsNotSigned(t *testing.T) {
 	node.receipt = &apiv1.Receipt{Result: "accepted", Leaf: 40}
 	web := openConsole(t, node, "drafts")
 	page := web.get(200, "drafts/"+draft.ID().String())
-	wantTexts(t, page, "turns rule large of rule set 1 off for 1h", "the rule advises deny when", "the hub", "Sign and send")
+	wantTexts(t, page, "turns off rule large in rule set 1 for 1h", "the rule advises deny when", "the hub", "Sign and send")
 	_, rest, _ := strings.Cut(page, `name="read" value="`)
 	commandsHash, _, _ := strings.Cut(rest, `"`)
 

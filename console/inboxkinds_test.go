@@ -62,8 +62,8 @@ func TestHubMenuCountsDraftsAndDownNodes(t *testing.T) {
 	c := startConsole(t, node)
 	c.UseLeaves() // the start page needs a ledger; this one is empty
 	web := openLink(t, c, "today")
-	wantInOrder(t, web.get(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All tasks: 3 open", "The node of bank does not answer", "The node may be restarting", "just now", "Second signature")
+	wantInOrder(t, web.get(200, "today"), `Today<span class="count">3<`, `Cases<span class="count">1<`, "All tasks: 3 open", "The node of bank is not responding", "The node may be restarting", "just now", "Second signature")
 	wantTexts(t, web.get(200, "today"), "A complaint about a report needs your response", ">Decide<")
-	wantInOrder(t, web.get(200, "inbox?all=no"), "The node of bank does not answer", "Second signature", "complaints/5a")
+	wantInOrder(t, web.get(200, "inbox?all=no"), "The node of bank is not responding", "Second signature", "complaints/5a")
 	wantTexts(t, web.get(200, "rules"), `Today<span class="count">3<`)
 }

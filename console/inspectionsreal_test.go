@@ -20,9 +20,9 @@ func TestPassedInspectionEndsWatchListing(t *testing.T) {
 	inspectionsCSV := func(passedDate, failedDate string) []byte {
 		return []byte("商户号,巡检结果,下次巡检日期,巡检日期\n0102/4712,合格,," + passedDate + "\n0102/4711,合格,," + passedDate + "\n0102/4712,不合格," + next + "," + failedDate + "\n")
 	}
-	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV("2025-10-15", "2025-10-14")), "Ended: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV("2025-10-15", "2025-10-14")), "Lifted: 0. Rejected: 2.", "line 2 has a later result", "has failed a later inspection")
 	today := time.Now().Format(time.DateOnly)
-	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV(today, "2025-10-14")), "Added to the watch list: 0. Changed: 0. Ended: 1. Rejected: 1.", "line 2 has a later result")
+	wantTexts(t, web.postFile(200, "inspections", "r.csv", inspectionsCSV(today, "2025-10-14")), "Added to the watch list: 0. Changed: 0. Lifted: 1. Rejected: 1.", "line 2 has a later result")
 	wantTexts(t, web.postFile(200, "inspections", "r.csv", []byte("merchant,result\n0102/4711,passed\n")), "Results without a date (1)")
 }
 
@@ -35,6 +35,6 @@ func TestFirstErrorsOfInspectionFileAreShown(t *testing.T) {
 		t.Errorf("got %d errors on the page, want 100", shown)
 	}
 	page = web.postFile(200, "inspections", "r.csv", []byte("店铺,结论,备注\n0102/4711,better,x\n"), "columns", "店铺=merchant; 结论=result")
-	wantTexts(t, page, "understood as: line 2: merchant 0102/4711, result better, note x.", `value="店铺=merchant; 结论=result"`)
+	wantTexts(t, page, "were read as: line 2: merchant 0102/4711, result better, note x.", `value="店铺=merchant; 结论=result"`)
 	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "select one with NAME=merchant under “Columns”", "has the headers merchant, result, next and note")
 }

@@ -26,7 +26,7 @@ func TestPartnerIsChosenByPartOfName(t *testing.T) {
 		wantTexts(t, web.post(200, "holds/ask", append(holdRequestFields, "partner", input)...), "You are asking "+bankName(7)+" to hold")
 	}
 	for _, tc := range []struct{ input, english, chinese string }{
-		{"nobody", "“Partner”: no institution uses &#34;nobody&#34; in its name; type another part", "没有名称包含“nobody”的机构"},
+		{"nobody", "“Partner”: no institution has &#34;nobody&#34; in its name; type another part", "没有名称包含“nobody”的机构"},
 		{"农村", "“Partner”: 170 institutions have &#34;农村&#34; in their name; enter a full name, such as &#34;" + bankName(0), "有 170 家机构的名称包含“农村”，请写明是哪一家"},
 	} {
 		for _, form := range []string{"holds/ask", "warnings/send", "holds/partners"} {
@@ -62,5 +62,5 @@ func TestLedgerIsSearchedByNameOfInstitution(t *testing.T) {
 	for input, name := range map[string]string{"4807": bankName(7), "机构 A": "institution A", "institution a": "institution A", otherReporter: "institution A"} {
 		wantTexts(t, web.get(200, "ledger?institution="+strings.ReplaceAll(input, " ", "+")), `name="institution" value="`+name+`"`)
 	}
-	wantTexts(t, web.get(400, "ledger?institution=nobody&listing=x"), "“Institution”: no institution uses", "“Listing”: ", `value="nobody"`)
+	wantTexts(t, web.get(400, "ledger?institution=nobody&listing=x"), "“Institution”: no institution has", "“Listing”: ", `value="nobody"`)
 }

@@ -55,7 +55,7 @@ func TestUnusuallyLargeReportIsShown(t *testing.T) {
 	ledger.result = audit.VerificationResult{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
 	web := openConsole(t, node, "")
 	web.post(200, "verify")
-	wantInOrder(t, web.waitForPage("verify"), "Ledger activity was unusual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
+	wantInOrder(t, web.waitForPage("verify"), "Ledger activity was unusual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank reported 200 listings at once (usually at most 6)")
 	ledger.lines[2].Outcomes["created"] = 150
 	wantTexts(t, web.get(200, "verify"), "Ledger activity was normal")
 }

@@ -54,7 +54,7 @@ func TestLinksAreDecidedInTheInbox(t *testing.T) {
 	link.State, link.Institution, link.IsOwnCode, node.entry.What = "yes", "member-2", true, "link_requested"
 	node.fakeNode = withRole(t, &fakeNode{}, "hub")
 	web = openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox"), "member-2 says", "own acquirer code", "Record the link", "Reject: it is a different merchant")
+	wantTexts(t, web.get(200, "inbox"), "member-2 has confirmed", "own acquirer code", "Record the link", "Reject: it is a different merchant")
 	web.post(200, "inbox-link/ab12", "choice", "other_merchant")
 	web.post(200, "inbox-link/ab12", "choice", "enter")
 	if want := []string{"ab12 yes", "ab12 refused other_merchant", "ab12 entered"}; !slices.Equal(node.decisions, want) {

@@ -21,10 +21,10 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 		row               *apiv1.StatusRow
 	}{
 		{"no problem", "live", "All nodes are responding", healthyNode},
-		{"a node that is down", "live", "n2 (acme) is not responding", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "down"}},
+		{"a node that is down", "live", "n2 (acme) has not responded since ", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "down"}},
 		{"a node with old data", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 31_000}},
 		{"a node that was never up to date", "live", "n2 (acme) has lost contact", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", AgeMs: 1<<63 - 1}},
-		{"an expiring certificate", "live", "The certificate of n2 (acme) ends at", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", CertificateExpiresAtMs: inThreeDays}},
+		{"an expiring certificate", "live", "The certificate of n2 (acme) expires at", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", CertificateExpiresAtMs: inThreeDays}},
 		{"an alarm", "live", "n2 (acme): the disk hangs", &apiv1.StatusRow{Name: "n2", Institution: "acme", Role: "voter", Alarms: []string{"the disk hangs"}}},
 		{"an institution that is not live", "shadow", "Your institution is not live (shadow)", healthyNode},
 	} {

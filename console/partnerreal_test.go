@@ -26,10 +26,10 @@ func TestHoldLifecycle(t *testing.T) {
 	page := wallet.post(200, "holds/ask", append(request, "do", "send")...)
 	wantTexts(t, page, "Awaiting a response", "Withdraw request")
 	holdURL := "holds/" + findID(t, page, "<code>")
-	wantTexts(t, wallet.post(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: is missing", `value="A-1"`)
+	wantTexts(t, wallet.post(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: required", `value="A-1"`)
 
 	wantTexts(t, acquirer.waitForText("holds", "A-1"), "awaiting your decision: 1", "1,250.50 CNY")
-	wantTexts(t, acquirer.waitForText("inbox?all=no", "A partner requested a hold"), "/"+holdURL)
+	wantTexts(t, acquirer.waitForText("inbox?all=no", "Hold request from a partner"), "/"+holdURL)
 	confirmation := []string{"act", "held", "held-amount", "1,000", "held-whole", "1250.50", "held-payer", "theirs"}
 	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "nobody has allowed this hold", "Approve hold")
 	wantTexts(t, acquirer.post(200, holdURL, "act", "allow"), "Approved: hold the funds, then confirm the hold")

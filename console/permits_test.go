@@ -29,9 +29,9 @@ func TestHubGrantsRequestedProduct(t *testing.T) {
 	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: "0103"}, Institution: "member-2"}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "permits"), "App payment", "member-2", "0102 = MEMBER-1", "enabled until", "pass the tests")
-	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0103&until=2027-12-31"), "opens app to acquirer 0103 until ", "Last day")
-	wantTexts(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"), "refuses app to acquirer 0103", "connect your production")
-	wantTexts(t, web.get(400, "permits/change?act=grant&product=app&acquirer=0199"), "no institution has the code or name")
+	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0103&until=2027-12-31"), "enables app for acquirer 0103 until ", "Last day")
+	wantTexts(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"), "declines app for acquirer 0103", "connect your production")
+	wantTexts(t, web.get(400, "permits/change?act=grant&product=app&acquirer=0199"), "no institution uses the code or name")
 	web.get(404, "permits/change?act=ask&product=app&acquirer=0103")
 	signHubCommand(t, web, "permits/change", "act", "grant", "product", "app", "acquirer", "0103", "until", "2027-12-31")
 	if len(node.sentCommands) != 1 || len(node.permitRequests) != 0 {
@@ -88,7 +88,7 @@ func TestMemberListsAndRequestsProducts(t *testing.T) {
 	wantTexts(t, web.get(200, "permits?lang=zh-CN"), "刷掌支付", "请先完成联调测试")
 	web.get(200, "permits?lang=en")
 	wantTexts(t, web.post(200, "permits/ask", "product", "palm", "acquirer", "0102"), "The hub has received your request at its node n1", "Awaiting the hub", "Palm payment: 0102")
-	wantTexts(t, web.post(400, "permits/ask", "product", "palm", "acquirer", "0199"), "no institution has the code or name")
+	wantTexts(t, web.post(400, "permits/ask", "product", "palm", "acquirer", "0199"), "no institution uses the code or name")
 	if len(node.permitRequests) != 1 {
 		t.Errorf("got %d requests, want 1", len(node.permitRequests))
 	}
@@ -176,6 +176,6 @@ func TestHubSeesProductRequestsAndItsDecisions(t *testing.T) {
 	c.UseLeaves((&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: now}).Encode())
 	web := openLink(t, c, "inbox")
 	wantTexts(t, web.get(200, "inbox"), `/permits">Acquirers have`, `/complaints">Institutions have`)
-	wantTexts(t, web.get(200, "today"), "refuses palm to acquirer 0103")
-	wantTexts(t, web.get(200, "today.csv"), "refuses palm to acquirer 0103")
+	wantTexts(t, web.get(200, "today"), "declines palm for acquirer 0103")
+	wantTexts(t, web.get(200, "today.csv"), "declines palm for acquirer 0103")
 }

@@ -36,7 +36,7 @@ var tableInputs = func() map[string]*tableField {
 		"inspections.html file": {[]string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格," + dateInAMonth() + ",王", "0102/7102,合格,,李"}, func(web *webClient, text string) string {
 			web.postFile(200, "inspections", "i.csv", []byte(text))
 			// The second upload changes nothing, so its result is the same for every format.
-			return previewCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "Added to the watch list: 0. Changed: 0. Ended: 0. Rejected: 0.")
+			return previewCells(web, web.postFile(200, "inspections", "i.csv", []byte(text)), "Added to the watch list: 0. Changed: 0. Lifted: 0. Rejected: 0.")
 		}},
 		"inbox.html values": {merchants, func(web *webClient, text string) string {
 			if !utf8.ValidString(text) || strings.Contains(text, "\x00") {

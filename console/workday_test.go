@@ -137,7 +137,7 @@ func TestAnUploadIsFoundAndUndone(t *testing.T) {
 	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Undo all 2,500")
 	wantTexts(t, web.pay("0102/W7", "T-1", "1"), "reported the merchant")
 	wantTexts(t, web.finished(web.post(200, "undo", "range", span)), "Records undone: 2500")
-	wantTexts(t, web.pay("0102/W7", "T-2", "1"), "No results for")
+	wantTexts(t, web.pay("0102/W7", "T-2", "1"), "No risk was found")
 	wantTexts(t, web.pay("0102/R1", "T-3", "1"), "reported the merchant")
 	web.waitForText("listings", "2,500 undone")
 	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Skips 2,500 listings that an earlier undo already reverted.")
@@ -246,10 +246,10 @@ func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
 	web := newWorkday(t).member
 	source, after := web.tryNewRule()
 	page := web.confirm(200, web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "shadow", "large-app"))
-	wantTexts(t, web.pay("0102/1", "T-1", "31"), "No results for")
+	wantTexts(t, web.pay("0102/1", "T-1", "31"), "No risk was found")
 	web.confirm(200, web.postFile(200, "own-rules", "", nil, "after", textBetween(t, page, `name="after" value="`, `"`), "on", "own/large-app"))
 	wantTexts(t, web.pay("0102/1", "T-2", "31"), `class="advice step_up"`)
-	wantTexts(t, web.pay("0102/1", "T-3", "30"), "No results for")
+	wantTexts(t, web.pay("0102/1", "T-3", "30"), "No risk was found")
 	after = textBetween(t, web.get(200, "own-rules"), `name="after" value="`, `"`)
 	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", source, "after", after, "may_stop", "200"), "up to 100")
 	page = web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "may_stop", "2.5")
@@ -288,7 +288,7 @@ func TestARuleSetComesIntoForceInStages(t *testing.T) {
 		}
 		await.Condition(t, fmt.Sprint("the stage ", step.fields), func() bool {
 			isStopped := func(web *webClient) bool {
-				return !strings.Contains(web.pay("0102/1", fmt.Sprint("T-", i), "31"), "No results for")
+				return !strings.Contains(web.pay("0102/1", fmt.Sprint("T-", i), "31"), "No risk was found")
 			}
 			return isStopped(day.member) == step.atMember && isStopped(hub) == step.atHub
 		})

@@ -153,7 +153,7 @@ func TestBackupRestoresRetriesAndNoProposals(t *testing.T) {
 
 func TestDeskWarnsOfNodesWithoutEditors(t *testing.T) {
 	site, officer, _ := startTeam(t)
-	officer.Await("exceptions", "At node n2, each certificate")
+	officer.Await("exceptions", "At node n2, any certificate")
 	officer.Get("http://"+site.Config.Probes+"/metrics").Want(200, "risknet_desk_node_warnings 1", "risknet_desk_sessions 2")
 	wantInLog(site, "At node n2")
 	desktest.New(t, "another").Start().SignIn("vera", "viewers").Await("proposals", "Node n2 does not let the desk")
@@ -174,7 +174,7 @@ func TestDeskRefusesPersonalProfilesAndBadSettings(t *testing.T) {
 		{"http://127.0.0.1", "http://sso.example", "people.oidc.issuer: "},
 		{"scopes:", "recheck: 16m, scopes:", "people.oidc.recheck: "},
 		{"  roles:", "  idle_timeout: 0s\n  roles:", "people.idle_timeout: must be from 1m to 12h"},
-		{"tls: {", "# {", "tls.certificate: is missing"},
+		{"tls: {", "# {", "tls.certificate: required"},
 		{"roles: {", "# {", "people.roles: "},
 		{", daily_limit: 2", "", "programs.allow[1]: "},
 		{"probes:", "demo: true\nprobes:", "demo"},

@@ -135,7 +135,7 @@ func TestRetryAfterRestartSendsTheSameBytes(t *testing.T) {
 func TestOnlyNamedProgramsOfTheInstitutionGetIn(t *testing.T) {
 	t.Parallel()
 	site := desktest.New(t).Start()
-	newProgram(site, "member-2", "cases").report("k", casino).Want(403, "is not one of member-1")
+	newProgram(site, "member-2", "cases").report("k", casino).Want(403, "not a certificate of member-1")
 	till := newProgram(site, "member-1", "till")
 	till.Header.Set("X-Forwarded-Client-Cert", `Subject="CN=cases"`)
 	till.report("k", casino).Want(403, "programs.allow")
@@ -161,7 +161,7 @@ func TestOnlyNamedProgramsOfTheInstitutionGetIn(t *testing.T) {
 	site.Must(err)
 	_, err = hub.Do(t.Context(), &risk.RevokeCertificate{Fingerprint: risk.Hash(identity.FingerprintOf(cases.certificate.Leaf)), Reason: "stolen"}, nil, nil)
 	site.Must(err)
-	await.Condition(t, "the revocation holds", func() bool { return cases.call("GetReport", `{"key":"k"}`).Has("is revoked") })
+	await.Condition(t, "the revocation holds", func() bool { return cases.call("GetReport", `{"key":"k"}`).Has("has expired or been revoked") })
 }
 
 func TestExpiredCommandIsSignedAgain(t *testing.T) {

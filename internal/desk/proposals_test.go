@@ -241,7 +241,7 @@ func TestMoneyNeedsTwoPersonsAndPartnerGetsNoNames(t *testing.T) {
 	page := "holds/" + hold.Id
 	task := officer.Await(page, "Unassigned.").Find(`(inbox/[^"]+)"`)
 	officer.Post(task, "state", "taken", "by", "somebody else").Want(200)
-	approver.Await(page, "olga has it")
+	approver.Await(page, "Assigned to olga")
 	officer.Post(page, "act", "allow").Want(200, "Approved: hold the funds")
 	release(approver, officer.Post(page, "act", "held", "held-amount", "50", "held-whole", "50", "held-payer", "theirs"), "A-1")
 	officer.Post(page, "act", "refused", "refused-reason", "other").Want(400, "has changed in the meantime")

@@ -31,8 +31,8 @@ func TestOnlyInvalidGrantEndsASession(t *testing.T) {
 	} {
 		site.Later(5 * time.Minute)
 		sso.Set(desktest.Quirks{NeedsBasic: true, TokenError: &refusal})
-		b.Post("search", "q", casino).Want(503, "cannot ask the identity provider")
-		answer(site.Nobody(), "bodo").Want(503, "cannot ask the identity provider")
+		b.Post("search", "q", casino).Want(503, "cannot confirm your role with the identity provider")
+		answer(site.Nobody(), "bodo").Want(503, "cannot confirm your role with the identity provider")
 		b.Get(metrics).Want(200, "risknet_desk_provider_up 0")
 		sso.Set(desktest.Quirks{NeedsBasic: true})
 		b.Post("search", "q", casino).Want(200, "<bdi>olga")

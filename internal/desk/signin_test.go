@@ -87,9 +87,9 @@ func TestRolesFollowTheProvider(t *testing.T) {
 	wantSignedOut(officer)
 
 	site.Must(site.Provider.Server.Close())
-	approver.Get("inbox").Want(503, "cannot ask the identity provider")
+	approver.Get("inbox").Want(503, "cannot confirm your role with the identity provider")
 	site.Restart()
-	site.Nobody().Get("inbox").Want(503, "cannot ask the identity provider")
+	site.Nobody().Get("inbox").Want(503, "cannot confirm your role with the identity provider")
 	newProgram(site, "member-1", "cases").report("without-provider", casino).Want(200)
 }
 

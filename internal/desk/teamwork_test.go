@@ -35,7 +35,7 @@ func TestTaskBelongsToAPersonAndIsHandedOver(t *testing.T) {
 	second.Post(task, "state", "new").Want(409, "a colleague with the same name as you")
 
 	wantNotOn(t, first.Get(task).Want(200, "王芳 · second", "A-3"), "olga", "arno", "A-2")
-	first.Post(task+"/note", "to", "id-of-olga", "note", "lost").Want(400, "within 30 days")
+	first.Post(task+"/note", "to", "id-of-olga", "note", "lost").Want(400, "in the last 30 days")
 	first.Post(task+"/note", "to", "second", "note", "called 13905718888 <b>twice</b>").Want(200, "Assigned to 王芳", "twice")
 	site.Restart()
 	first, second = site.SignInAs("first", "王芳", "officers"), site.SignInAs("second", "王芳", "officers")
@@ -58,7 +58,7 @@ func TestTrailAnswersAnInspector(t *testing.T) {
 
 	task := officer.Await("inbox?all=no", "passed before").Find(`name="entry" value="(payments-[^"]+)"`)
 	officer.Await(officer.Post("inbox-many?all=no", "entry", task, "state", "done", "result", "wrong").Path, "Tasks updated: 1")
-	release(approver, proposeException(officer, casino, "allow")).Want(200, "Proposal details", "Allow", inDays(5), "visited ***")
+	release(approver, proposeException(officer, casino, "allow")).Want(200, "Proposal details", ">allow<", inDays(5), "visited ***")
 	officer.Upload("month/close", "do", "confirm", "rail", "netsunion", "file", "time,amount_decimal,currency\n"+inDays(-1)+" 12:00:00,5.00,CNY\n").Want(200, waiting)
 
 	site.Restart()
@@ -69,7 +69,7 @@ func TestTrailAnswersAnInspector(t *testing.T) {
 	approver.Get("trail?act=changes&day="+inDays(0)).Want(200, "Close a day", "Days: <bdi>"+inDays(-1))
 	approver.Get("trail?day="+inDays(-1)).Want(200, "No matches in the audit log")
 	approver.Get("trail?day=yesterday").Want(400, "invalid date")
-	bySubject := approver.Post("trail", "kind", "merchant", "value", casino).Want(200, "<bdi>rita</bdi>", "Advice: <bdi>Allow", "proposed by olga, approved by arno")
+	bySubject := approver.Post("trail", "kind", "merchant", "value", casino).Want(200, "<bdi>rita</bdi>", "Advice: <bdi>allow", "proposed by olga, approved by arno")
 	wantNotOn(t, bySubject, "Days:")
 	openMerchant(approver, casino).Want(200, "Add an exception · Allow", "Exception until")
 	wantNotStored(site, "CASINO")

@@ -31,7 +31,7 @@ func TestTrialChartsShowOutcomes(t *testing.T) {
 	for _, rect := range bar.Rects {
 		widths += rect.Class + " " + rect.X + " " + rect.Width + "|"
 	}
-	if widths != "stop 0% 25%|all 25% 75%|" || charts.Legend[2].Text != "good customers: few" {
+	if widths != "stop 0% 25%|all 25% 75%|" || charts.Legend[2].Text != "legitimate customers: few" {
 		t.Errorf("unexpected bar %s or legend %v", widths, charts.Legend)
 	}
 	var rows []string

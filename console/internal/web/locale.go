@@ -119,8 +119,8 @@ type Phrase string
 // These patterns match a count followed by an English plural, so that WithCount can substitute the
 // singular if the count is 1.
 var (
-	pluralPattern    = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)s\b`)
-	pluralIesPattern = regexp.MustCompile(`%d ((?:new |more )?[a-z]+)ies\b`)
+	pluralPattern    = regexp.MustCompile(`%d ((?:new |more |ledger |rule set )*[a-z]+)s\b`)
+	pluralIesPattern = regexp.MustCompile(`%d ((?:new |more |ledger |rule set )*[a-z]+)ies\b`)
 )
 
 // WithCount returns p in the page's language, with n substituted for %d.

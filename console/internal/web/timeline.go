@@ -149,7 +149,7 @@ func (l Locale) detailText(name, value string) string {
 		return l.JoinWords(roles...)
 	case !isTerm:
 		return value
-	case choiceLabels[value] != "":
+	case name != "advice" && choiceLabels[value] != "": // the advice "allow" is not the approval of a hold
 		return l.Translate(string(choiceLabels[value]))
 	}
 	return l.TermLabel(value)

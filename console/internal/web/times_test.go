@@ -16,7 +16,7 @@ func TestTimesAreShownRelativeToNow(t *testing.T) {
 		{now.Add(-20 * time.Second), "just now", "刚刚", "overdue", "by 09:01"},
 		{now.Add(-4 * time.Minute), "4 min ago", "4 分钟前", "overdue", "by 08:58"},
 		{now.Add(-23*time.Hour - 50*time.Minute), "23 h ago", "23 小时前", "overdue", "by 22 Dec 09:12"},
-		{now.Add(-26 * time.Hour), "yesterday, 07:02", "昨天 07:02", "1 day late", "by 22 Dec 07:02"},
+		{now.Add(-26 * time.Hour), "yesterday, 07:02", "昨天 07:02", "1 day overdue", "by 22 Dec 07:02"},
 		{now.AddDate(0, 0, -3), "20 Dec", "12 月 20 日", "3 days overdue", "by 20 Dec 09:02"},
 		{now.AddDate(-1, 0, 0), "23 Dec 2025", "2025 年 12 月 23 日", "365 days overdue", "by 23 Dec 2025 09:02"},
 		{now.Add(38 * time.Minute), "in 38 min", "38 分钟后", "38 min left", "by 09:40"},
