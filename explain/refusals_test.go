@@ -13,11 +13,11 @@ import (
 func TestRefusalsDescribeOnlyKnownOutcomes(t *testing.T) {
 	count := func(payments uint64, few uint32) *apiv1.Count { return &apiv1.Count{Payments: payments, Few: few} }
 	for want, r := range map[string]*apiv1.Refusals{
-		"9,800 similar payments stopped; the outcome is known for 1,240; 94 to 97% of them were fraud":                {Payments: count(9800, 0), Fraud: count(1184, 0), Good: count(56, 0)},
+		"9,800 similar payments stopped; the outcome is known for 1,240; 94 to 97% of them were fraud":            {Payments: count(9800, 0), Fraud: count(1184, 0), Good: count(56, 0)},
 		"9,800 similar payments stopped; the outcome is known for 3, which is too few to estimate the fraud rate": {Payments: count(9800, 0), Fraud: count(3, 0)},
-		"9,800 similar payments stopped; no outcome is known":                                                         {Payments: count(9800, 0)},
-		"1 similar payment stopped; no outcome is known":                                                              {Payments: count(1, 0)},
-		"400+few similar payments stopped; the outcome is known for 300; 98 to 100% of them were fraud":               {Payments: count(400, 1), Fraud: count(300, 0), Good: count(0, 0)},
+		"9,800 similar payments stopped; no outcome is known":                                                     {Payments: count(9800, 0)},
+		"1 similar payment stopped; no outcome is known":                                                          {Payments: count(1, 0)},
+		"400+few similar payments stopped; the outcome is known for 300; 98 to 100% of them were fraud":           {Payments: count(400, 1), Fraud: count(300, 0), Good: count(0, 0)},
 	} {
 		text := explain.Refusals(r)
 		if text.String() != want {
