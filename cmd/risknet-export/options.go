@@ -91,9 +91,9 @@ func parseOptions(args []string) (*options, error) {
 	case flags.NArg() > 0:
 		return nil, fmt.Errorf("%q is not a flag; name the folder with --dir", flags.Arg(0))
 	case o.profile == "":
-		return nil, errors.New("profile: is missing; use --profile, or set " + client.ProfileEnv)
+		return nil, errors.New("profile: required; use --profile, or set " + client.ProfileEnv)
 	case o.dir == "":
-		return nil, errors.New("dir: is missing; name the folder of the tables and the position")
+		return nil, errors.New("dir: required; specify the directory for the tables and the position")
 	case strings.Contains(o.dir, "://"):
 		return nil, fmt.Errorf("dir: %q is a URL; name a folder of this machine, and copy its files from there", o.dir)
 	case o.every < time.Second || o.every > maxInterval:
@@ -109,7 +109,7 @@ func (o *options) validateKafka(flags *pflag.FlagSet) (err error) {
 	k.Mechanism = strings.ToUpper(k.Mechanism)
 	switch {
 	case hasKafkaFlag && !o.usesKafka():
-		return errors.New("kafka: is missing; name the brokers as HOST:PORT,HOST:PORT")
+		return errors.New("kafka: required; specify the brokers as HOST:PORT,HOST:PORT")
 	case k.IsPlaintext && k.CA != "":
 		return errors.New("kafka-ca: it has no effect with --kafka-plaintext; leave out one of the two")
 	case k.IsCAOnly && k.CA == "":
@@ -117,7 +117,11 @@ func (o *options) validateKafka(flags *pflag.FlagSet) (err error) {
 	case k.IsPlaintext && k.Mechanism == kafka.Plain:
 		return errors.New("kafka-mechanism: PLAIN would send the password unencrypted; remove --kafka-plaintext, or use SCRAM")
 	case (k.User == "") != (k.PasswordFile == ""):
-		return errors.New("kafka-user: it needs --kafka-password-file, and the reverse; give both or neither")
+		return errors.New("kafka-user: --kafka-user and --kafka-password-file belong together; pass both or neither")
+	case k.User == "" && k.Mechanism == kafka.Plain:
+		return errors.New("kafka-user: required for PLAIN; add --kafka-user and --kafka-password-file")
+	case slices.ContainsFunc(k.Brokers, func(broker string) bool { return strings.Contains(broker, "://") }):
+		return errors.New("kafka: a broker's address has no scheme; use HOST:PORT")
 	case !slices.Contains([]string{kafka.ScramSHA512, kafka.ScramSHA256, kafka.Plain}, k.Mechanism):
 		return fmt.Errorf("kafka-mechanism: %q is not supported; use %s, %s or %s", k.Mechanism, kafka.ScramSHA512, kafka.ScramSHA256, kafka.Plain)
 	}

@@ -15,6 +15,8 @@ func parseKafkaFlags(flags string) (*options, error) {
 func TestUnsafeOrAmbiguousKafkaFlagsAreRejected(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--kafka-mechanism plain --kafka-plaintext":    "kafka-mechanism: PLAIN would send",
+		"--kafka-mechanism plain":                      "kafka-user: required for PLAIN",
+		"--kafka SSL://k:9093":                         "use HOST:PORT",
 		"--kafka-mechanism GSSAPI":                     "kafka-mechanism: ",
 		"--kafka-ca-only":                              "kafka-ca-only: requires --kafka-ca",
 		"--kafka-ca-only --kafka-plaintext":            "kafka-ca-only: requires --kafka-ca",
