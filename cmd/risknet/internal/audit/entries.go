@@ -49,6 +49,7 @@ type entryPrinter struct {
 	cmd         *cobra.Command
 	rows        *cli.RowWriter // nil for human output
 	isStreaming bool
+	hasPrinted  bool
 	nameOf      func(reporter string) string
 	narrator    *ledgertext.Narrator
 }
@@ -67,22 +68,26 @@ func newEntryPrinter(cmd *cobra.Command, c *client.Client, isStreaming bool) *en
 }
 
 func (p *entryPrinter) print(entry *audit.Line) error {
+	p.hasPrinted = true
 	sentence := p.narrator.Sentence(p.cmd.Context(), entry)
 	if p.rows != nil {
 		return errors.Join(p.rows.Write(p.toJSON(entry, sentence.String())), p.rows.Flush(p.isStreaming))
 	}
 	_, err := fmt.Fprintf(p.cmd.OutOrStdout(), "%8d  %s  %-14s %s%s%s\n", entry.Leaf,
-		entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind,
+		entry.At.UTC().Format("2006-01-02 15:04:05.000Z07:00"), entry.Kind,
 		cli.OneLine(cli.Tr("%s", sentence)), resultSuffix(entry), reasonSuffix(entry))
 	return err
 }
 
 // finish completes the output. err is the error that ended it, if any.
 func (p *entryPrinter) finish(err error) error {
-	if p.rows == nil {
-		return err
+	if p.rows != nil {
+		return p.rows.Finish(err)
 	}
-	return p.rows.Finish(err)
+	if err == nil && !p.hasPrinted && !p.isStreaming {
+		cli.Note(p.cmd, "no entries match; note that --last counts all entries, before the filters apply")
+	}
+	return err
 }
 
 func (p *entryPrinter) toJSON(entry *audit.Line, sentence string) leafJSON {

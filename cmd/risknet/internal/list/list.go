@@ -154,6 +154,9 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 		if l.Why != "" {
 			cli.Printf(w, "%s is %s: %s\n", l.ID, cli.ListingStateNames.PlainLabel(l.State), cli.OneLine(l.Why))
 		}
+		if l.EndedAt != "" {
+			cli.Printf(w, "%s ended at %s\n", l.ID, l.EndedAt)
+		}
 	}
 	printCases(w, out.Listings)
 	var codes []uint32

@@ -196,7 +196,7 @@ func ResolveReporterID(cmd *cobra.Command, c *client.Client, name string) (strin
 	case !isKnown && letters != nil:
 		return findReporterByLetters(cmd, c, letters[1])
 	case !isKnown:
-		return "", cli.Usagef("reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or see --help", name)
+		return "", cli.Usagef("reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or, as an auditor, put the hub's openings.txt next to your profile", name)
 	case len(ids) != 1:
 		return "", problem.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporting id instead", len(ids), name)
 	}
