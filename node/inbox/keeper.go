@@ -74,6 +74,8 @@ type Keeper struct {
 	// updateEntries. Only Run uses these two fields.
 	imports     map[uint64]*knownImport
 	updateCount int
+	// lifts caches commands that have lifted listings, by ledger index. Only Run uses this field.
+	lifts map[uint64]*liftCommand
 	// exceptionsCountedAt is when unneededExceptionEvents last counted the exceptions, in Unix
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
@@ -93,7 +95,8 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 
 func newKeeper(e *env.Env) *Keeper {
 	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1), hubWatch: hubWatch{changed: make(chan struct{}, 1)},
-		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
+		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{},
+		lifts: map[uint64]*liftCommand{}}
 }
 
 // HandleTransaction records which watched subjects are affected by a store transaction. It must be fast,

@@ -63,13 +63,18 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 	}
 	mergedSubjects, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
 	for imp, subjects := range byImport {
-		if err := k.addSubjects(view, imp, subjects.keys); err != nil {
+		if err := k.addSubjects(view, imp, subjects.keys, now); err != nil {
 			return nil, err
 		}
 		if len(imp.subjects) <= maxSeparateEntries && k.Get(importSubjectsEntryID(imp)) == nil {
 			continue
 		}
 		hasEnded, err := k.hasImportEnded(view, imp)
+		if err == nil && hasEnded {
+			var hasMoved bool
+			hasMoved, err = k.hasImportMoved(view, imp, now)
+			hasEnded = !hasMoved
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -133,11 +138,11 @@ func isShownInInbox(detail *risk.ListingDetail, now int64) bool {
 
 // addSubjects adds keys to imp.subjects. If the import has an entry but the set was lost in a
 // restart, addSubjects first rebuilds the set from the import's listings.
-func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Key) error {
+func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Key, now int64) error {
 	if imp.subjects == nil {
 		imp.subjects = map[store.Key]bool{}
 		if k.Get(importSubjectsEntryID(imp)) != nil {
-			if err := k.rebuildImportSubjects(view, imp); err != nil {
+			if err := k.rebuildImportSubjects(view, imp, now); err != nil {
 				imp.subjects = nil
 				return err
 			}
@@ -149,8 +154,9 @@ func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Ke
 	return nil
 }
 
-// rebuildImportSubjects adds to imp.subjects every watched subject that the import still lists.
-func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport) error {
+// rebuildImportSubjects adds to imp.subjects every watched subject that the import still lists, or
+// whose listing has moved.
+func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport, now int64) error {
 	reader := k.state.Reader()
 	for index := imp.From; index < imp.To; index++ {
 		summary, err := k.readSummary(index)
@@ -165,7 +171,14 @@ func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport) error
 			if err != nil {
 				return err
 			}
-			if detail == nil || detail.Listing.State.Terminal() {
+			if detail == nil {
+				continue
+			}
+			hasMoved, err := k.hasMoved(view, detail, now)
+			if err != nil {
+				return err
+			}
+			if detail.Listing.State.Terminal() && !hasMoved {
 				continue
 			}
 			key := store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
@@ -227,7 +240,7 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 		}
 		imp, err := k.findImport(entry.UndoFrom)
 		if err == nil {
-			err = k.addSubjects(view, imp, nil)
+			err = k.addSubjects(view, imp, nil, now)
 		}
 		if err != nil {
 			return err
@@ -256,24 +269,31 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 	return k.putEvents(events...)
 }
 
-// isStillListed reports whether any watched subject has a listing from this import that is in force
-// or suspended.
+// isStillListed reports whether any watched subject has a listing from this import that is in force,
+// is suspended or has moved.
 func (k *Keeper) isStillListed(view *check.View, imp *knownImport, now int64) (bool, error) {
 	reader := k.state.Reader()
 	// The set is empty if the subjects are no longer watched, or if their listings ended while this
 	// node was down.
 	if len(imp.subjects) == 0 {
-		return k.hasOpenListings(view, imp)
+		if isOpen, err := k.hasOpenListings(view, imp); err != nil || isOpen {
+			return isOpen, err
+		}
+		return k.hasImportMoved(view, imp, now)
 	}
 	for key := range imp.subjects {
 		listings, err := k.watchedListings(reader, view, key, now)
 		if err != nil {
 			return false, err
 		}
+		listings = slices.DeleteFunc(listings, func(detail risk.ListingDetail) bool { return k.imports[detail.Listing.ID.Leaf] != imp })
 		for i := range listings {
-			if isShownInInbox(&listings[i], now) && k.imports[listings[i].Listing.ID.Leaf] == imp {
+			if isShownInInbox(&listings[i], now) {
 				return true, nil
 			}
+		}
+		if hasMoved, err := k.hasAnyMoved(view, listings, now); err != nil || hasMoved {
+			return hasMoved, err
 		}
 	}
 	return false, nil

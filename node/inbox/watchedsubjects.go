@@ -333,6 +333,11 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 	if entryKind == "" && previous == nil {
 		return nil, nil // the subject was never listed
 	}
+	if entryKind != "subject_listed" && previous != nil {
+		if hasMoved, err := k.hasAnyMoved(view, listings, now); err != nil || hasMoved {
+			return nil, err // the subject is still listed, under another token
+		}
+	}
 	undone, isUndone, err := k.findUndoneReport(view, previous, listings)
 	if err != nil {
 		return nil, err
