@@ -78,7 +78,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
 	shownHash := shownValuesHash(t, bea.post(200, "rules/change", switchOffForm...))
 	changedForm := append(slices.Clone(switchOffForm[:len(switchOffForm)-1]), "3", "read", shownHash)
-	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing has been signed", "turns off rule large-today in rule set 1 for 3h")
+	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing has been signed", "turns off rule large-today in rule set 2 for 3h")
 	wantTexts(t, bea.post(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")
 	wantTexts(t, ann.post(200, "rules/change", "do", "restore", "active", "2", "version", "1"), "Rule set 1, in force")
 	wantTexts(t, ann.post(400, "rules/change", "do", "restore", "active", "1", "version", "1"), "rule set 1 is in force already")

@@ -45,6 +45,6 @@ func TestVictimTypesAreOfferedForReportsButNotHolds(t *testing.T) {
 
 func TestRiskTypesOfPersonsComeFirstForPhone(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
-	wantInOrder(t, web.get(200, "report"), `label="Persons"`, `label="Other merchant risks"`)
-	wantInOrder(t, web.postReport(400, "", "", "kind", "domain"), `label="Other merchant risks"`, `label="Persons"`)
+	wantInOrder(t, web.get(200, "report"), `label="Individuals"`, `label="Other merchant risks"`)
+	wantInOrder(t, web.postReport(400, "", "", "kind", "domain"), `label="Other merchant risks"`, `label="Individuals"`)
 }

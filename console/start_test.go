@@ -125,5 +125,5 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node := busyNode(time.Now())
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
-	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 denied checks, because the other decisions were not stored", "Based on only 10 out of", "because the answers")
+	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 denied checks, because the other decisions were not stored", "Based on only 10 out of", "because the other decisions")
 }

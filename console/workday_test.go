@@ -131,7 +131,7 @@ func TestAnUploadIsFoundAndUndone(t *testing.T) {
 	byHub := []string{"range", span, "reporter", day.node.Profile().Reporter, "act"}
 	wantTexts(t, day.hub.finished(day.hub.post(200, "undo", append(byHub, "suspend")...)), "suspended: 2500")
 	web.waitForText("listings", "2,500 suspended")
-	wantTexts(t, day.hub.finished(day.hub.post(200, "undo", append(byHub, "resume")...)), "again: 2500")
+	wantTexts(t, day.hub.finished(day.hub.post(200, "undo", append(byHub, "resume")...)), "reinstated: 2500")
 
 	wantTexts(t, web.post(400, "undo", "range", span, "reporter", strings.Repeat("0a", 16)), "only the hub can undo")
 	wantTexts(t, web.finished(web.get(200, "undo?range="+span)), "Undo all 2,500")
@@ -254,13 +254,13 @@ func TestHubHasAMembersPaymentsListsAndOwnRules(t *testing.T) {
 
 	wantTexts(t, web.get(200, "rules/new"), "for all institutions")
 	form := web.get(200, web.find(web.get(200, "own-rules"), `rules/new\?own=\w+`))
-	wantTexts(t, form, "acts only at your institution", `name="own" value="yes"`)
+	wantTexts(t, form, "applies only at your institution", `name="own" value="yes"`)
 	trial := web.finished(web.post(200, "rules/new", append([]string{"own", "yes"}, largeAppRule...)...))
 	source := html.UnescapeString(textBetween(t, trial, "hidden>\n", "</textarea>"))
 	after := textBetween(t, trial, `name="after" value="`, `"`)
 	web.confirm(200, web.postFile(200, "own-rules", "", nil, "source", source, "after", after))
 	wantTexts(t, web.pay("0102/1", "T-1", "31"), `class="advice step_up"`)
-	wantTexts(t, day.member.pay("0102/1", "T-2", "31"), "Nothing was found")
+	wantTexts(t, day.member.pay("0102/1", "T-2", "31"), "No risk was found")
 }
 
 func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
@@ -272,7 +272,7 @@ func TestAnOwnRuleIsBuiltAndBeginsInShadow(t *testing.T) {
 	wantTexts(t, web.pay("0102/1", "T-2", "31"), `class="advice step_up"`)
 	wantTexts(t, web.pay("0102/1", "T-3", "30"), "No risk was found")
 	after = textBetween(t, web.get(200, "own-rules"), `name="after" value="`, `"`)
-	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", source, "after", after, "may_stop", "200"), "up to 100")
+	wantTexts(t, web.postFile(400, "own-rules", "", nil, "source", source, "after", after, "may_stop", "200"), "at most 100")
 	page = web.postFile(200, "own-rules", "", nil, "source", source, "after", after, "may_stop", "2.5")
 	wantTexts(t, page, "2.5%")
 	after = textBetween(t, web.confirm(200, page), `name="after" value="`, `"`)

@@ -72,7 +72,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	}{
 		{"trust/data-protection.md", "", "", dataProtectionPeriods},
 		{"trust/data-protection.zh-CN.md", "", "", dataProtectionPeriods},
-		{"desk/complaints.md", "\n## What is forgotten", "", complaintPeriods},
+		{"desk/complaints.md", "\n## Data retention", "", complaintPeriods},
 		{"desk/complaints.zh-CN.md", "\n## 数据何时删除", "", complaintPeriods},
 	} {
 		text, err := os.ReadFile(page.file)

@@ -189,7 +189,7 @@ func fillInForm(t *testing.T, b *desktest.Browser, root string, job frontEndJob)
 		tried = b.Get(address)
 		return tried.Has("Edit form") || tried.Has("Subjects to report")
 	})
-	if !tried.Has(`<button class="first">Report `) && !tried.Has("Propose it") {
+	if !tried.Has(`<button class="first">Report `) && !tried.Has(">Propose</button>") {
 		return tried.HTML, nil
 	}
 	page := b.Post(address)

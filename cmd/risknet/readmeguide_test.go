@@ -195,10 +195,10 @@ mkdir try && cd try
 risknet testnet up --dir net --institutions hub,member-1 --nodes 2 --voters 1
 export RISKNET_PROFILE=net/profiles/member-1.yaml
 echo 0102/4711 | risknet list import --kind merchant --code 12 -
-ln -s net/profiles/member-1 tls
+mkdir founding && ln -s ../net/profiles/member-1 founding/payments
 node=$(sed -n 's/^http: //p' $RISKNET_PROFILE)
 `
-	program := strings.ReplaceAll(readmeBlock(t, "python"), "node-1:7003", "$node")
+	program := strings.ReplaceAll(readmeBlock(t, "python"), "127.0.0.1:7003", "$node")
 	// On a busy machine, the first checks can miss their deadline or the report.
 	run := "cat > check.py <<EOF\n" + program + "EOF\n" +
 		"for _ in $(seq 100); do action=$(PYTHONPATH=" + library + " python3 -B check.py); [ $action != step_up ] || break; done\n" +

@@ -252,7 +252,7 @@ func TestMoneyNeedsTwoPersonsAndPartnerGetsNoNames(t *testing.T) {
 	officer.Get("holds/partners").Want(200, "500.00 CNY")
 
 	site.Restart()
-	site.SignIn("vera", "viewers").Get(page).Want(200, "Act on a hold · Allow", "<bdi>olga</bdi>", "proposed by olga, approved by arno")
+	site.SignIn("vera", "viewers").Get(page).Want(200, "Act on a hold · Approve the hold", "<bdi>olga</bdi>", "proposed by olga, approved by arno")
 	var sent string
 	site.Must(site.Client("member-1").PartnerMessages(t.Context(), hold.Id, func(m *apiv1.KeptMessage) error {
 		sent += m.String()

@@ -71,7 +71,7 @@ func TestTrailAnswersAnInspector(t *testing.T) {
 	approver.Get("trail?day=yesterday").Want(400, "invalid date")
 	bySubject := approver.Post("trail", "kind", "merchant", "value", casino).Want(200, "<bdi>rita</bdi>", "Advice: <bdi>allow", "proposed by olga, approved by arno")
 	wantNotOn(t, bySubject, "Days:")
-	openMerchant(approver, casino).Want(200, "Add an exception · Allow", "Exception until")
+	openMerchant(approver, casino).Want(200, "Add an exception · allow", "Exception until")
 	wantNotStored(site, "CASINO")
 }
 

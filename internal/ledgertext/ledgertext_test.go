@@ -48,7 +48,7 @@ func (p publishedSets) RuleSource(_ context.Context, version uint32) ([]byte, er
 
 func ruleSet(advice string, ids ...string) string {
 	var source strings.Builder
-	source.WriteString("name: test\nrules:\n")
+	source.WriteString("name: test\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n")
 	for _, id := range ids {
 		fmt.Fprintf(&source, "  - {id: %s, phase: [in], when: payment.amount > 5, advice: %s, reason: {en: Large., zh: 大额。}}\n", id, advice)
 	}

@@ -16,12 +16,18 @@ import (
 
 const maxReplySize = 64 << 10
 
-var (
-	// resultFields are the JSON fields, in lower case, in which chats and relays report the result.
-	resultFields = []string{"errcode", "code", "statuscode", "ok", "success"}
-	// confirmations are the results, in lower case, that mean success. A relay may repeat the HTTP status.
-	confirmations = []string{"", "0", "200", "ok", "success", "true"}
-)
+// reply has the JSON fields in which chats and relays report the result. They match in any letter case.
+type reply struct {
+	Errcode    any `json:"errcode"`
+	Code       any `json:"code"`
+	StatusCode any `json:"statuscode"`
+	OK         any `json:"ok"`
+	Success    any `json:"success"`
+	Status     any `json:"status"`
+}
+
+// confirmations are the results, in lower case, that mean success. A relay may repeat the HTTP status.
+var confirmations = []string{"", "{}", "null", "0", "200", "ok", "success", "true"}
 
 // refusalOf returns nil only if the response confirms the delivery. The status is not enough, because chats and web
 // filters also reject messages with the status 200. No error quotes the body, which may repeat the secret address.
@@ -49,26 +55,25 @@ func refusalOf(response *http.Response) error {
 // resultsIn returns the values of a body's result fields, in lower case. If there are none, it returns the whole body.
 func resultsIn(body []byte) (results []string) {
 	body = bytes.Trim(body, "\ufeff \t\r\n")
-	var object map[string]any
+	var fields reply
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()
-	if decoder.Decode(&object) == nil && len(object) == 0 {
-		return nil
-	}
-	fields := map[string]string{}
-	for name, value := range object {
-		if value != nil && value != "" {
-			fields[strings.ToLower(name)] = strings.ToLower(fmt.Sprint(value))
-		}
-	}
-	for _, name := range resultFields {
-		if result, isPresent := fields[name]; isPresent {
-			results = append(results, result)
+	_ = decoder.Decode(&fields) // any other body has no fields
+	for _, value := range []any{fields.Errcode, fields.Code, fields.StatusCode, fields.OK, fields.Success} {
+		if text := lowerText(value); text != "" {
+			results = append(results, text)
 		}
 	}
 	if len(results) > 0 {
 		return results
 	}
 	// Beside a code, "status" may describe something else, such as the state of a queue.
-	return []string{cmp.Or(fields["status"], strings.ToLower(strings.Trim(string(body), `"`)))}
+	return []string{cmp.Or(lowerText(fields.Status), lowerText(strings.Trim(string(body), `"`)))}
+}
+
+func lowerText(value any) string {
+	if value == nil {
+		return ""
+	}
+	return strings.ToLower(fmt.Sprint(value))
 }

@@ -54,7 +54,7 @@ their numbers come from your node.`,
 	flags.StringVar(&o.author, "author", "", "show only commands sent by this `institution`, given as a name or a reporting id")
 	flags.StringVar(&o.kind, "kind", "",
 		"show only commands of this kind, such as listings or add_key, or of a group: rules, reports, complaints, institutions, products, policy or keys")
-	flags.BoolVar(&o.refused, "refused", false, "show only commands that the network refused in whole or in part")
+	flags.BoolVar(&o.refused, "refused", false, "show only commands that the network rejected in whole or in part")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return o.run(cmd) }
 	return cmd
 }

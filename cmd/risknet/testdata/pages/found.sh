@@ -11,7 +11,7 @@ done
 page hub/found#add-two-voters 3
 report hub 203.0.113.7
 
-page operate/monitor#watch-your-nodes 1
+page operate/monitor#monitor-your-nodes 1
 page operate/monitor#prometheus 1
 prometheus=$(here /etc/prometheus/risknet)
 risknet ca issue --request "$prometheus/request.pem" --out for-prometheus
@@ -38,8 +38,8 @@ risknet --endpoint "$(here n4.example:7002)" check --subject ip=203.0.113.7 -o j
 risknet cluster remove --node n4
 systemctl stop risknet@n4
 
-page deploy/hosted#admit-the-institution 1
-page deploy/hosted#admit-the-institution 2
+page deploy/hosted#onboard-the-institution 1
+page deploy/hosted#onboard-the-institution 2
 small=$(sed -n 's/^reporter: //p' "$said")
 page deploy/hosted#as-a-guest 1 REPORTER="$small"
 page deploy/hosted#as-a-guest 2 REPORTER="$small" LOG_KEY="$host_key"
@@ -49,12 +49,12 @@ says '^allow '
 refused as small risknet inbox tail
 says 'node of your own'
 
-invite page deploy/hosted#with-a-node-in-its-name 1
-page deploy/hosted#with-a-node-in-its-name 2 REPORTER="$small" < "$work/token"
+invite page deploy/hosted#with-a-dedicated-node 1
+page deploy/hosted#with-a-dedicated-node 2 REPORTER="$small" < "$work/token"
 joined
 page deploy/hosted#as-a-guest 2 REPORTER="$small" LOG_KEY="$(printed_log_key)" n2.example:700=small.example:701
 risknet cluster wait
-page deploy/hosted#with-a-node-in-its-name 3
+page deploy/hosted#with-a-dedicated-node 3
 listed small 203.0.113.7
 as small risknet hold list
 for who in hub small; do

@@ -29,11 +29,11 @@ risknet() {
 moments=$(seq 0.02 0.004 0.3)
 hear() { heard=$(sed -n 's/^fingerprint.*: //p' "$said"); }
 changed() { sed '4 y/ABCDEFGHIJKLMNOPQRSTUVWXYZ/BCDEFGHIJKLMNOPQRSTUVWXYZA/' "$1" > changed.txt; }
-bea_signs() { (cp "$1.draft" ../bea && at bea && page hub/admit#the-stages 3 signed="$1"); }
+bea_signs() { (cp "$1.draft" ../bea && at bea && page hub/admit#admission-stages 3 signed="$1"); }
 counts() { [ "$(risknet institution list -o json | jq length) $(risknet cluster status -o json | jq length)" = "$1" ]; }
 
 first_node
-page hub/found#hand-out-the-keys 1
+page hub/found#distribute-the-keys 1
 cd "$work"
 mv founding/signer-1 ann && mv founding/signer-2 bea && mv founding/signer-3 safe && mv founding ca
 mkdir applicant stranger
@@ -95,7 +95,7 @@ says 'has removed the node'
 (at ann && heard=$request run risknet institution approve signed.txt --out answer.txt)
 says 'this node was removed from the network'
 [ ! -e acme/node/tls.pem ]
-killed=$moments page deploy/join#join-with-the-answer 1
+killed=$moments page deploy/join#join-with-the-hubs-response 1
 page deploy/join#start-the-node 1 'node.yaml=node.yaml 2> node.log & first=$!'
 acme() { (at applicant && risknet --profile acme/profile/profile.yaml "$@"); }
 eventually prints "waits for the hub's start" acme status
@@ -107,11 +107,11 @@ says 'may have the same name'
 at ann
 prints 'next: risknet institution advance --reporter acme --to sandbox' risknet status
 refused risknet institution advance --reporter acme --to sandbox --comment 'Acme is ready'
-page hub/admit#the-stages 1
+page hub/admit#admission-stages 1
 risknet cluster wait
-page hub/admit#the-stages 2
+page hub/admit#admission-stages 2
 bea_signs signed
-page hub/admit#the-stages 4
+page hub/admit#admission-stages 4
 bea_signs live
 page hub/admit#purposes 1
 bea_signs purposes
@@ -128,13 +128,13 @@ acme audit monitor --once
 at bea
 heard=$request run risknet institution approve signed.txt --vetted again --out ../applicant/answer.txt
 hear
-(at applicant && page deploy/join#join-with-the-answer 1)
+(at applicant && page deploy/join#join-with-the-hubs-response 1)
 counts '2 2'
 
 # later NUMBER DIR [FLAG...] takes a later request up to the approval, and answered DIR finishes it.
 later() {
   at applicant
-  RISKNET_PROFILE=acme/profile/profile.yaml page deploy/join#later-requests "$1"
+  RISKNET_PROFILE=acme/profile/profile.yaml page deploy/join#request-more-nodes-and-certificates "$1"
   hear
   at ca
   refused risknet ca sign "../applicant/$2/request.txt" --institution hub "${@:3}" --out signed.txt

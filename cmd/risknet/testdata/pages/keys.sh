@@ -49,8 +49,8 @@ page operate/certificates#renew-a-nodes-certificate 2
 eventually renewed
 agree
 
-page operate/certificates#programs-and-people 1
-page operate/certificates#programs-and-people 2
+page operate/certificates#certificates-for-programs-and-users 1
+page operate/certificates#certificates-for-programs-and-users 2
 teller() { fetch ca.pem signed/tls.pem teller/tls.key n2.example:7003/livez; }
 teller
 page operate/certificates#revoke-a-certificate 1
@@ -88,11 +88,11 @@ for node in n1 n2 n3; do eventually fetch new-ca/ca.pem hub/tls.pem hub/tls.key 
 for file in "${trusted[@]}"; do cat new-ca/ca.pem > "$file"; done
 agree
 
-page operate/keys#the-hub-has-lost-its-keys 1
+page operate/keys#recover-lost-hub-keys 1
 for node in n2 n3; do
   cp rescue.json from-$node.json
-  page operate/keys#the-hub-has-lost-its-keys 2 n2=$node rescue.json=from-$node.json
+  page operate/keys#recover-lost-hub-keys 2 n2=$node rescue.json=from-$node.json
 done
-page operate/keys#the-hub-has-lost-its-keys 3
+page operate/keys#recover-lost-hub-keys 3
 
 all_typed operate/keys operate/certificates

@@ -12,18 +12,18 @@ agree
 
 crash n2
 crash n3
-page operate/majority#recover-from-a-voter 1
+page operate/majority#recover-from-a-surviving-voter 1
 before=$(risknet cluster recover --config "$nodes/n1/node.yaml" -o json | jq .listings)
-page operate/majority#recover-from-a-voter 2
+page operate/majority#recover-from-a-surviving-voter 2
 risknet cluster wait --node n1 -o json | jq -e ".[0].listings == $before"
-page operate/majority#recover-from-a-voter 3
-page operate/majority#recover-from-a-voter 3 n2=n3
+page operate/majority#recover-from-a-surviving-voter 3
+page operate/majority#recover-from-a-surviving-voter 3 n2=n3
 agree
 
 risknet node backup --shared-only last.backup
 lose n1 n2 n3
 page operate/majority#no-voter-is-left 1
-page operate/majority#recover-from-a-voter 2
+page operate/majority#recover-from-a-surviving-voter 2
 systemctl start risknet@n2
 systemctl start risknet@n3
 agree
@@ -35,7 +35,7 @@ risknet node backup --shared-only last.backup
 report member-2 203.0.113.99
 lose n1 n2
 page operate/majority#no-voter-is-left 1
-page operate/majority#recover-from-a-voter 2 '--yes=--yes --without-it'
+page operate/majority#recover-from-a-surviving-voter 2 '--yes=--yes --without-it'
 systemctl start risknet@n2
 eventually prints 'n3 .*holds more than the network' risknet cluster status
 page operate/majority#a-node-that-holds-more-than-the-network 1

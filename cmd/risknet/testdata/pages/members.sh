@@ -53,7 +53,7 @@ risknet cluster wait
 risknet list suspend "$listing"
 answers hub 203.0.113.99 '"listed":false'
 risknet list resume "$listing"
-page hub/listings#a-listing-is-in-doubt 1 LISTING="$listing"
+page hub/listings#suspend-a-listing 1 LISTING="$listing"
 acme feedback --listing "$listing" --action hold_funds
 eventually prints '"taken":{"hold_funds":1}' risknet list get --kind ip 203.0.113.99 -o json
 page hub/listings#limit-how-long-listings-last 1
@@ -74,13 +74,13 @@ jq -e '.[0] | .what == "listed" and .transaction_id == "T-1" and .advice_then ==
 risknet list lift --kind phone 13800138000
 alert_after "$(jq '.[0].cursor' alerts.json)" | grep 'lifted  T-1'
 
-page hub/leave#suspend-it 1
+page hub/leave#suspend-the-institution 1
 risknet institution advance --reporter "$reporter" --to live
 risknet institution advance --reporter "$reporter" --to quarantined --comment 'licence withdrawn'
-page hub/leave#suspend-it 1
+page hub/leave#suspend-the-institution 1
 risknet cluster wait --node acme-1
 acme check --subject ip=203.0.113.99 -o json | grep '"enforced":false'
-page hub/leave#close-its-access 1
+page hub/leave#revoke-its-access 1
 risknet cluster status -o json | jq -e 'all(.name != "acme-1")'
 prints 'acme .* has left. Still to do: replace the token key' risknet cluster status
 

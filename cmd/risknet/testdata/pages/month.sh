@@ -3,11 +3,11 @@
 test_network
 cd "$profiles"
 
-page hub/products#ask-and-decide 1 acme=member-1
+page hub/products#request-and-grant-a-product 1 acme=member-1
 risknet cluster wait
-as member-1 page hub/products#ask-and-decide 2
-page hub/products#ask-and-decide 3
-page hub/products#ask-and-decide 4
+as member-1 page hub/products#request-and-grant-a-product 2
+page hub/products#request-and-grant-a-product 3
+page hub/products#request-and-grant-a-product 4
 says '^yes'
 page hub/products#add-a-product 1
 
@@ -19,11 +19,11 @@ T-2,$day 10:02:11,9900,CNY,netsunion,app,,success
 T-3,$day 10:05:40,5000,CNY,,qr_static,TH,success
 T-4,$day 11:00:00,7700,CNY,unionpay,pos,,declined
 END
-as member-1 page hub/report#close-days-and-report 1 profile.yaml=member-1.yaml
-as member-1 page hub/report#close-days-and-report 2
+as member-1 page hub/report#close-days-and-generate-the-report 1 profile.yaml=member-1.yaml
+as member-1 page hub/report#close-days-and-generate-the-report 2
 page hub/report#totals-since-launch 1
 page hub/report#totals-since-launch 2 2026-09-30=2025-09-30
-page hub/report#close-days-and-report 3 2026-11="${day%-*}"
+page hub/report#close-days-and-generate-the-report 3 2026-11="${day%-*}"
 grep -q 小程序 month.html
 
 all_typed hub/products hub/report

@@ -102,7 +102,7 @@ for node in n2 n3; do
 done
 page hub/found#add-two-voters 3
 
-page hub/found#hand-out-the-keys 1
+page hub/found#distribute-the-keys 1
 export RISKNET_PROFILE=$PWD/signer-2/profile.yaml
 risknet audit monitor --once
 risknet institution advance --reporter acme --to sandbox

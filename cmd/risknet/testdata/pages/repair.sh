@@ -13,7 +13,7 @@ agree
 eventually ls "$backups"/n2/may-prune
 eventually risknet node restore --verify "$backups/n2"
 page operate/backup#automatic-backups 2
-as member-1 page operate/backup#backups-by-hand 1
+as member-1 page operate/backup#manual-backups 1
 risknet node restore --verify n2-backups/
 risknet node restore --verify n2.backup
 

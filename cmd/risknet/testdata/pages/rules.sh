@@ -6,8 +6,8 @@ for i in $(seq 1000); do echo "T-$i,0102/$((i % 100 + 1)),$((i > 50 ? 20 : 12000
 as member-1 risknet check --file payments.csv --amounts yuan > answers
 as member-1 risknet decision outcome confirmed_good --transaction T-7
 
-page hub/trials#try-rules-on-past-payments 1
-as member-1 page hub/trials#try-rules-on-past-payments 2
+page hub/trials#rule-trials-backtest-for-false-positives 1
+as member-1 page hub/trials#rule-trials-backtest-for-false-positives 2
 says '1 rule added: large'
 says '^1,000 payments, '
 for row in 'rule large' 'advice hold_funds' 'channel none' 'amount 10,000 to 99,999'; do says "^ $row  *50  *0  *0  *1  *0  *0"; done
@@ -15,7 +15,7 @@ says 'hold_funds  *T-7  *12000.00 CNY  *large  *confirmed_good'
 run risknet rules try large.yaml
 says 'payments at 1 institution (few or none at 1 more)'
 says 'would stop .* payments that currently pass: confirmed fraud unknown, confirmed good unknown'
-as member-1 page hub/trials#the-hub-asks-the-members 1
+as member-1 page hub/trials#trials-across-members 1
 says 'trial of "industry-starter" ([0-9]* rules) on payments since .* would stop'
 says 'large: hold_funds when'
 says 'payment.amount >= 1000000'
@@ -27,7 +27,7 @@ says '^rule set 2 is active'
 risknet cluster wait
 run as member-1 risknet check --subject payee.merchant=0102/1 --transaction-id T-2000 --amount 1200000 --currency CNY
 says '^hold_funds '
-as member-1 page hub/trials#what-rules-have-stopped 1
+as member-1 page hub/trials#rule-hits-and-precision 1
 says '^1,001 payments, '
 says '^ large  *1  *0  *0  *0  *0  *0  *hold_funds 1'
 says '^matched no payments: '
@@ -42,9 +42,9 @@ page hub/rules#write-a-rule 3
 page hub/rules#take-it-back 1
 page hub/rules#take-it-back 2 'from 2=from 3'
 refused risknet rules rollback --from 3
-page hub/rules#a-whole-set-and-its-tests 1
-page hub/rules#a-whole-set-and-its-tests 2
-page hub/rules#a-whole-set-and-its-tests 3
+page hub/rules#write-and-test-a-full-rule-set 1
+page hub/rules#write-and-test-a-full-rule-set 2
+page hub/rules#write-and-test-a-full-rule-set 3
 says '1 of 1 test'
 
 page hub/policy#change-the-policy 1
@@ -55,7 +55,7 @@ page hub/policy#change-the-policy 3
 
 as auditor page trust/audit#verify-every-day 1
 printf 'payee.merchant,amount,currency\n0102/1,2000,CNY\n' > payments.csv
-as auditor page trust/audit#repeat-an-old-check 1 SIZE="$(risknet cluster wait -o json | jq '.[0].size')"
+as auditor page trust/audit#reproduce-a-past-decision 1 SIZE="$(risknet cluster wait -o json | jq '.[0].size')"
 says '"advice":"allow"'
 as member-1 page trust/audit#run-a-monitor 1
 

@@ -1,7 +1,7 @@
 # Ann and Bea each have one key of the hub, and sign in turn.
 . "${BASH_SOURCE%/*}/lib.sh"
 test_network
-page hub/signing#a-machine-for-each 1
+page hub/signing#set-up-a-signers-machine 1
 for person in ann bea; do
   risknet ca issue --ca net/ca.pem --ca-key net/ca.key --role hub --institution hub --name $person --out $person
   cp net/ca.pem net/profiles/openings.txt $person
@@ -60,18 +60,18 @@ ann risknet draft send lives.draft --yes
 
 ann risknet protect add --kind merchant --covers 'salaries of a hospital' --comment 'case 2026-18' --draft hospital.draft 0102/4711
 refused bea risknet sign hospital.draft --subject merchant=0102/4712
-bea page hub/signing#what-the-second-person-sees 1
+bea page hub/signing#what-the-second-signer-sees 1
 as auditor risknet institution names --openings bea/openings.txt
 
 # Bea leaves. Her key is Ann's usual cosigner, but the draft goes to the spare key.
 id_of() { risknet key show "$1" -o json | jq -r .id; }
 cp -r net/issued .
-ann page hub/signing#a-signer-leaves 1 KEY="$(id_of bea/signing.key)"
+ann page hub/signing#offboard-a-signer 1 KEY="$(id_of bea/signing.key)"
 says "to be signed by key $(id_of net/profiles/hub/spare.key) "
 says 'next: .* risknet ca revoke'
 ann risknet sign retire.draft --key net/profiles/hub/spare.key --send
 bea risknet key list -o json | jq -e 'map(.state) | sort == ["active", "active", "retired"]'
-ann page hub/signing#a-signer-leaves 2 signer-2=bea
+ann page hub/signing#offboard-a-signer 2 signer-2=bea
 says 'hub/bea is revoked'
 refused bea risknet key list
 

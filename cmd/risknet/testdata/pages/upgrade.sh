@@ -16,7 +16,7 @@ program=$OLDER systemctl restart risknet@n3
 risknet cluster wait --voters 3
 page operate/upgrade#upgrade-the-nodes 2 n2=n3
 
-page operate/upgrade#raise-the-protocol 1
+page operate/upgrade#raise-the-protocol-version 1
 risknet cluster protocol -o json | jq -e ".protocol == $PROTOCOL"
 report member-1 203.0.113.7 203.0.113.8
 listed member-2 203.0.113.7
