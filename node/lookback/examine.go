@@ -34,6 +34,7 @@ func (e *noteExaminer) hasChanged(note *store.PaymentNote) bool {
 		return false
 	}
 	e.current = appendListings(e.current[:0], &e.verdict)
+	e.keepMovedListings(note)
 	return !slices.Equal(e.current, note.Told)
 }
 

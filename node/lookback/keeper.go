@@ -8,6 +8,7 @@
 //   - search.go: collects changed listings
 //   - pass.go, review.go: find the payments that a change concerns
 //   - examine.go: decides which alerts a payment gets
+//   - moves.go: defers the alerts about listings that have moved to a new token
 //   - pace.go: throttles the search during bulk imports
 //   - stopped.go: re-evaluates stopped payments after a rule change
 //   - paid.go: finds the subjects of earlier payments
@@ -31,6 +32,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -53,6 +55,7 @@ type Keeper struct {
 	journal *store.Journal
 	checks  *checklog.Log // has no records before UseLog
 	backlog backlog
+	moved   movedListings
 	// reviewMu is held while notes are examined and changed, which can take several transactions.
 	reviewMu sync.Mutex
 
@@ -81,6 +84,9 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		Alerts: maxAlerts, First: uint64(e.Now().UnixMicro()),
 	}
 	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, checks: &checklog.Log{}}
+	if ledger, ok := state.(inbox.State); ok { // State is released, and cannot get more methods
+		k.moved.detect = inbox.NewMoveDetector(ledger)
+	}
 	k.register(dir, options)
 	var err error
 	if k.journal, err = store.OpenJournal(dir, options); err != nil {
@@ -208,7 +214,8 @@ func (k *Keeper) Flush() error {
 		return nil
 	}
 	err := k.writeQueuedNotes()
-	if k.backlog.hasLateChecks() && k.writeError() == nil {
+	hasDeferredAlerts := len(k.moved.deferred(k.expiredBefore())) > 0
+	if (k.backlog.hasLateChecks() || hasDeferredAlerts) && k.writeError() == nil {
 		err = errors.Join(err, k.journal.SetCursor(0)) // the next start searches everything
 	}
 	return err

@@ -174,6 +174,9 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 			return err
 		}
 	}
+	if err := p.searchEndedMoves(); err != nil {
+		return err
+	}
 	k.reviewMu.Lock()
 	defer k.reviewMu.Unlock()
 	return k.journal.SetCursor(size)

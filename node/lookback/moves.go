@@ -1,0 +1,95 @@
+package lookback
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// After a key rotation or a merger, a reporter moves a listing: it reports the subject under a new token, and lifts
+// the old listing. An earlier check has only the old token, so its subject would look cleared. The old listing
+// therefore stays in the payment's note, and gets its alert when the replacement ends.
+
+// movedListings has the moved listings whose alerts are deferred. The end of a replacement does not change the old
+// token, so no search would find these payments otherwise.
+type movedListings struct {
+	mu sync.Mutex
+	// detect is nil if the state has no ledger.
+	detect    func(view *check.View, detail *risk.ListingDetail, now int64) (bool, error)
+	lastCheck map[risk.ListingID]int64 // the time of each listing's newest check
+}
+
+// deferAlert adds a listing that a check at the given time has found.
+func (m *movedListings) deferAlert(id risk.ListingID, checkedAt int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.lastCheck == nil {
+		m.lastCheck = map[risk.ListingID]int64{}
+	}
+	m.lastCheck[id] = max(m.lastCheck[id], checkedAt)
+}
+
+func (m *movedListings) remove(id risk.ListingID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.lastCheck, id)
+}
+
+// deferred drops the listings whose checks have all expired, and returns the others.
+func (m *movedListings) deferred(expiredBefore int64) []risk.ListingID {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.lastCheck, func(_ risk.ListingID, at int64) bool { return at < expiredBefore })
+	return slices.Collect(maps.Keys(m.lastCheck))
+}
+
+// findMove reports whether a listing has moved. key is its token, or zero if it is no longer stored.
+// A listing that cannot be read counts as moved, because a false alert could release a fraudulent payment.
+func (k *Keeper) findMove(id risk.ListingID) (key store.Key, hasMoved bool) {
+	k.moved.mu.Lock()
+	defer k.moved.mu.Unlock()
+	view := k.checker.Load()
+	detail, err := k.state.Reader().ByID(view.Version, id)
+	if err == nil && detail != nil && k.moved.detect != nil {
+		key = store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
+		hasMoved, err = k.moved.detect(view, detail, max(k.Now().UnixMilli(), view.Time))
+	}
+	if err != nil {
+		k.Log.Warn("failed to determine whether a listing was lifted or moved; will retry", "listing", id.String(), "error", err)
+	}
+	return key, hasMoved || err != nil
+}
+
+// keepMovedListings adds the note's moved listings to the current ones.
+func (e *noteExaminer) keepMovedListings(note *store.PaymentNote) {
+	for _, old := range note.Told {
+		if old.Advice == risk.Allow || e.mergeListingsOfCase(e.current, old.Listing) != nil {
+			continue
+		}
+		if _, hasMoved := e.keeper.findMove(old.Listing); hasMoved {
+			e.current = append(e.current, old)
+			e.keeper.moved.deferAlert(old.Listing, note.At)
+		}
+	}
+}
+
+// searchEndedMoves examines the payments of moved listings whose replacements have ended.
+func (p *pass) searchEndedMoves() error {
+	var keys []store.Key
+	for ids := range slices.Chunk(p.moved.deferred(p.expiredBefore()), tokensPerStep) {
+		for _, id := range ids {
+			if key, hasMoved := p.findMove(id); !hasMoved {
+				p.moved.remove(id)
+				keys = append(keys, key)
+			}
+		}
+		if err := p.endStep(); err != nil {
+			return err
+		}
+	}
+	return p.searchTokens(keys)
+}
