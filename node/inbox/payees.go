@@ -52,7 +52,7 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 	return entriesByPayee, nil
 }
 
-// currentListings returns the listings with the given ids, omitting ended listings.
+// currentListings returns the listings with the given ids, omitting those that have ended without a move.
 func (k *Keeper) currentListings(view *check.View, ids []string) (listings []*risk.ListingDetail, err error) {
 	now := max(k.Now().UnixMilli(), view.Time)
 	for _, text := range ids {
@@ -64,7 +64,11 @@ func (k *Keeper) currentListings(view *check.View, ids []string) (listings []*ri
 		if err != nil {
 			return nil, err
 		}
-		if detail != nil && !detail.Listing.StateAt(now).Terminal() {
+		isCurrent, err := k.isOpenOrMoved(view, detail, now)
+		if err != nil {
+			return nil, err
+		}
+		if isCurrent {
 			listings = append(listings, detail)
 		}
 	}
@@ -100,6 +104,10 @@ func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, 
 	}
 	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.ListingDetail) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
 	advice := view.StrictestAdvice(mostSevere.Listing.Item.Kind, mostSevere.Body.Token, otherListings, max(k.Now().UnixMilli(), view.Time))
+	if slices.ContainsFunc(otherListings, func(detail *risk.ListingDetail) bool { return detail.Listing.State.Terminal() }) {
+		previous, _ := risk.ParseAdvice(entry.Advice)
+		advice = max(advice, previous) // the advice of a moved listing is unknown
+	}
 	return cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 		if !slices.Contains(e.Listings, listing.String()) { // the undo was repeated
 			return false
