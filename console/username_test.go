@@ -40,7 +40,7 @@ func TestStartPageShowsWhoClaimedEntries(t *testing.T) {
 	node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: "rules", What: "rules_changed", State: "taken", RulesVersion: 14})
 	web := openConsole(t, node, "inbox")
 	// The count includes the third entry, which was claimed without a name.
-	wantTexts(t, web.getWhenLoaded("inbox"), "Li Wei is assigned 3 of them", "A colleague has it")
+	wantTexts(t, web.getWhenLoaded("inbox"), "Li Wei is assigned 3 of them", "Assigned to a colleague")
 	node.inbox[1].By = "Chen Jie"
 	wantTexts(t, web.getWhenLoaded("inbox"), "Chen Jie and Li Wei are assigned 3 of them")
 	wantTexts(t, web.getWhenLoaded("inbox?lang=zh-CN"), "Chen Jie、Li Wei 已认领其中 3 项")

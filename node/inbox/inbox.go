@@ -15,7 +15,7 @@
 // - unneededexceptions.go: the entry for local advice overrides that are no longer needed
 // - listedsubjects.go: one entry for all customers that an import has blacklisted
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers
-// - movedlistings.go: tells a listing that has moved to a new token from one that has ended
+// - movedlistings.go: finds the subjects and imports whose listings have moved to a new token
 // - settlement.go: adds settlement advice to the entries of listed subjects
 // - owndata.go: puts the read positions into backups
 // - service.go: the API with which people and programs read and close entries

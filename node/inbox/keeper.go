@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/importrun"
+	"github.com/risknet/risknet/node/internal/moves"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -74,8 +75,7 @@ type Keeper struct {
 	// updateEntries. Only Run uses these two fields.
 	imports     map[uint64]*knownImport
 	updateCount int
-	// lifts caches commands that have lifted listings, by ledger index. Only Run uses this field.
-	lifts map[uint64]*liftCommand
+	moves       *moves.Detector // only Run uses this field
 	// exceptionsCountedAt is when unneededExceptionEvents last counted the exceptions, in Unix
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
@@ -86,6 +86,7 @@ type Keeper struct {
 func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.Checker, alerts Alerts, reporterID func() risk.ID) (*Keeper, error) {
 	k := newKeeper(e)
 	k.state, k.checker, k.alerts, k.reporterID = state, checker, alerts, reporterID
+	k.moves = moves.NewDetector(state)
 	var err error
 	if k.Box, err = openBox(e, filepath.Join(e.Config.Data, "inbox"), records); err != nil {
 		return nil, err
@@ -95,8 +96,7 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 
 func newKeeper(e *env.Env) *Keeper {
 	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1), hubWatch: hubWatch{changed: make(chan struct{}, 1)},
-		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{},
-		lifts: map[uint64]*liftCommand{}}
+		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
 // HandleTransaction records which watched subjects are affected by a store transaction. It must be fast,

@@ -174,7 +174,7 @@ func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport, now i
 			if detail == nil {
 				continue
 			}
-			hasMoved, err := k.hasMoved(view, detail, now)
+			hasMoved, err := k.moves.HasMoved(view, detail, now)
 			if err != nil {
 				return err
 			}

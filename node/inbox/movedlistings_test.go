@@ -6,6 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/internal/moves"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -75,7 +76,7 @@ func (m moveTest) want(step string, want ...string) {
 			m.t.Fatalf("%s: got %v, want %v", step, got, want)
 		}
 		clear(m.imports) // as after a restart
-		clear(m.lifts)
+		m.moves = moves.NewDetector(m.state)
 	}
 }
 

@@ -64,7 +64,7 @@ func (k *Keeper) currentListings(view *check.View, ids []string) (listings []*ri
 		if err != nil {
 			return nil, err
 		}
-		isCurrent, err := k.isOpenOrMoved(view, detail, now)
+		isCurrent, err := k.moves.IsOpenOrMoved(view, detail, now)
 		if err != nil {
 			return nil, err
 		}

@@ -32,8 +32,8 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/node/internal/moves"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -84,8 +84,8 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		Alerts: maxAlerts, First: uint64(e.Now().UnixMicro()),
 	}
 	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, checks: &checklog.Log{}}
-	if ledger, ok := state.(inbox.State); ok { // State is released, and cannot get more methods
-		k.moved.detect = inbox.NewMoveDetector(ledger)
+	if ledger, ok := state.(moves.State); ok { // State is released, and cannot get more methods
+		k.moved.detector = moves.NewDetector(ledger)
 	}
 	k.register(dir, options)
 	var err error

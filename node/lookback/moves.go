@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/internal/moves"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -18,8 +18,8 @@ import (
 // token, so no search would find these payments otherwise.
 type movedListings struct {
 	mu sync.Mutex
-	// detect is nil if the state has no ledger.
-	detect    func(view *check.View, detail *risk.ListingDetail, now int64) (bool, error)
+	// detector is nil if the state has no ledger.
+	detector  *moves.Detector
 	lastCheck map[risk.ListingID]int64 // the time of each listing's newest check
 }
 
@@ -54,9 +54,12 @@ func (k *Keeper) findMove(id risk.ListingID) (key store.Key, hasMoved bool) {
 	defer k.moved.mu.Unlock()
 	view := k.checker.Load()
 	detail, err := k.state.Reader().ByID(view.Version, id)
-	if err == nil && detail != nil && k.moved.detect != nil {
+	if err == nil && detail != nil && k.moved.detector != nil {
 		key = store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
-		hasMoved, err = k.moved.detect(view, detail, max(k.Now().UnixMilli(), view.Time))
+		now := max(k.Now().UnixMilli(), view.Time)
+		if hasMoved, err = k.moved.detector.HasMoved(view, detail, now); err == nil && !hasMoved {
+			hasMoved, err = k.moved.detector.HasMovedWithinToken(view, detail, now)
+		}
 	}
 	if err != nil {
 		k.Log.Warn("failed to determine whether a listing was lifted or moved; will retry", "listing", id.String(), "error", err)

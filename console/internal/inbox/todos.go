@@ -143,7 +143,7 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 		row.Link = pc.AbsoluteURL(page)
 	}
 	if entry.State == "taken" {
-		row.Assignee = cmp.Or(entry.By, l.Translate("A colleague"))
+		row.Assignee = cmp.Or(entry.By, l.Translate("a colleague"))
 		row.ButtonText = l.WithCount(openButton, 0)
 	}
 	if subject := l.JoinWords(h.Identifiers.Label(web.SubjectOfEntry(entry)), l.RiskTypeName(entry.Code)); subject != "" {
