@@ -414,5 +414,5 @@ func TestSharingDocExamples(t *testing.T) {
 	wrongIDs := network.reportMany(acquirer, 1000, 1000+6*MaxItems)
 	network.now += 2 * day
 	network.liftAsFalseReports(acquirer, MaxItems, wrongIDs...)
-	checkExample("An institution with 400 good reports takes back an import of 3,000 merchants")
+	checkExample("An institution with 400 good reports undoes an import of 3,000 merchants")
 }
