@@ -28,6 +28,8 @@ type earlierListings struct {
 	byKey map[listingKey][]earlierListing
 	// mayRestrictMoves is false if no listing has a decision or can have a link.
 	mayRestrictMoves bool
+	// hasFormerOrigin is set if a current listing has one of the imported list's former origins.
+	hasFormerOrigin bool
 }
 
 func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) error {
@@ -47,6 +49,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
 		e.source = current
+		index.hasFormerOrigin = index.hasFormerOrigin || e.isCurrent
 	}
 	if l.CaseId != "" {
 		if e.report, err = risk.ParseItemID(l.CaseId); err != nil {
@@ -63,6 +66,12 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	index.byKey[stored] = append(index.byKey[stored], e)
 	index.mayRestrictMoves = index.mayRestrictMoves || e.decision != decided.None || stored.kind == risk.KindCompany
 	return nil
+}
+
+// mayMoveAcrossOrigins reports whether the import may replace a listing that has a former origin of its list.
+// An undo takes the two origins for separate lists, unless the ledger marks the commands as one import.
+func (run *importRun) mayMoveAcrossOrigins() bool {
+	return len(run.moves) > 0 && run.earlier != nil && run.earlier.hasFormerOrigin
 }
 
 // loadEarlierListings returns an index that covers the tokens of a record. It exports all our listings once.

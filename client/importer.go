@@ -576,6 +576,7 @@ func (run *importRun) finalResult() ImportResult {
 	result := run.result
 	protocol := run.codeTableChoice.protocol // zero without PrepareImport
 	result.CoversInterruptedRuns = run.marksLedger
+	result.needsAllSources = result.Moved > 0 && !run.marksLedger && run.mayMoveAcrossOrigins()
 	result.LacksUndo = protocol != 0 && protocol < UndoProtocol
 	if run.ledgerSizeAfterExtend > result.Size {
 		result.includeLedgerIndex(run.ledgerSizeAfterExtend - 1)
@@ -734,6 +735,7 @@ type ImportResult struct {
 	Suspended int
 
 	hasUnansweredCommand bool // an interrupted command may still reach the ledger
+	needsAllSources      bool // the ledger does not mark a move's report and lift as one import
 
 	existing *listingSet // listings that the records matched; may be nil
 }

@@ -208,7 +208,7 @@ type pendingCommand struct {
 
 // submitNext submits the current command and starts a new one. isLast marks the end of the file.
 func (run *importRun) submitNext(isLast bool) error {
-	if !isLast {
+	if !isLast || run.mayMoveAcrossOrigins() {
 		run.startMarking()
 	}
 	command := run.next

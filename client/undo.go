@@ -456,6 +456,8 @@ func (r *ImportResult) UndoCommand() string {
 		return ""
 	case r.LacksUndo:
 		return "risknet list undo " + r.LedgerRange() + " --as-errors"
+	case r.needsAllSources:
+		return "risknet list undo " + r.LedgerRange() + " --all-sources"
 	}
 	return "risknet list undo " + r.LedgerRange()
 }
