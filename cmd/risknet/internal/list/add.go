@@ -28,6 +28,7 @@ Victims are only warned, so --here skips them. It does apply to a counterfeit, s
 card (code 1003, 1004 or 1005), because the thief has the card.
 
 The command then prints when the listing expires, and what a check at your node now advises.
+Rules can make the advice for a payment stricter.
 
 JSON: the same as for "risknet list import".`,
 		Example: "  risknet list add --kind merchant 0102/4711 --code 12\n" +

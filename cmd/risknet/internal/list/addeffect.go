@@ -24,7 +24,7 @@ const effectTimeout = 30 * time.Second
 type addEffect struct {
 	request *usecase.Import
 	listing *apiv1.Listing // nil if the institution has no current listing
-	answer  *apiv1.CheckResponse
+	answer  *apiv1.PreviewAdviceResponse
 }
 
 // printAddEffect prints what a report has changed for checks. The report is already in the ledger, so a
@@ -65,11 +65,8 @@ func lookupAddEffect(ctx context.Context, c *client.Client, request *usecase.Imp
 			effect.listing = l
 		}
 	}
-	question := &client.Question{IsLookUp: true, Explain: true, MinSize: ledgerSize} // a look-up counts no payment
-	if err := question.SetLenient(kind.String(), value); err != nil {
-		return nil, err
-	}
-	effect.answer, err = c.Check(ctx, question)
+	// Even a look-up would be stored as a decision, with the listing's note, which an erasure cannot reach.
+	effect.answer, err = c.PreviewIdentifier(ctx, kind, value)
 	return effect, err
 }
 
@@ -101,13 +98,9 @@ func (e *addEffect) explainMilderAdvice() i18n.Text {
 		return i18n.Textf("a victim is warned, not denied; to deny the card at your own nodes, add --here deny")
 	case e.isVictim():
 		return i18n.Textf("a victim is warned, not denied; for stricter advice at your own nodes, use risknet override put")
-	}
-	wanted := e.wantedAdvice()
-	for _, weight := range e.answer.Weights {
-		if weight.AtMost == e.answer.Advice {
-			return i18n.Textf("the reports so far (independent sources: %d) justify at most %s; for stricter advice at your own nodes, add --here %s",
-				weight.Origins, weight.AtMost, wanted.String())
-		}
+	case e.hasAdviceOfListings():
+		return i18n.Textf("the reports so far justify at most %s; for stricter advice at your own nodes, add --here %s",
+			e.answer.Advice, e.wantedAdvice().String())
 	}
 	return i18n.Textf("the listing does not fully apply to a check before a payment; see risknet list show and risknet check --explain")
 }
@@ -121,4 +114,14 @@ func (e *addEffect) hasReason(rule string) bool {
 // hasAdviceOfHere reports whether the answer is what --here asked for.
 func (e *addEffect) hasAdviceOfHere() bool {
 	return e.request.Here != nil && e.request.Here.String() == e.answer.Advice
+}
+
+// hasAdviceOfListings reports whether the listing applies before a payment, and listings determine the answer.
+func (e *addEffect) hasAdviceOfListings() bool {
+	if len(e.listing.Phases) > 0 && !slices.Contains(e.listing.Phases, risk.PhasePre.String()) {
+		return false
+	}
+	return slices.ContainsFunc(e.answer.Reasons, func(r *apiv1.Reason) bool {
+		return r.Rule == "" && r.Advice == e.answer.Advice && r.Advice != risk.Allow.String() // a listing's reason has no rule
+	})
 }
