@@ -17,6 +17,7 @@ type earlierListing struct {
 	origin     risk.Origin    // as stored, possibly with a list's older mark
 	source     risk.Origin    // with the list's current mark
 	plainToken risk.Token
+	expiry     int64
 	advice     risk.Advice
 	decision   decided.Decision
 	isVictim   bool
@@ -26,7 +27,7 @@ type earlierListing struct {
 // earlierListings indexes our listings, including ended ones. The keys have no origin.
 type earlierListings struct {
 	byKey map[listingKey][]earlierListing
-	// mayRestrictMoves is false if no listing has a decision or can have a link.
+	// mayRestrictMoves is false if no listing has a decision, can have a link, or outlasts the default expiry.
 	mayRestrictMoves bool
 	// hasFormerOrigin is set if a current listing has one of the imported list's former origins.
 	hasFormerOrigin bool
@@ -44,7 +45,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	now := run.Template.now
 	e := earlierListing{
 		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
-		origin: stored.origin, source: stored.origin,
+		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs,
 		decision: decided.Of(l, now), isVictim: l.Role == risk.CaseRoleVictim.String(), isCurrent: !decided.HasEnded(l, now),
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
@@ -64,7 +65,8 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	copy(e.plainToken[:], l.PlainToken)
 	stored.origin = risk.Origin{}
 	index.byKey[stored] = append(index.byKey[stored], e)
-	index.mayRestrictMoves = index.mayRestrictMoves || e.decision != decided.None || stored.kind == risk.KindCompany
+	outlastsDefault := run.HasDefaultExpiry && e.isCurrent && e.expiry > run.Template.Item.Expiry
+	index.mayRestrictMoves = index.mayRestrictMoves || outlastsDefault || e.decision != decided.None || stored.kind == risk.KindCompany
 	return nil
 }
 
@@ -80,11 +82,11 @@ func (run *importRun) loadEarlierListings(parts []casePart, tokens [][]risk.Toke
 	if run.earlier != nil {
 		return run.earlier, nil
 	}
+	if run.Past == nil {
+		return run.lookupEarlierListings(parts, tokens)
+	}
 	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
 	add := func(l *apiv1.Listing) error { return run.indexListing(index, l) }
-	if run.Past == nil {
-		return index, run.lookupOwnListings(parts, tokens, add)
-	}
 	if err := run.exportOwn(run.ctx, run.Past, true, add); err != nil {
 		return nil, err
 	}
@@ -93,6 +95,12 @@ func (run *importRun) loadEarlierListings(parts []casePart, tokens [][]risk.Toke
 	}
 	run.earlier = index
 	return index, nil
+}
+
+// lookupEarlierListings returns an index of only one record's subjects.
+func (run *importRun) lookupEarlierListings(parts []casePart, tokens [][]risk.TokenLookup) (*earlierListings, error) {
+	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
+	return index, run.lookupOwnListings(parts, tokens, func(l *apiv1.Listing) error { return run.indexListing(index, l) })
 }
 
 func (run *importRun) lookupOwnListings(parts []casePart, tokens [][]risk.TokenLookup, visit func(*apiv1.Listing) error) error {
@@ -137,6 +145,10 @@ func (run *importRun) findEarlierListings(parts []casePart, tokens [][]risk.Toke
 	if err != nil || !index.mayRestrictMoves {
 		return nil, err
 	}
+	return run.matchListings(index, parts, tokens), nil
+}
+
+func (run *importRun) matchListings(index *earlierListings, parts []casePart, tokens [][]risk.TokenLookup) []earlierMatch {
 	var matches []earlierMatch
 	for i := range parts {
 		item := &parts[i].item
@@ -149,7 +161,7 @@ func (run *importRun) findEarlierListings(parts []casePart, tokens [][]risk.Toke
 			}
 		}
 	}
-	return matches, nil
+	return matches
 }
 
 // earlierReport has the matches that belong to one case or single listing.

@@ -79,6 +79,10 @@ type Importer struct {
 	// they count as listings of this list, because older programs named no list.
 	KeepsUnnamed bool
 
+	// HasDefaultExpiry says that the user did not choose the template's expiry. A listing that moves to a new
+	// token, or is reported again under [SingleReportsSource], then keeps its expiry if that is later.
+	HasDefaultExpiry bool
+
 	// Exact declares that no number was rounded by a spreadsheet. Otherwise, numbers that end in zeros may be
 	// rejected.
 	Exact bool
@@ -161,6 +165,7 @@ type importRun struct {
 
 	earlier     *earlierListings        // nil until the first record that has an older token
 	linkSources map[risk.ListingID]bool // nil until a company is about to move
+	lifetimes   *risk.MaxLifetimes      // nil until a record inherits an expiry
 
 	isInOtherFile func(*apiv1.Listing) bool // set if the source has other files that may contain a listing
 

@@ -14,7 +14,7 @@ import (
 // Once no decision applies, the next import moves the listing.
 
 // chooseTokens prepares a record that was built with its newest tokens. It either records the move, or
-// rewrites the parts to use older tokens.
+// rewrites the parts to use older tokens. It also fits the record's expiry to its earlier listings.
 func (run *importRun) chooseTokens(parts []casePart) error {
 	if run.moves == nil && run.node == nil {
 		return nil
@@ -29,12 +29,15 @@ func (run *importRun) chooseTokens(parts []casePart) error {
 		}
 	}
 	if tokens == nil {
-		return nil
+		return run.fitExpiry(parts, nil)
 	}
 	for i := range parts {
 		tokens[i] = slices.Insert(tokens[i], 0, parts[i].token)
 	}
 	staying, err := run.findDecisions(parts, tokens)
+	if err == nil {
+		err = run.fitExpiry(parts, tokens)
+	}
 	if err != nil {
 		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
 	}

@@ -219,6 +219,7 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 	importer := &client.Importer{
 		Template: p.Template, Sync: r.Sync, Anyway: r.Anyway, Exact: r.Exact, Strict: r.Strict, AskCodeTable: r.AskCodeTable,
 		Reject: watcher.Reject, Progress: watcher.Progress, Stage: watcher.Stage, HasRead: watcher.HasRead,
+		HasDefaultExpiry: !r.HasChosenExpiry && !r.NamesOwnPayees, // fraud reports compute their own lifetimes
 	}
 	if r.Here != nil {
 		p.victims.includesStolenCards = r.Input.Open == nil && !r.OnlyHere
