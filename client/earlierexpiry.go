@@ -27,7 +27,33 @@ func (run *importRun) fitExpiry(parts []casePart, tokens [][]risk.TokenLookup) e
 	if isDefault && latest > item.Expiry {
 		return run.inheritExpiry(parts, latest)
 	}
+	if run.Source == SingleReportsSource {
+		run.allowExtension(parts, reports)
+	}
 	return nil
+}
+
+// maxRerunDelay is how much later a report may expire and still count as a rerun, which changes nothing.
+const maxRerunDelay = time.Hour
+
+// allowExtension gives a single report a newer source date than its listing has, if the report expires later.
+// The network extends a listing only for a newer source date, and the default date advances only in steps.
+func (run *importRun) allowExtension(parts []casePart, reports []earlierReport) {
+	template := &run.Template
+	if !template.hasFileDate() { // the user chose the date
+		return
+	}
+	for _, r := range reports {
+		// A newer report with fewer identifiers would withdraw the others.
+		isExact := len(r) == len(parts) && int(r[0].size) == len(parts)
+		tolerance := min(maxRerunDelay.Milliseconds(), renewalStepFor(r[0].expiry-template.now.UnixMilli()))
+		if !isExact || !r[0].isCurrent || parts[0].item.Expiry <= r[0].expiry+tolerance {
+			continue
+		}
+		for i := range parts {
+			parts[i].item.SourceDate = max(template.now.UnixMilli(), r[0].sourceDate+1, parts[i].item.SourceDate)
+		}
+	}
 }
 
 // findReportsForExpiry returns the earlier reports of a record. For a file, it finds them only if the record

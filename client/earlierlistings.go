@@ -18,6 +18,7 @@ type earlierListing struct {
 	source     risk.Origin    // with the list's current mark
 	plainToken risk.Token
 	expiry     int64
+	sourceDate int64
 	advice     risk.Advice
 	decision   decided.Decision
 	isVictim   bool
@@ -45,7 +46,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	now := run.Template.now
 	e := earlierListing{
 		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
-		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs,
+		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs, sourceDate: l.SourceDateMs,
 		decision: decided.Of(l, now), isVictim: l.Role == risk.CaseRoleVictim.String(), isCurrent: !decided.HasEnded(l, now),
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
