@@ -187,6 +187,8 @@ func (demo *demoFixture) wantEachPaymentCounted() {
 
 func (demo *demoFixture) wantTwoReportsOfSuggestedMerchant() {
 	listings, err := demo.clients[acquirer].Listings(demo.ctx, risk.KindMerchant, demo.story.newestRefused.Merchant.Number(), 0)
+	// On some days, a nightly run has also reported the merchant, with another code.
+	listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return l.Advice != "deny" })
 	if err != nil || len(listings) != 2 || listings[0].Reporter == listings[1].Reporter {
 		demo.Errorf("got the listings %v, %v", listings, err)
 	}

@@ -242,6 +242,8 @@ func (p *prometheus) wantValidAlerts() {
 			Rules []struct{ Name, Health, LastError, State string }
 		}
 	}
+	// The hub of a test network makes no backups. Its alert pauses whenever a scrape times out.
+	want := []string{"RisknetNoBackup", "RisknetNodeDown", "RisknetUnreadableFields"}
 	var firing []string
 	p.waitUntil("all alerts are computed", func() bool {
 		p.must(p.get("/api/v1/rules", &data))
@@ -259,11 +261,10 @@ func (p *prometheus) wantValidAlerts() {
 				}
 			}
 		}
-		return slices.Contains(firing, "RisknetNodeDown")
+		return !slices.ContainsFunc(want, func(name string) bool { return !slices.Contains(firing, name) })
 	})
 	slices.Sort(firing)
-	// The hub of a test network makes no backups.
-	if want := []string{"RisknetNoBackup", "RisknetNodeDown", "RisknetUnreadableFields"}; !slices.Equal(firing, want) {
+	if !slices.Equal(firing, want) {
 		p.t.Errorf("got firing alerts %v, want %v", firing, want)
 	}
 }
