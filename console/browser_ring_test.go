@@ -47,7 +47,7 @@ func TestOfficerFindsARingAndHandsItOver(t *testing.T) {
 	press("#note", "Two more merchants have the same payers.")
 	press("#to", "li")
 	press("#save", kb.Enter)
-	visit("task", "main .said", "li has it", "Two more merchants have the same payers.")
+	visit("task", "main .said", "Assigned to li", "Two more merchants have the same payers.")
 
 	pages["inbox"], pages["trail"] = root+"inbox?all=no", root+"trail"
 	pages["proposal"] = root + site.SignIn("li", "officers").Upload("own-rules", "do", "propose", "source", proposedRules).Path

@@ -5,10 +5,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// hasSuspectMoved ignores the listings of victims, which create no entry.
+func (k *Keeper) hasSuspectMoved(view *check.View, detail *risk.ListingDetail, now int64) (bool, error) {
+	if detail.Body.Part == risk.CaseRoleVictim {
+		return false, nil
+	}
+	return k.moves.HasMoved(view, detail, now)
+}
+
 // hasAnyMoved reports whether any of a token's listings has moved.
 func (k *Keeper) hasAnyMoved(view *check.View, listings []risk.ListingDetail, now int64) (bool, error) {
 	for i := range listings {
-		if hasMoved, err := k.moves.HasMoved(view, &listings[i], now); err != nil || hasMoved {
+		if hasMoved, err := k.hasSuspectMoved(view, &listings[i], now); err != nil || hasMoved {
 			return hasMoved, err
 		}
 	}
@@ -33,7 +41,7 @@ func (k *Keeper) hasImportMoved(view *check.View, imp *knownImport, now int64) (
 			if detail == nil {
 				continue
 			}
-			if hasMoved, err := k.moves.HasMoved(view, detail, now); err != nil || hasMoved {
+			if hasMoved, err := k.hasSuspectMoved(view, detail, now); err != nil || hasMoved {
 				return hasMoved, err
 			}
 		}

@@ -64,7 +64,7 @@ func groupOf(detail *risk.ListingDetail) listingGroup {
 // returns true while the commands that would tell are missing from this node's ledger.
 func (d *Detector) HasMoved(view *check.View, detail *risk.ListingDetail, now int64) (bool, error) {
 	listing := &detail.Listing
-	if listing.State != risk.Withdrawn || listing.Cause == (risk.ItemID{}) || detail.Body.Part == risk.CaseRoleVictim {
+	if listing.State != risk.Withdrawn || listing.Cause == (risk.ItemID{}) {
 		return false, nil
 	}
 	lift, err := d.readLift(listing.Cause.Leaf)
