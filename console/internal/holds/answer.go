@@ -75,7 +75,7 @@ func holdForms(l web.Locale, hold *apiv1.Hold, now int64, values url.Values) (fo
 			holdForm{
 				Action:      partner.Released,
 				Title:       l.Translate("Release the funds"),
-				Explanation: l.Translate("Use this once the funds are available to the merchant."),
+				Explanation: l.Translate("Use this once the funds can be paid to the merchant."),
 				Button:      l.Translate("Mark as released"),
 				Fields: prefixFields(l, partner.Released, values, reasonField(l, fields.ReleaseReasons),
 					web.Field{Name: "words", Label: "Message to the partner"}),

@@ -263,7 +263,7 @@ func (h *Handlers) exceptionFromURL(pc *web.Page) (*apiv1.Override, error) {
 	}
 	index := slices.IndexFunc(exceptions, func(o *apiv1.Override) bool { return exceptionSubject(o) == subject })
 	if index < 0 {
-		return nil, web.Errorf("exception: this exception has already expired; no action is needed")
+		return nil, web.Errorf("exception: this exception has expired or was removed; no action is needed")
 	}
 	return exceptions[index], nil
 }

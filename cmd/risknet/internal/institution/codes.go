@@ -217,7 +217,7 @@ func newCodeAddCommand() *cobra.Command {
 			}
 		}
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
-			return cli.Usagef("code: required, and cannot be combined with --file; either pass an institution's code and names as arguments, or use --file")
+			return cli.Usagef("code: missing, or combined with --file; either pass an institution's code and names as arguments, or use --file")
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {

@@ -57,7 +57,7 @@ For each rule's share of all frauds and of all legitimate payments, including yo
 While a new rule set is being rolled out with "risknet rules stage", a second table shows the rules
 that the new set adds or changes. A changed rule is shown next to its current version.
 
-The last section counts denied payments by cause: either a rule or the risk type of a listing. It
+The last section counts stopped payments by cause: either a rule or the risk type of a listing. It
 shows how many of these payments have a known outcome, and what share of those were fraud. Each
 payment counts once, under the reason with the strictest advice. In a tie, the first reason counts.
 At the hub, this section shows totals for all members. The hub collects these totals once a day.
