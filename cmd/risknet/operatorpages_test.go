@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -44,7 +45,7 @@ func TestOneNodeGrowsToANetwork(t *testing.T) {
 	installed.Require(t, "ip", "nsenter", "python3", "unshare")
 	probe := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--mount", "ip", "link", "add", "lan", "type", "bridge")
 	if out, err := probe.CombinedOutput(); err != nil {
-		t.Skipf("this machine cannot create network namespaces: %v: %s", err, out)
+		installed.SkipOrFail(t, fmt.Errorf("this machine cannot create network namespaces: %w: %s", err, out))
 	}
 	// PORTS only selects the stand-in for systemd, because each machine has its own ports.
 	compareTypedBlocks(t, runPageScript(t, "onenode", []string{"PORTS=7000"}))
