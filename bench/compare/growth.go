@@ -30,7 +30,7 @@ func growthTrial(o options) trial {
 		}
 		rows = append(rows, row{name: growthRowName(servers, "commit"), unit: "ms"})
 	}
-	rows = append(rows, row{name: "growth-unanswered", unit: "questions"})
+	rows = append(rows, row{name: "growth-unanswered", unit: "requests"})
 	return trial{rows: rows, maxRuns: slowTrialRuns, measure: func(ctx context.Context) (_, ours valuesByRow, err error) {
 		cmd := exec.CommandContext(ctx, "go", "run", "./bench/growth",
 			"-duration", o.runDuration.String(), "-non-voters", strings.Join(nonVoters, ","))

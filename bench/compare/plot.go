@@ -58,7 +58,7 @@ func (m *measurement) drawPlot() error {
 	grid.Horizontal.Color, grid.Vertical.Color = color.Gray{Y: 0xe0}, color.Gray{Y: 0xe0}
 
 	p := plot.New()
-	p.X.Label.Text = "times as fast as the peer; left of 1, the peer wins"
+	p.X.Label.Text = "speed relative to the baseline; below 1, the baseline is faster"
 	p.X.Scale, p.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	p.X.Min, p.X.Max = 0.1, 10 // Add widens the range
 	p.Add(grid, equal, dots)

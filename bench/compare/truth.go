@@ -16,7 +16,7 @@ import (
 // truthTrial judges every answer of three nodes while a million listings come in, the
 // leader is killed and comes back, and filters are built anew.
 func truthTrial(o options) trial {
-	r := row{name: "right", unit: "answers"}
+	r := row{name: "right", unit: "decisions"}
 	return trial{maxRuns: 1, rows: []row{r}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		n, program, err := fresh(ctx, &network{size: 3, rules: 100})
 		if err != nil {

@@ -84,9 +84,9 @@ func readLines(file string, read func([]byte) (Result, error)) ([]Result, error)
 
 func writeOtherTests(page *strings.Builder, rows []Result) {
 	if sum := sumOf(rows, simulated); sum.Runs > 0 {
-		fmt.Fprintf(page, "- The same code on a simulated network and clock: %.1f hours, %d violations.\n", sum.Simulated/3600, sum.violationCount())
+		fmt.Fprintf(page, "- The same code also ran for %.1f hours on a simulated network and clock, with %d violations.\n", sum.Simulated/3600, sum.violationCount())
 	}
 	if sum := sumOf(rows, damage); sum.Runs > 0 {
-		fmt.Fprintf(page, "- A flipped bit or a cut-off end in a file of the state: %d files, %d violations.\n", sum.Runs, sum.violationCount())
+		fmt.Fprintf(page, "- In a separate test, %d state files were truncated or had a bit flipped, with %d violations.\n", sum.Runs, sum.violationCount())
 	}
 }

@@ -11,9 +11,9 @@ const methodText = `
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 
-This command has written this page, on %s. It adds to the [raw results](../../testnet/chaos/results.jsonl), which have the seeds; delete them to measure anew. [Its options](../../testnet/chaos/doc.go) repeat one row or one seed. Runs in CI and during development are not counted.
+This command generated this page on %s. It appends to the [raw results](../../testnet/chaos/results.jsonl), which include the seeds. Delete that file to start a new measurement. To repeat one row or one seed, see [the options](../../testnet/chaos/doc.go). Runs in CI and during development are not counted.
 
-Three or five real nodes run on one machine. Writers add and lift listings, and a reader at each node sends checks. A fault is injected and removed. Then each node is compared with every acknowledgement, and with the other nodes. A violation breaks one of these:
+Three or five real nodes run on one machine. While clients add and lift listings and send checks to each node, the test injects a fault and then removes it. It then compares each node's data with the acknowledged changes and with the other nodes, and verifies these invariants:
 
 | | invariant |
 |---|---|
@@ -21,11 +21,11 @@ Three or five real nodes run on one machine. Writers add and lift listings, and 
 | I2 | the applied index never decreases until the node is restarted or its state is reopened |
 | I3 | ledgers of the same size have the same Merkle root and state digest |
 | I4 | data and applied index agree after every crash: a node that has caught up has the same root, digest and listings as the others |
-| I5 | an answer is never based on a ledger smaller than the requested minimum size |
-| I6 | each answer reports the true ledger size, root and age of its data; if the data is too old, the answer is marked stale and its advice is at least as strict as the stale.advice setting |
+| I5 | a decision is never based on a ledger smaller than the requested minimum size |
+| I6 | each response reports the true ledger size, root and age of its data; if the data is too old, the response is marked stale and its advice is at least as strict as the stale.advice setting |
 | I7 | a subject listed at size N is never reported as clear at size N or later, until its listing is lifted; a lifted listing never returns |
 | I8 | memory, disk, goroutines and descriptors are bounded |
-| I9 | healthy within 30 s after the fault ends, unless most voters have damaged data, which needs an operator |
+| I9 | the network is healthy within 30 s after the fault ends, unless a majority of the voters have corrupted data, which needs an operator |
 | I10 | the ledger only grows, and never has two different roots at one size |
 | LIN | per subject, writes and reads at the newest size are linearizable (porcupine) |
 | AVA | a node that the fault did not target answers every check |
@@ -39,11 +39,11 @@ func Page(all []Result, points []string) string {
 	realRows := slices.DeleteFunc(slices.Clone(rows), func(r Result) bool { return r.isFromOtherTest() })
 	total := sumOf(realRows, "")
 	var page strings.Builder
-	fmt.Fprintf(&page, "# Reliability\n\nNetworks with injected faults had **%d runs, with %d violations** of the [invariants](#method). Every run that was begun is counted; %d could not be completed.\n\n",
+	fmt.Fprintf(&page, "# Reliability\n\nThe fault injection tests made **%d runs, with %d violations** of the [invariants](#method). Every run that was started is counted; %d could not be completed.\n\n",
 		total.Runs, total.violationCount(), len(total.Errors))
-	page.WriteString("A network is healthy when all nodes agree and a new report is accepted. The times count from the end of the fault. A kill or a pause ends when the node reports ready again, so its start and any election are not in the table.\n\n")
+	page.WriteString("A network has recovered when all nodes agree and it accepts a new report. Recovery time is measured from the end of the fault. A kill or a pause ends when the node reports that it is ready, so the times exclude its startup and any election.\n\n")
 	writeFaultTable(&page, realRows)
-	page.WriteString("\n![time until the network is healthy, for each run](reliability.svg)\n\n")
+	page.WriteString("\n![recovery time of each run](reliability.svg)\n\n")
 	writeUnrecovered(&page, realRows)
 	writeTotals(&page, &total, points)
 	writeOtherTests(&page, rows)
@@ -71,7 +71,7 @@ func (r *Result) violationCount() int {
 }
 
 func writeFaultTable(page *strings.Builder, rows []Result) {
-	page.WriteString("| fault | row | runs | violations | healthy after, median | longest |\n|---|---|---|---|---|---|\n")
+	page.WriteString("| fault | row | runs | violations | median recovery time | longest |\n|---|---|---|---|---|---|\n")
 	for i := range rows {
 		r := &rows[i]
 		switch {
@@ -95,22 +95,22 @@ func writeUnrecovered(page *strings.Builder, rows []Result) {
 	for i := range rows {
 		r := &rows[i]
 		if count := r.Runs - len(r.HealMillis); count > 0 {
-			fmt.Fprintf(page, "- **In %d of %d runs of `%s`, the network did not recover by itself.** Its answers were verified, but its data was not compared.\n", count, r.Runs, r.Row)
+			fmt.Fprintf(page, "- **In %d of %d runs of `%s`, the network did not recover by itself.** Its decisions were verified, but its data was not compared.\n", count, r.Runs, r.Row)
 		}
 	}
 }
 
 func writeTotals(page *strings.Builder, total *Result, points []string) {
-	fmt.Fprintf(page, "- %d acknowledged changes and %d answers were verified. No process used more than %d MiB.\n", total.Acked, total.Answers, total.Peaks.ResidentMiB)
+	fmt.Fprintf(page, "- %d acknowledged changes and %d decisions were verified. No process used more than %d MiB.\n", total.Acked, total.Answers, total.Peaks.ResidentMiB)
 	if times := total.Failover; len(times) > 0 {
-		fmt.Fprintf(page, "- After %d kills of the leader, reports were accepted again within %s (median), and %s at most.\n",
+		fmt.Fprintf(page, "- The leader was killed %d times. Reports were accepted again within %s (median), and %s at most.\n",
 			len(times), formatMillis(Percentile(times, 0.5)), formatMillis(Percentile(times, 1)))
 	}
 	if len(points) > 0 {
 		rarest := slices.MinFunc(points, func(a, b string) int { return total.Hits[a] - total.Hits[b] })
-		fmt.Fprintf(page, "- A crash point lies just before or after a write to disk. A process was killed at each of the %d at least %d times.\n", len(points), total.Hits[rarest])
+		fmt.Fprintf(page, "- A crash point is a place in the code just before or after a disk write. A process was killed at each of the %d at least %d times.\n", len(points), total.Hits[rarest])
 	}
-	page.WriteString("- A node may end if its disk fails or is filled to the last byte, if it has no file descriptor left, or if it finds another node's data. The test expects that, and starts it again.\n")
+	page.WriteString("- A node may exit if its disk fails or is completely full, if it runs out of file descriptors, or if it finds another node's data. The test expects this, and restarts the node.\n")
 }
 
 func writeFailures(page *strings.Builder, rows []Result) {

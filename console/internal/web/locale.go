@@ -46,10 +46,9 @@ func (l Locale) Translate(english string, args ...any) string {
 var plainEnglishTerms = map[string]string{
 	"step_up":          "verify payer",
 	"delay_settlement": "settle later",
-	"deny":             "refuse",
 }
 
-// TermLabel returns the everyday word for a protocol term, such as "refuse" for "deny".
+// TermLabel returns the everyday word for a protocol term, such as "verify payer" for "step_up".
 func (l Locale) TermLabel(name string) string {
 	if !l.Chinese && plainEnglishTerms[name] != "" {
 		return plainEnglishTerms[name]
