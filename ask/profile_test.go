@@ -38,7 +38,7 @@ func TestOpenReadsNodeAndFiles(t *testing.T) {
 			"http: 127.0.0.1:1\ncertificate: tls.pem\nkey: tls.key\n":                                                       "ca: the path of a PEM file is required",
 			"http: 127.0.0.1:1\nca: ca.pem\ncertificate: tls.pem\nkey: ca.pem\n":                                            "key: ",
 			"http: 127.0.0.1:1\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\ninstitution: hub\n":                         `institution: the configured name is "hub", but the certificate `,
-			"http: 127.0.0.1:1\nhttps: yes\n":                                                                               "https is not a key",
+			"http: 127.0.0.1:1\nhttps: yes\n":                                                                               "https is not a known key",
 		} {
 			path := filepath.Join(dir, "profile.yaml")
 			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

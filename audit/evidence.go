@@ -99,7 +99,7 @@ const backdatedBy = 30 * time.Second
 func (e *Evidence) Encode() ([]byte, error) {
 	data, err := json.Marshal(e)
 	if err == nil && len(data) >= MaxEvidenceBytes {
-		err = problem.Errorf("evidence: has %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
+		err = problem.Errorf("evidence: the file is %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
 	}
 	return append(data, '\n'), err
 }
@@ -119,7 +119,7 @@ func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, erro
 		return nil, errNotEvidence
 	}
 	if e.Network != network.String() {
-		return nil, problem.Errorf("evidence: is about network %q and not %s; if you trust that network, specify its id with --network", e.Network, network)
+		return nil, problem.Errorf("evidence: belongs to network %q, not %s; if you trust that network, specify its id with --network", e.Network, network)
 	}
 	c, err := newEvidenceVerifier(e, network)
 	if err != nil {
@@ -169,7 +169,7 @@ func newEvidenceVerifier(e *Evidence, network risk.Hash) (*evidenceVerifier, err
 		}
 		record, ok := command.Params.(*risk.NodeRecord)
 		if !ok {
-			return nil, problem.Errorf("nodes[%d]: is a %s command", i, command.Params.Kind())
+			return nil, problem.Errorf("nodes[%d]: is a %s command, not a node record", i, command.Params.Kind())
 		}
 		c.nodes = append(c.nodes, record)
 	}
@@ -188,7 +188,7 @@ func (c *evidenceVerifier) node(verify func(key ledger.Verifier) error) (*risk.N
 			return n, nil
 		}
 	}
-	return nil, problem.Errorf("is signed by none of the nodes that the evidence names")
+	return nil, problem.Errorf("is not signed by any node named in the evidence")
 }
 
 func (c *evidenceVerifier) head(i int) (head ledger.Checkpoint, by *risk.NodeRecord, err error) {
@@ -227,9 +227,9 @@ func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 		case err != nil:
 			return nil, fmt.Errorf("absence[%d]: %w", i, err)
 		case absence.Command != promise.Command:
-			return nil, problem.Errorf("absence[%d]: is about another command", i)
+			return nil, problem.Errorf("absence[%d]: refers to a different command", i)
 		case absence.Promise != promise.Hash():
-			return nil, problem.Errorf("absence[%d]: denies another promise of the command", i)
+			return nil, problem.Errorf("absence[%d]: refers to a different promise for the command", i)
 		case absence.Time < promise.By+absenceTolerance.Milliseconds():
 			return nil, problem.Errorf("absence[%d]: was signed %d ms after the promised time, which is too soon to count", i, absence.Time-promise.By)
 		case by.Node == leader.Node:
@@ -249,7 +249,7 @@ func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 			leader.Name, promise.Command, deadline, names(others))
 		return newFinding(text, leader.Name), nil
 	}
-	return nil, problem.Errorf("neither the leader itself nor nodes of two other institutions say that the command is absent")
+	return nil, problem.Errorf("the command's absence is confirmed neither by the leader nor by nodes of two other institutions")
 }
 
 // addInstitution counts each institution once, and not the leader's own.
@@ -274,7 +274,7 @@ func (c *evidenceVerifier) twoRoots() (*Finding, error) {
 	if a.Size != b.Size || a.Root == b.Root {
 		return nil, problem.Errorf("the two checkpoints do not contradict each other")
 	}
-	return contradiction(byA, byB, i18n.Textf("at %d leaves there are the roots %x and %x", a.Size, a.Root, b.Root)), nil
+	return contradiction(byA, byB, i18n.Textf("at ledger size %d, the roots are %x and %x", a.Size, a.Root, b.Root)), nil
 }
 
 // contradiction: who signs both lies; of two, one is wrong.
@@ -282,7 +282,7 @@ func contradiction(a, b *risk.NodeRecord, what i18n.Text) *Finding {
 	if a.Node == b.Node {
 		return newFinding(i18n.Textf("%s signed two histories: %s", a.Name, what), a.Name)
 	}
-	return newFinding(i18n.Textf("%s and %s signed two histories, and one of them has diverged or lies: %s", a.Name, b.Name, what), a.Name, b.Name)
+	return newFinding(i18n.Textf("%s and %s signed two histories, so one of them has diverged or is dishonest: %s", a.Name, b.Name, what), a.Name, b.Name)
 }
 
 func (c *evidenceVerifier) twoHistories() (*Finding, error) {
@@ -336,7 +336,7 @@ func (c *evidenceVerifier) backdated() (*Finding, error) {
 		data = c.leaf
 	}
 	if ledger.LeafHash(data) != ledger.Hash(one.Hash) {
-		return nil, problem.Errorf("the leaf's content is not here; give the file of leaf %d with --leaf", one.Index)
+		return nil, problem.Errorf("the evidence does not include the leaf's content; pass the file for leaf %d with --leaf", one.Index)
 	}
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil {
@@ -347,7 +347,7 @@ func (c *evidenceVerifier) backdated() (*Finding, error) {
 		return nil, problem.Errorf("the node %s that timestamped the leaf is not named in the evidence", leaf.Proposer)
 	}
 	if one.Index < before.Size {
-		return nil, problem.Errorf("the leaf was there before the checkpoint that was cosigned")
+		return nil, problem.Errorf("the leaf was already in the ledger when the checkpoint was cosigned")
 	}
 	witnesses, at := c.witnesses(before, leader, time.UnixMilli(leaf.At).Add(backdatedBy))
 	if len(witnesses) < 2 {

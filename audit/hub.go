@@ -23,7 +23,7 @@ func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 		return nil, problem.Errorf("keys: the founding command is missing")
 	}
 	if risk.CommandID(chain[0].Header) != network {
-		return nil, problem.Errorf("keys[0]: is not the founding command of this network")
+		return nil, problem.Errorf("keys[0]: is not the command that created this network")
 	}
 	command, err := risk.DecodeCommand(chain[0].Header)
 	if err != nil {
@@ -31,7 +31,7 @@ func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 	}
 	founding, ok := command.Params.(*risk.FoundNetwork)
 	if !ok {
-		return nil, problem.Errorf("keys[0]: founds nothing")
+		return nil, problem.Errorf("keys[0]: does not create a network")
 	}
 	h := &hub{founding: founding, id: command.Author, network: network, keys: map[risk.ID]risk.PublicKey{}}
 	for _, key := range founding.HubKeys {
@@ -44,7 +44,7 @@ func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 		}
 		added, ok := command.Params.(*risk.AddKey)
 		if !ok || added.Reporter != h.id {
-			return nil, problem.Errorf("keys[%d]: adds no key of the hub", i+1)
+			return nil, problem.Errorf("keys[%d]: does not add a hub key", i+1)
 		}
 		h.keys[added.Key.ID()] = added.Key
 	}
@@ -58,10 +58,10 @@ func (h *hub) signed(s SignedHeader, least int) (*risk.Command, error) {
 		return nil, err
 	}
 	if command.Network != h.network || command.Author != h.id {
-		return nil, problem.Errorf("is not a command of this network's hub")
+		return nil, problem.Errorf("is not a command from this network's hub")
 	}
 	if len(s.Signatures) != len(command.Signers) {
-		return nil, problem.Errorf("has %d signatures of %d signers", len(s.Signatures), len(command.Signers))
+		return nil, problem.Errorf("has %d signatures for %d signers", len(s.Signatures), len(command.Signers))
 	}
 	good := 0
 	for i, signer := range command.Signers {
@@ -75,7 +75,7 @@ func (h *hub) signed(s SignedHeader, least int) (*risk.Command, error) {
 		good++
 	}
 	if good < least {
-		return nil, problem.Errorf("is signed by %d keys of the hub, not %d", good, least)
+		return nil, problem.Errorf("is signed by %d hub keys, but needs %d", good, least)
 	}
 	return command, nil
 }

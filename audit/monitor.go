@@ -390,7 +390,7 @@ func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 	}
 	slices.SortFunc(foreign, func(a, b risk.Hash) int { return cmp.Compare(m.ownCommands[a], m.ownCommands[b]) })
 	if own == 0 && len(foreign) > 1 {
-		m.raiseAlarm(newAlarm(i18n.Textf("none of the %d leaves in our name is in the outbox (signed with %s): name the right file with --outbox, and add the outboxes of colleagues and other programs with --also-outbox. If the alarm stays, retire these keys",
+		m.raiseAlarm(newAlarm(i18n.Textf("none of the %d leaves in our name is in the outbox (signed with %s): pass the correct file with --outbox, and add the outboxes of colleagues and other programs with --also-outbox. If the alarm persists, retire these keys",
 			len(foreign), m.describeKeys(foreign...))))
 		return
 	}

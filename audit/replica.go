@@ -185,7 +185,7 @@ func (r *Replica) verifyFounding() error {
 		return err
 	}
 	if net == nil {
-		return newBadLeaf(0, i18n.Textf("the ledger does not begin with a founding command"))
+		return newBadLeaf(0, i18n.Textf("the ledger's first command does not create a network"))
 	}
 	if want := r.options.Network; !want.IsZero() && net.ID != want {
 		return newBadLeaf(0, i18n.Textf("the ledger belongs to network %s, not %s", net.ID, want))

@@ -20,7 +20,7 @@ func SameRoot(ctx context.Context, log *Log, nodes Nodes, n *risk.NodeRecord) (r
 		return risk.Head{}, err
 	}
 	if key.KeyHash() == log.verifier.KeyHash() {
-		return risk.Head{}, problem.Errorf("node: %s is the node that the profile asks; it would be compared with itself. Name the institution's", n.Name)
+		return risk.Head{}, problem.Errorf("node: %s is the profile's node, so it would be compared with itself; specify the institution's node", n.Name)
 	}
 	other := nodes.Ledger(n, key)
 	defer other.Close()
@@ -33,16 +33,16 @@ func SameRoot(ctx context.Context, log *Log, nodes Nodes, n *risk.NodeRecord) (r
 	case err != nil:
 		return risk.Head{}, err
 	case theirs.Size > ours.Size:
-		return risk.Head{}, problem.Errorf("%s signs %d leaves and %s %d; ask again in a moment", n.Name, theirs.Size, log.address, ours.Size)
+		return risk.Head{}, problem.Errorf("%s has signed %d leaves, but %s only %d; try again in a moment", n.Name, theirs.Size, log.address, ours.Size)
 	case theirs.Size+maxBehind < ours.Size:
-		return risk.Head{}, problem.Errorf("%s signs %d leaves of %d; wait until it has caught up (risknet cluster wait)", n.Name, theirs.Size, ours.Size)
+		return risk.Head{}, problem.Errorf("%s has signed only %d of %d leaves; wait until it has caught up (risknet cluster wait)", n.Name, theirs.Size, ours.Size)
 	}
 	root, err := ledger.RootAt(theirs.Size, log.Hashes(ctx, ours.Checkpoint))
 	if err != nil {
 		return risk.Head{}, err
 	}
 	if root != theirs.Root {
-		return risk.Head{}, problem.Errorf("at %d leaves %s has root %x and %s has %x: one of the two has diverged or is forged", theirs.Size, n.Name, theirs.Root, log.address, root)
+		return risk.Head{}, problem.Errorf("at ledger size %d, %s has root %x, but %s has %x: one of the two has diverged or is forged", theirs.Size, n.Name, theirs.Root, log.address, root)
 	}
 	return risk.Head{Size: theirs.Size, Root: risk.Hash(root)}, nil
 }

@@ -29,17 +29,17 @@ const (
 func (l LossCause) Sentence() string {
 	switch l {
 	case LossByLift:
-		return "listing %s was ended as an error on %s"
+		return "listing %s was lifted as an error on %s"
 	case LossByUndo:
 		return "listing %s was undone on %s"
 	case LossByRestore:
-		return "a revision of listing %s was undone on %s, and its words are not kept"
+		return "a revision of listing %s was undone on %s, and its content is no longer stored"
 	case LossByErasure:
-		return "the words of listing %s were destroyed on %s"
+		return "the content of listing %s was erased on %s"
 	case LossByRevision:
-		return "listing %s was revised on %s, and its words from before are not kept"
+		return "listing %s was revised on %s, and its earlier content is no longer stored"
 	default:
-		return "the words of listing %s are not kept"
+		return "the content of listing %s is no longer stored"
 	}
 }
 

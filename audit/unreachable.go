@@ -30,7 +30,7 @@ func (e *unreachableError) Chinese() string { return e.text().Chinese() }
 func (e *unreachableError) text() i18n.Text {
 	cause := connectionCause(e.err)
 	if e.fromProfile {
-		return i18n.Textf("the profile's node at %s cannot be reached (%s); check that it is running, and that \"http\" in the profile is its address", e.address, cause)
+		return i18n.Textf("the profile's node at %s cannot be reached (%s); check that it is running, and that the profile's \"http\" address is correct", e.address, cause)
 	}
 	return i18n.Textf("%s cannot be reached (%s)", e.address, cause)
 }

@@ -40,7 +40,7 @@ func ParseAmountUnit(name string) (AmountUnit, error) {
 
 // errNoUnit is returned if no unit was specified and an amount does not look like minor units.
 var errNoUnit = problem.Errorf("so it may be in yuan or in fen; %s",
-	problem.Remedy("specify --amounts yuan or --amounts fen", "give the amount in yuan as amount_decimal"))
+	problem.Remedy("specify --amounts yuan or --amounts fen", "enter the amount in yuan as amount_decimal"))
 
 // parseMinor parses an amount in unit a and returns it in minor units.
 func (a AmountUnit) parseMinor(text string) (int64, error) {
@@ -112,7 +112,7 @@ func (a AmountUnit) explainInvalid(number string) error {
 	case negativeAmount.MatchString(number):
 		return problem.Errorf("is negative; an amount must be 0 or more")
 	case amountWithExponent.MatchString(number):
-		return problem.Errorf("has an exponent; write out the amount in full")
+		return problem.Errorf("is in scientific notation; write out the amount in full")
 	case a != AmountsYuan:
 		return problem.Errorf("is not a whole number of minor units; write 1 yuan as 100")
 	case isNumber(decimals):
@@ -213,7 +213,7 @@ func findAmbiguousAmount(columns []Column, row *Row) error {
 // ambiguousUnitAfterRowsError wraps the error for an ambiguous amount with a warning that the earlier rows were
 // read as minor units.
 func ambiguousUnitAfterRowsError(line int, err error) error {
-	return problem.Errorf("line %d: %w; the amounts before this line were read as fen, so the answers for them may be wrong", line, err)
+	return problem.Errorf("line %d: %w; the amounts before this line were read as fen, so their decisions may be wrong", line, err)
 }
 
 var (

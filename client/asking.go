@@ -38,7 +38,7 @@ const (
 const unknownAgeThreshold = 100 * 365 * 24 * time.Hour
 
 // ErrStale is returned under [StaleRefuse] if no node has sufficiently recent data.
-var ErrStale = problem.Errorf("asker: max_age: every node that answered has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
+var ErrStale = problem.Errorf("asker: max_age: every node that responded has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
 
 // call receives the outcomes of a check from the lanes. It is reused once the check is no longer pending on any
 // lane.
@@ -340,7 +340,7 @@ func (s *pendingCheck) nextWake() time.Duration {
 }
 
 func (s *pendingCheck) timeout() error {
-	return rpcerror.WithCode(codes.DeadlineExceeded, problem.Errorf("asker: no node has answered within %s; try again, or check the status of the nodes", s.asker.cfg.Timeout))
+	return rpcerror.WithCode(codes.DeadlineExceeded, problem.Errorf("asker: no node responded within %s; try again, or check the status of the nodes", s.asker.cfg.Timeout))
 }
 
 // giveUp ends a check without a fresh answer. It returns the stale answer if there is one and the configuration allows

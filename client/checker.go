@@ -315,7 +315,7 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 }
 
 // errNodeBusy means that the node cannot answer the batches of this run in time.
-var errNodeBusy = problem.Errorf("the node is too busy to answer the checks in time; try again later")
+var errNodeBusy = problem.Errorf("the node is too busy to process the checks in time; try again later")
 
 // runStream sends batches over one stream until all are answered or the stream breaks. Afterwards,
 // run.unanswered holds the batches that must be sent again.
@@ -557,7 +557,7 @@ func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Paymen
 }
 
 func (run *checkRun) warnAboutUnknownWords() {
-	effect := i18n.Textf("no rule knows these values; correct them, or leave the column out with --column NAME=-")
+	effect := i18n.Textf("no rule recognizes these values; correct them, or leave the column out with --column NAME=-")
 	for _, warning := range run.unknownWords.Describe(effect) {
 		run.warn(warning)
 	}
@@ -596,7 +596,7 @@ func countsAsPayment(request *apiv1.CheckRequest) bool {
 
 func (run *checkRun) warnAboutTooOldRows() {
 	if run.tooOldRows > 0 {
-		run.warn(i18n.Textf("%s older than %d days, too old for the counts and sums that rules read; only the usual amounts can change",
+		run.warn(i18n.Textf("%s older than %d days, too old for the velocity counters that rules read; only habits (usual amounts) can change",
 			i18n.Count(run.tooOldRows, "row"), countedDays))
 	}
 }

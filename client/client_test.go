@@ -42,7 +42,7 @@ func TestErrorNamesUnreachableAddress(t *testing.T) {
 	c := dialNode(t, p, "127.0.0.1:1", "")
 	client.GiveUpAfter(t, 0)
 	_, err := c.Network(t.Context())
-	if err == nil || !strings.HasPrefix(err.Error(), "endpoint: no answer from 127.0.0.1:1 (connection refused); check that") {
+	if err == nil || !strings.HasPrefix(err.Error(), "endpoint: no response from 127.0.0.1:1 (connection refused); check that") {
 		t.Errorf("got %v", err)
 	}
 }

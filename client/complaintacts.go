@@ -91,9 +91,9 @@ func SendActs(ctx context.Context, sender Sender, list ...PreparedAct) (results 
 func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():
-		return problem.Errorf("only the reporter of the listing can answer, only the filer can send papers or cancel the complaint, and only the hub can decide")
+		return problem.Errorf("only the listing's reporter can respond, only the filer can send documents or cancel the complaint, and only the hub can decide")
 	case risk.TooMany.String():
-		return problem.Errorf("papers can be requested only once, and only before the answer is due; a complaint can be shared only a limited number of times")
+		return problem.Errorf("documents can be requested only once, and only before the response is due; a complaint can be shared only a limited number of times")
 	}
 	return nil
 }
@@ -227,7 +227,7 @@ func (r *ComplaintRequest) PreparedActs() (list []PreparedAct, err error) {
 			a.Words, err = parseBody(answer.Words, answer.Salt)
 		}
 		if err != nil {
-			return nil, problem.Errorf("request: answer %d: %w", i+1, err)
+			return nil, problem.Errorf("request: response %d: %w", i+1, err)
 		}
 		list = append(list, a)
 	}
@@ -242,9 +242,9 @@ func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	case err != nil: // a newer state; let the hub decide
 		return nil
 	case state.Closed():
-		return problem.Errorf("receipt: the complaint has ended, so you can no longer send papers or cancel it")
+		return problem.Errorf("receipt: the complaint is closed, so you can no longer send documents or cancel it")
 	case act == risk.SendPapers && state != risk.AwaitingDocuments:
-		return problem.Errorf("receipt: the reporter has not asked for papers, so none can be sent; %s",
+		return problem.Errorf("receipt: the reporter has not requested documents, so none can be sent; %s",
 			problem.Remedy("to see who must act next and by when, run risknet complaint show --receipt",
 				"the complaint's page shows who must act next and by when"))
 	}
@@ -405,7 +405,7 @@ func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, [
 		return nil, nil, problem.Errorf("request: the request is for network %.16s, but this network is %.16s", r.Network, network)
 	}
 	if n := len(r.Complaints) + len(r.Answers); n == 0 || n > risk.MaxItems {
-		return nil, nil, problem.Errorf("request: found %d complaints and answers in total; 1 to %d are allowed", n, risk.MaxItems)
+		return nil, nil, problem.Errorf("request: found %d complaints and responses in total; 1 to %d are allowed", n, risk.MaxItems)
 	}
 	var list []PreparedComplaint
 	for i := range r.Complaints {

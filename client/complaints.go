@@ -51,7 +51,7 @@ func (c *Client) ComplaintByReceipt(ctx context.Context, receipt string) (*apiv1
 	}
 	complaint, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.IsNotFound() {
-		return nil, problem.Errorf("receipt: no complaint has this number; either a digit is wrong, the hub has not opened the complaint yet, or it ended more than six months ago")
+		return nil, problem.Errorf("receipt: no complaint has this number; either a digit is wrong, the hub has not opened the complaint yet, or it was closed more than six months ago")
 	}
 	if complaint != nil {
 		for _, step := range complaint.Steps {
@@ -167,7 +167,7 @@ func ValidateComplaintParty(c *apiv1.Complaint, act risk.ComplaintAct, own, hub 
 	switch act {
 	case risk.Concede, risk.ConfirmListing, risk.AskPapers:
 		if own != c.Reporter {
-			return problem.Errorf("only the reporter of the listing can answer; %s",
+			return problem.Errorf("only the listing's reporter can respond; %s",
 				problem.Remedy("if the hub opened the complaint for you, use --receipt with --send-papers or --cancel",
 					"if the hub opened the complaint for you, find it by its receipt number"))
 		}
@@ -178,7 +178,7 @@ func ValidateComplaintParty(c *apiv1.Complaint, act risk.ComplaintAct, own, hub 
 					"if it did so for you, find the complaint by its receipt number"))
 		}
 		if own != c.Filer {
-			return problem.Errorf("only the institution that opened the complaint can send papers or cancel it; check the ID")
+			return problem.Errorf("only the institution that opened the complaint can send documents or cancel it; check the ID")
 		}
 	case risk.Uphold, risk.Amend, risk.Overturn:
 		if own != hub {

@@ -16,10 +16,10 @@ import (
 // wrong guess would list somebody else.
 
 var (
-	errEscapedLink = problem.Errorf("has an HTML escape such as &amp;, so a browser sends another link; replace &amp; with &, or %s",
-		problem.Remedy("say --exact if the link is correct", "say so under “Long numbers that end in zeros” if the link is correct"))
-	errSeveralInCell = problem.Errorf("has several identifiers in one cell; write each in a row of its own, or %s",
-		problem.Remedy("say --exact if it is one identifier", "say so under “Long numbers that end in zeros” if it is one identifier"))
+	errEscapedLink = problem.Errorf("contains an HTML escape such as &amp;, so it differs from the link that a browser sends; replace &amp; with &, or %s",
+		problem.Remedy("add --exact if the link is correct", "select “are genuine” under “Long numbers that end in zeros” if the link is correct"))
+	errSeveralInCell = problem.Errorf("contains several identifiers in one cell; put each in its own row, or %s",
+		problem.Remedy("add --exact if it is one identifier", "select “are genuine” under “Long numbers that end in zeros” if it is one identifier"))
 )
 
 var (
@@ -177,7 +177,7 @@ const sheetDigits = 15
 const minRoundedToRefuse = 10
 
 var errRounded = problem.Errorf("ends in zeros after its 15th digit, so a spreadsheet may have rounded it; export the list again with the column as text, or %s",
-	problem.Remedy("say --exact if the numbers are correct", "say so under “Long numbers that end in zeros” if the numbers are correct"))
+	problem.Remedy("add --exact if the numbers are correct", "select “are genuine” under “Long numbers that end in zeros” if the numbers are correct"))
 
 // longNumberKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
 var longNumberKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
@@ -235,7 +235,7 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 		return nil
 	}
 	return problem.Errorf("file: %d of its first %d long numbers end in zeros after the 15th digit, so a spreadsheet may have rounded them; %s; otherwise export the list again with the column as text", roundedCount, longCount,
-		problem.Remedy("if the numbers are correct, say --exact", "if the numbers are correct, say so under “Long numbers that end in zeros”"))
+		problem.Remedy("if the numbers are correct, add --exact", "if the numbers are correct, select “are genuine” under “Long numbers that end in zeros”"))
 }
 
 func (run *importRun) mayBeRounded(c Column) bool {

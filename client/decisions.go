@@ -34,9 +34,9 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 	return out, rewordOldNodeError(err)
 }
 
-var errLookUp = problem.Invalid.Errorf("id: this answer is that of a look-up, which is no payment; search for the payment by its transaction id")
+var errLookUp = problem.Invalid.Errorf("id: this decision is for a look-up, not a payment; search for the payment by its transaction id")
 
-var errRefund = problem.Invalid.Errorf("id: this answer is that of a refund; search for the payment by its transaction id")
+var errRefund = problem.Invalid.Errorf("id: this decision is for a refund; search for the payment by its transaction id")
 
 // Decisions calls visit for each page of matching decisions, newest first. It stops at the filter's
 // limit, if any. A page may be empty, because a node scans a bounded number of records per page. A page's

@@ -71,7 +71,7 @@ type draftFile struct {
 // messages read as the rest of a sentence that starts with the file name.
 func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if len(text) > maxDraftBytes {
-		return nil, problem.Errorf("has %d bytes; a draft has at most %d", len(text), maxDraftBytes)
+		return nil, problem.Errorf("is %d bytes long; the limit for a draft is %d", len(text), maxDraftBytes)
 	}
 	text = textform.AsUTF8(text)
 	var header struct {
@@ -80,11 +80,11 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if err := json.Unmarshal(text, &header); err != nil && bytes.Contains(text, []byte("risknet_draft")) {
 		return nil, errChangedDraft
 	} else if err != nil || header.Version == 0 {
-		return nil, problem.Errorf("is not a draft of a command; %s",
-			problem.Remedy("use a file that was written with --draft", "choose the file of a draft"))
+		return nil, problem.Errorf("is not a command draft; %s",
+			problem.Remedy("use a file that was written with --draft", "choose a draft file"))
 	}
 	if header.Version != draftVersion {
-		return nil, problem.Errorf("has version %d of the draft format, but this program reads version %d; use the program that wrote it",
+		return nil, problem.Errorf("uses draft format version %d, but this program reads version %d; use the program that wrote it",
 			header.Version, draftVersion)
 	}
 	var file draftFile
@@ -106,7 +106,7 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 		return nil, errChangedDraft
 	}
 	if len(file.Commands) > maxDraftCommands {
-		return nil, problem.Errorf("contains %d commands; a draft has at most %d", len(file.Commands), maxDraftCommands)
+		return nil, problem.Errorf("contains %d commands; the limit for a draft is %d", len(file.Commands), maxDraftCommands)
 	}
 	d := &CommandDraft{Comment: file.Comment, Trial: file.Trial}
 	for _, data := range file.Commands {
@@ -309,7 +309,7 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	if !slices.ContainsFunc(signed, isGiven) && !slices.ContainsFunc(missing, isGiven) {
 		return false, problem.Errorf("must be signed by key %s, not by %s; %s", joinIDs(missing), joinIDs(keys),
 			problem.Remedy("use a profile with the required key, or ask for a new draft with a different --cosigner",
-				"ask the holder of the required key to sign, or ask for a new draft with another second signer"))
+				"ask the holder of the required key to sign, or ask for a new draft with a different cosigner"))
 	}
 	return slices.ContainsFunc(missing, isGiven), nil
 }

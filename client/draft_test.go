@@ -227,7 +227,7 @@ func TestParseCommandDraftRejectsInvalidFiles(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"no JSON":                            {"hello", "is not a draft of a command"},
 		"an application to join the network": {`{"header":"AA==","reporter":"x"}`, "is not a draft of a command"},
-		"a later version of the file format": {strings.Replace(text, `"risknet_draft": 1`, `"risknet_draft": 2, "new": 1`, 1), "has version 2 of the draft format, but this program reads version 1"},
+		"a later version of the file format": {strings.Replace(text, `"risknet_draft": 1`, `"risknet_draft": 2, "new": 1`, 1), "has version 2 , but this program reads version 1"},
 		"an unknown field":                   {strings.Replace(text, `{`, `{"says": "harmless",`, 1), "was changed after it was written"},
 		"a second comment":                   {strings.Replace(text, `"commands"`, `"comment": "a", "comment": "b", "commands"`, 1), "was changed after it was written"},
 		"text after the draft":               {text + "{}", "was changed after it was written"},

@@ -329,7 +329,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 		}
 	}
 	if amountText == "" {
-		return figure, problem.Errorf("amount: is missing; enter the total amount of the payments in this row")
+		return figure, problem.Errorf("amount: required; enter the total amount of the payments in this row")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return figure, err

@@ -48,8 +48,8 @@ func (e Exception) normalise() (token.Subject, error) {
 	}
 	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
 		return subject, problem.Errorf("%w; %s", sharedErr,
-			problem.Remedy("or give --anybody if the exception is for everybody who has it",
-				"an exception for it would apply to everybody who has it"))
+			problem.Remedy("or add --anybody if the exception is for everyone who shares this identifier",
+				"an exception would apply to everyone who shares this identifier"))
 	}
 	return subject, nil
 }

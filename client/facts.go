@@ -25,7 +25,7 @@ func (q *Question) SetFact(name, value string) error {
 	case value == "" || slices.Contains(q.facts, risk.Fact{Name: name, Value: value}):
 		return nil
 	case slices.ContainsFunc(q.facts, func(f risk.Fact) bool { return f.Name == name }):
-		return problem.Errorf("facts.%s: is given twice; remove one value", name)
+		return problem.Errorf("facts.%s: specified twice; remove one value", name)
 	case len(q.facts) == risk.MaxFacts:
 		return risk.ErrTooManyFacts
 	}

@@ -42,27 +42,27 @@ func (e *CallError) explainSilence() error {
 	message := e.Status.Message()
 	switch {
 	case e.Status.Code() == codes.DeadlineExceeded:
-		return problem.Errorf("endpoint: %s did not answer in time; %s", e.Address, tryAgainOrElsewhere)
+		return problem.Errorf("endpoint: %s did not respond in time; %s", e.Address, tryAgainOrElsewhere)
 	case e.Status.Code() != codes.Unavailable:
 		return nil
 	case !isConnectionFailure(message):
-		return problem.Errorf("endpoint: %s cannot answer: %s", e.Address, message)
+		return problem.Errorf("endpoint: %s cannot serve the request: %s", e.Address, message)
 	case e.Alone:
-		return problem.Errorf("endpoint: no answer from %s (%s); check that the node is running",
+		return problem.Errorf("endpoint: no response from %s (%s); check that the node is running",
 			e.Address, connectionCause(message))
 	}
-	return problem.Errorf("endpoint: no answer from %s (%s); %s",
+	return problem.Errorf("endpoint: no response from %s (%s); %s",
 		e.Address, connectionCause(message), checkNodeOrAskAnother)
 }
 
 // Remedies for failed calls.
 var (
-	checkNodeOrAskAnother = problem.Remedy("check that the node is running, or ask another with --endpoint",
+	checkNodeOrAskAnother = problem.Remedy("check that the node is running, or try another with --endpoint",
 		"{console}check that the node is running")
 	tryAgainOrElsewhere = problem.Remedy("{flag}try again, or use another node",
 		"{console}try again, or use another node")
 	useAnotherProfile = problem.Remedy("use another profile (--profile)",
-		"open the console with a profile that may do this")
+		"open the console with a profile that has this permission")
 )
 
 // Chinese returns the Chinese text of the error, or "" if there is none. The text either comes from
@@ -154,25 +154,25 @@ func (e *UnreadableLinesError) ProblemField() string { return problem.FieldOf(e.
 var refusalHints = map[risk.Refusal]error{
 	risk.Malformed:    problem.Errorf("{refusal}the item is not valid in the network's protocol; use the same risknet version as the network"),
 	risk.UnknownKey:   problem.Errorf("{refusal}the network does not know the signing key; add it by signing with a known key, or ask the hub to add it"),
-	risk.BadSignature: problem.Errorf("{bad signature}the network refused it"),
-	risk.WrongNetwork: problem.Errorf("{wrong network}the network refused it"),
+	risk.BadSignature: problem.Errorf("{bad signature}the signature is missing or invalid; check the signing key in the profile"),
+	risk.WrongNetwork: problem.Errorf("{wrong network}the command was signed for another network; check the profile"),
 	risk.KeyRetired:   problem.Errorf("{refusal}the signing key was retired; sign with a key that is in use, or ask the hub to add a new key"),
 	risk.TooNew:       problem.Errorf("{refusal}this machine's clock is ahead of the network's; correct the clock"),
 	risk.TooOld:       problem.Errorf("{refusal}the command arrived too late; send it again"),
-	risk.BadLifetime:  problem.Errorf("{bad lifetime}the network refused it"),
-	risk.NotPermitted: problem.Errorf("{refusal}this institution may not do this: its role or stage does not allow it (risknet institution list), or the listing belongs to another institution"),
+	risk.BadLifetime:  problem.Errorf("{bad lifetime}the command's validity period is not allowed; correct this machine's clock and try again"),
+	risk.NotPermitted: problem.Errorf("{refusal}this institution is not authorized: its role or stage does not allow this (risknet institution list), or the listing belongs to another institution"),
 	risk.NeedsCosigner: problem.Errorf("a prefix or domain this broad needs two hub keys; %s",
 		problem.Remedy("add more cosigning_keys to the profile, or import with --draft so that another person can sign",
-			"ask the hub's operator to have a second key sign")),
+			"ask the hub's operator to cosign with a second key")),
 	risk.AlreadyExists: problem.Errorf("{refusal}the item already exists"),
 	risk.NotFound:      problem.Errorf("{refusal}there is no such listing"),
-	risk.Ended:         problem.Errorf("{refusal}the listing has ended; report it again, or undo its withdrawal with list undo"),
+	risk.Ended:         problem.Errorf("{refusal}the listing is no longer current; report it again, or undo the lift with list undo"),
 	risk.BadField:      problem.Errorf("{refusal}a field has a value that the network does not allow"),
 	risk.BadExpiry:     problem.Errorf("the expiry is missing, in the past, or later than the risk code allows; see risknet list lives"),
 	risk.EpochClosed:   problem.Errorf("{refusal}the command's token key is no longer in use; run the import again"),
 	risk.TooMany:       problem.Errorf("{refusal}a network limit has been reached"),
-	risk.BodyMismatch:  problem.Errorf("{body mismatch}the network refused it"),
-	risk.Unsupported:   problem.Errorf("{unsupported}the network refused it"),
+	risk.BodyMismatch:  problem.Errorf("{body mismatch}the content differs from what was signed; try again"),
+	risk.Unsupported:   problem.Errorf("{unsupported}the network's protocol version does not support this command yet; ask the hub to raise it"),
 	risk.NothingToDo:   problem.Errorf("{refusal}there is nothing to do"),
 	risk.Cleared: problem.Errorf("the listing was lifted as an error; to list the subject again, %s; otherwise remove it from the file",
 		problem.Remedy("import this record alone with the reference or date of the new evidence (--reference, --occurred-to)",
@@ -184,7 +184,7 @@ func refusalHint(name string) error {
 	if err == nil && refusalHints[kind] != nil {
 		return refusalHints[kind]
 	}
-	return problem.Errorf("{refusal}the network refused it")
+	return problem.Errorf("{refusal}the network rejected it")
 }
 
 // refusal returns the error for a record that the network refused. Its message has the reason and the remedy.

@@ -136,7 +136,7 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 
 func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	if c.payee != nil && !j.evidence.hasAllNodes() {
-		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes cannot be reached; run the command again later"))
+		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes is unreachable; run the command again later"))
 		return
 	}
 	v := j.weigh(c)
@@ -162,11 +162,11 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		j.moveToNewestKey(c)
 	case isUnfounded:
 		c.newestLine(false).isShown = true
-		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s stays because some decisions are missing; if it is wrong, end it with risknet list lift", c.current.Id))
+		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s is unchanged because some decisions are missing; if it is wrong, remove it with risknet list lift", c.current.Id))
 	case c.hasUndoneRaise:
-		c.leaveOut(i18n.Textf("listing %s stays, because a report of these frauds was undone", c.current.Id))
+		c.leaveOut(i18n.Textf("listing %s is unchanged, because a report of these frauds was undone", c.current.Id))
 	case hasNews:
-		c.leaveOut(i18n.Textf("listing %s stays, because a new report would be weaker or shorter: %s", c.current.Id, j.explain(c, v)))
+		c.leaveOut(i18n.Textf("listing %s is unchanged, because a new report would be weaker or expire sooner: %s", c.current.Id, j.explain(c, v)))
 	default:
 		c.leaveOut(alreadyReported(c.current))
 	}
@@ -201,7 +201,7 @@ func (j *fraudJudge) lower(c *fraudCase, v verdict) {
 		record.found++ // the network ignores an earlier expiry unless the content changes too
 	}
 	j.addRecord(c, line, record)
-	line.setBlame(i18n.Textf("lowers listing %s after confirmed_good: %s", c.current.Id, j.explain(c, v)))
+	line.setBlame(i18n.Textf("downgrades listing %s after confirmed_good: %s", c.current.Id, j.explain(c, v)))
 }
 
 func (j *fraudJudge) moveToNewestKey(c *fraudCase) {

@@ -194,7 +194,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
 		return ImportResult{}, problem.Errorf("sync: the tables in sheets %s were skipped, so their listings would be lifted; %s", strings.Join(unread, ", "),
 			problem.Remedy("add --sheet all, or add --yes if those sheets are not part of the list",
-				"write all under “Worksheet”, or remove the sheets that are not part of the list"))
+				"enter “all” under “Worksheet”, or remove the sheets that are not part of the list"))
 	}
 	clone := *im
 	im = &clone

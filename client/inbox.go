@@ -86,7 +86,7 @@ func CloseEntry(
 // notSharedReasons explains, by entry type, why a measure cannot be shared with other institutions.
 var notSharedReasons = func() map[string]i18n.Text {
 	ownReason := i18n.Textf("the listing is your institution's own, and actions are shared only for other institutions' listings")
-	complaintReason := i18n.Textf("for a complaint, other institutions see the answer, not your action")
+	complaintReason := i18n.Textf("for a complaint, other institutions see the response, not your action")
 	endedReason := i18n.Textf("the subject is no longer listed, so your action is not shared")
 	manyReason := i18n.Textf("the entry is about many listings; report your actions with risknet feedback")
 	return map[string]i18n.Text{
@@ -95,16 +95,16 @@ var notSharedReasons = func() map[string]i18n.Text {
 		//   - rules_braked, members_braked: a rule change was reverted automatically.
 		"subject_cleared": endedReason, "report_lifted": ownReason, "report_suspended": ownReason, "report_resumed": ownReason,
 		"complaint_waits": complaintReason, "complaint_late": complaintReason, "complaint_moved": complaintReason, "complaint_ended": complaintReason,
-		"rules_changed": i18n.Textf("a change of rules is not about a listing"), "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
+		"rules_changed": i18n.Textf("a rule change is not about a listing"), "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
 		"payments_stopped": i18n.Textf("the entry is about many payments"), "payments_can_go_on": i18n.Textf("the payments were stopped by rules, not by a listing"), "listings_doubted": i18n.Textf("the entry is about a whole import"), "import_hits_payees": ownReason,
-		"rules_braked": i18n.Textf("a change of rules is not about a listing"), "members_braked": i18n.Textf("a change of rules is not about a listing"), "rule_refuses_good_customers": i18n.Textf("the entry is about a rule, not a listing"),
+		"rules_braked": i18n.Textf("a rule change is not about a listing"), "members_braked": i18n.Textf("a rule change is not about a listing"), "rule_refuses_good_customers": i18n.Textf("the entry is about a rule, not a listing"),
 		"token_key_new":       i18n.Textf("a new token key is not about a listing"),
 		"token_key_closed":    i18n.Textf("a new token key is not about a listing"),
 		"exceptions_unneeded": i18n.Textf("exceptions are private to your institution"),
 		"own_control_ending":  i18n.Textf("exceptions are private to your institution"),
 		"own_control_ended":   i18n.Textf("exceptions are private to your institution"),
-		"own_rules_braked":    i18n.Textf("a change of rules is not about a listing"),
-		"own_rules_lost":      i18n.Textf("a change of rules is not about a listing"),
+		"own_rules_braked":    i18n.Textf("a rule change is not about a listing"),
+		"own_rules_lost":      i18n.Textf("a rule change is not about a listing"),
 	}
 }()
 

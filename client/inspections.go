@@ -147,9 +147,9 @@ func (r *Report) validateInspection() error {
 	case r.inspections == nil || r.result == "passed":
 		return nil
 	case r.result == "":
-		return problem.Errorf("result: the inspection result is missing; use passed or failed")
+		return problem.Errorf("result: required; use passed or failed")
 	case r.Body.Review == 0:
-		return problem.Errorf("next: the next inspection date is missing; enter a date such as 2027-01-15")
+		return problem.Errorf("next: required; enter the next inspection date, such as 2027-01-15")
 	case r.Item.Expiry-inspectionGrace.Milliseconds() <= r.now.UnixMilli():
 		return problem.Errorf("next: the date is in the past; enter the date of the next inspection")
 	case r.Item.Expiry > r.now.UnixMilli()+risk.MaxListingMillis:

@@ -324,7 +324,7 @@ func InstitutionName(openings []NamedCommitmentOpening, institution *apiv1.Insti
 func AddOpening(path string, opening NamedCommitmentOpening) error {
 	opening.Name = strings.TrimSpace(opening.Name)
 	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {
-		return problem.Errorf("name: the institution's name is missing or is not a single line of text")
+		return problem.Errorf("name: the institution's name is required, and must be a single line of text")
 	}
 	openings, err := LoadOpenings(path)
 	if err != nil || slices.Contains(openings, opening) {
@@ -374,7 +374,7 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 	case err != nil:
 		return nil, err
 	case index < 0 && kinds == 0:
-		return nil, problem.Errorf("kind: is missing; %q is a new code, so specify which kinds of identifiers start with this code: merchant, terminal, store, account", names[0])
+		return nil, problem.Errorf("kind: required; %q is a new code, so specify which kinds of identifiers start with it: merchant, terminal, store, account", names[0])
 	case index < 0:
 		index = len(c.After.List)
 		c.After.List = append(c.After.List, risk.InstitutionCodeEntry{})
@@ -447,7 +447,7 @@ func (c *CodesChange) Remove(name string) (*risk.InstitutionCodeEntry, error) {
 
 func normaliseNames(kinds risk.KindSet, texts []string) (names []string, err error) {
 	if len(texts) == 0 {
-		return nil, problem.Errorf("name: is missing; specify the institution's code, followed by any other names")
+		return nil, problem.Errorf("name: required; specify the institution's code, followed by any other names")
 	}
 	for _, text := range texts {
 		name, err := token.NormaliseCode(kinds, text)

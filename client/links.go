@@ -189,7 +189,7 @@ func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	case risk.EpochClosed.String():
 		return problem.Errorf("id: the request's token key is no longer in use; refuse the request, and ask the acquirer to submit its merchant list again")
 	}
-	return problem.Errorf("id: the network refused the link (%s); a link must be signed by the hub, and the network must use protocol %d",
+	return problem.Errorf("id: the network rejected the link (%s); a link must be signed by the hub, and the network must use protocol %d",
 		refusal, risk.LinkProtocol)
 }
 

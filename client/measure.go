@@ -86,7 +86,7 @@ func (c *Client) metrics(ctx context.Context) ([]byte, error) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, problem.Errorf("http: %s/metrics answers %s", address, response.Status)
+		return nil, problem.Errorf("http: %s/metrics returned %s", address, response.Status)
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxMetricsBytes))
 	if err != nil {
@@ -109,7 +109,7 @@ func (c *Client) metricsAddress(ctx context.Context) (string, error) {
 			return n.Http, nil
 		}
 	}
-	return "", problem.Errorf("http: the address of %s is not known; ask it by the address in its node record", c.Endpoint())
+	return "", problem.Errorf("http: the HTTP address of %s is unknown; connect using the address in its node record", c.Endpoint())
 }
 
 // sumMetric adds up a counter over all its labels (Prometheus text format).
@@ -137,7 +137,7 @@ func sumMetric(text io.Reader, name string) (float64, error) {
 		return 0, fmt.Errorf("metrics: %w", err)
 	}
 	if !found {
-		return 0, problem.Errorf("metrics: the node shows no %s", name)
+		return 0, problem.Errorf("metrics: the node does not export %s", name)
 	}
 	return sum, nil
 }

@@ -55,7 +55,7 @@ func ExplainEmptyMonth(report *figures.Month) error {
 			problem.Remedy("ask the institutions to seal the days again with risknet report close --correct",
 				"ask the institutions to send the days again"))
 	}
-	return problem.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
+	return problem.Errorf("month: %s has no closed days; see risknet report close", report.Name)
 }
 
 // addInstitutionsWithoutDays adds the institutions that run nodes but closed no days. It applies

@@ -71,8 +71,8 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	}
 	w := noticeWriter{chinese: chinese}
 	n := &Notice{Title: w.text(i18n.Textf("{notice}Notice about a payment that was not processed as requested"))}
-	n.add(w.text(i18n.Textf("{notice}What was done")), w.describeMeasure(d))
-	n.add(w.text(i18n.Textf("{notice}Why")), w.describeReasons(reasons)...)
+	n.add(w.text(i18n.Textf("{notice}Action taken")), w.describeMeasure(d))
+	n.add(w.text(i18n.Textf("{notice}Reason")), w.describeReasons(reasons)...)
 	institution = cmp.Or(institution, w.text(i18n.Textf("{notice}The institution that gave you this notice")))
 	responsible := i18n.Textf("{notice}%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.", institution)
 	objection := w.describeObjection(reasons)
@@ -84,7 +84,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	n.add(w.text(objectionHeading), objection...)
 	n.add(w.text(i18n.Textf("{notice}Human review")), w.text(i18n.Textf("{notice}You can ask for a person to review this decision, and you can state your point of view. This is free of charge.")))
 	if len(receipts) > 0 {
-		n.add(w.text(i18n.Textf("{notice}Your receipt")), append(slices.Clone(receipts), w.text(i18n.Textf("{notice}With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.")))...)
+		n.add(w.text(i18n.Textf("{notice}Your receipt number")), append(slices.Clone(receipts), w.text(i18n.Textf("{notice}With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.")))...)
 	}
 	return n, nil
 }
@@ -148,8 +148,8 @@ var measureTexts = map[string]i18n.Text{
 	"step_up":          i18n.Textf("{notice}you were asked to prove your identity again"),
 	"limit":            i18n.Textf("{notice}the amount was limited"),
 	"delay_settlement": i18n.Textf("{notice}settlement was delayed"),
-	"hold_funds":       i18n.Textf("{notice}the money was held"),
-	"deny":             i18n.Textf("{notice}it was refused"),
+	"hold_funds":       i18n.Textf("{notice}the funds were held"),
+	"deny":             i18n.Textf("{notice}it was declined"),
 }
 
 func measureText(advice string) i18n.Text {
@@ -249,6 +249,6 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		lines = append([]string{instruction}, lines...)
 	}
 	lines = append(lines, w.text(i18n.Textf("{notice}Your statement can be read by the institution that receives it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.")))
-	return append(lines, w.text(i18n.Textf("{notice}The institution that reported the risk answers within %d days. If it upholds its report, the clearing institution decides within %d more days. Incorrect information is removed immediately.",
+	return append(lines, w.text(i18n.Textf("{notice}The institution that reported the risk responds within %d days. If it upholds its report, the clearing institution decides within %d more days. Incorrect information is removed immediately.",
 		risk.AnswerDays, risk.DecisionDays)))
 }

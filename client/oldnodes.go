@@ -119,7 +119,7 @@ func TranslateOldRejection(reason string) string {
 }
 
 // updateOrAskAnother is the remedy for a node that is too old for a request.
-var updateOrAskAnother = problem.Remedy("update it, or ask another with --endpoint", "ask its operator to update it")
+var updateOrAskAnother = problem.Remedy("update it, or try another with --endpoint", "ask its operator to update it")
 
 // hasUnknownFields reports whether a node refused a request because it is older than some of its fields.
 func hasUnknownFields(err *CallError) bool {

@@ -21,7 +21,7 @@ func (c *Client) OwnRules(ctx context.Context, set string) (*apiv1.OwnRulesStatu
 		return apiv1.NewOwnRulesClient(conn).GetOwnRules(ctx, &apiv1.GetOwnRulesRequest{Set: set})
 	})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, problem.Errorf("endpoint: your node runs an earlier version, which has no own rules; upgrade it first")
+		return nil, problem.Errorf("endpoint: your node runs an earlier version, which does not support own rules; upgrade it first")
 	}
 	return out, err
 }
@@ -71,7 +71,7 @@ func (c *Client) findOwnLists(ctx context.Context) (node apiv1.OwnListsClient, l
 		return err
 	})
 	if status.Code(err) == codes.Unimplemented {
-		err = problem.Errorf("endpoint: your node runs an earlier version, which has no own lists; upgrade it first")
+		err = problem.Errorf("endpoint: your node runs an earlier version, which does not support own lists; upgrade it first")
 	}
 	return node, lists, err
 }

@@ -42,7 +42,7 @@ func OrderNumber(text string) (string, error) {
 	case err != nil:
 		return "", problem.Errorf("order: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
 	case number == "":
-		return "", problem.Errorf("order: is missing; give the number of the order")
+		return "", problem.Errorf("order: required; enter the order number")
 	}
 	return number, nil
 }
@@ -249,7 +249,7 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 		return apiv1.NewHoldsClient(conn).AnswerHoldGroup(ctx, in)
 	})
 	if isUnimplemented(err) {
-		err = problem.Errorf("endpoint: the node does not support groups of holds; update it, or answer each order separately")
+		err = problem.Errorf("endpoint: the node does not support groups of holds; update it, or respond to each order separately")
 	}
 	return out.GetHolds(), err
 }

@@ -9,7 +9,7 @@ import (
 func TestPastedOrderNumbersAreNormalised(t *testing.T) {
 	for text, want := range map[string]string{
 		" 4200002817202612\n": "4200002817202612", "'4200002817202612": "4200002817202612", "４２００": "4200", "A-1": "A-1", `="0042"`: "0042",
-		"4.2E+27": "order: \"4.2E+27\" was rounded by a spreadsheet; copy the whole number from the payment", "": "order: is missing; give the number of the order", "-": "order: is missing; give the number of the order",
+		"4.2E+27": "order: \"4.2E+27\" was rounded by a spreadsheet; copy the whole number from the payment", "": "order: required; enter the order number", "-": "order: required; enter the order number",
 	} {
 		got, err := OrderNumber(text)
 		if err != nil {

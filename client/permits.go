@@ -91,7 +91,7 @@ func FindAcquirer(directory *risk.InstitutionCodes, name string) (string, error)
 	}
 	index := directory.Find(1<<risk.KindMerchant, code)
 	if index < 0 {
-		return "", problem.Errorf("acquirer: no institution has the code or name %q as an acquirer; see risknet institution code list", code)
+		return "", problem.Errorf("acquirer: no acquirer has the code or name %q; see risknet institution code list", code)
 	}
 	return directory.List[index].Code(), nil
 }

@@ -104,7 +104,7 @@ func (p *Profile) validate() error {
 		{"key", p.Key, i18n.Textf("specify the path of the certificate's private key")},
 	} {
 		if f.value == "" {
-			return problem.Errorf("%s: this setting is missing; %s", f.key, f.hint)
+			return problem.Errorf("%s: this setting is required; %s", f.key, f.hint)
 		}
 	}
 	for key, address := range map[string]string{"endpoint": p.Endpoint, "http": p.HTTP} {
@@ -119,20 +119,20 @@ func (p *Profile) validate() error {
 	}
 	if p.Network != "" {
 		if _, err := risk.ParseHash(p.Network); err != nil {
-			return problem.Errorf("network: %w; use the id of the command that founded the network", err)
+			return problem.Errorf("network: %w; use the id of the command that created the network", err)
 		}
 	}
 	if p.SigningKey != "" && p.Reporter == "" {
-		return problem.Errorf("reporter: this setting is missing; a profile with a signing_key needs a reporting id")
+		return problem.Errorf("reporter: required; a profile with a signing_key needs a reporting id")
 	}
 	if p.SigningKey == "" && len(p.CosigningKeys) > 0 {
-		return problem.Errorf("signing_key: this setting is missing; cosigning_keys require a signing_key")
+		return problem.Errorf("signing_key: required when cosigning_keys is set")
 	}
 	return nil
 }
 
 // ErrNoSigningKey means that a profile has no signing key, so it cannot send commands.
-var ErrNoSigningKey = problem.Errorf("profile: signing_key: this setting is missing; use a profile that can sign this command")
+var ErrNoSigningKey = problem.Errorf("profile: signing_key: required; use a profile that can sign this command")
 
 // Signers returns the reporter id and loads its signing keys. It skips keys that cannot be read,
 // because many commands need only one signature. It fails if no key can be read.

@@ -23,8 +23,8 @@ const goodProfile = "endpoint: 127.0.0.1:7001\nhttp: 127.0.0.1:7002\nca: ca.pem\
 
 func TestProfilesThatAreRefused(t *testing.T) {
 	for _, c := range []struct{ name, text, wantError string }{
-		{"an unknown key", goodProfile + "endpiont: x\n", "endpiont is not a key; use endpoint, http"},
-		{"a nested key", goodProfile + "tls: {ca: x}\n", "tls.ca is not a key"},
+		{"an unknown key", goodProfile + "endpiont: x\n", "endpiont is not a known key; use endpoint, http"},
+		{"a nested key", goodProfile + "tls: {ca: x}\n", "tls.ca is not a known key"},
 		{"no endpoint", strings.Replace(goodProfile, "endpoint: 127.0.0.1:7001\n", "", 1), "endpoint: this setting is missing"},
 		{"an endpoint without a port", strings.Replace(goodProfile, "127.0.0.1:7001", "localhost", 1), `"localhost" is not host:port`},
 		{"no CA", strings.Replace(goodProfile, "ca: ca.pem\n", "", 1), "ca: this setting is missing"},

@@ -209,7 +209,7 @@ func (c *Client) Revocations(ctx context.Context) ([]*apiv1.Revocation, error) {
 	})
 	if status.Code(err) == codes.Unimplemented {
 		return nil, problem.Errorf("endpoint: the node runs an older release and does not list revoked certificates; %s (%w)",
-			problem.Remedy("upgrade it, or ask another with --endpoint", "ask its operator to update it"), errors.ErrUnsupported)
+			problem.Remedy("upgrade it, or try another with --endpoint", "ask its operator to update it"), errors.ErrUnsupported)
 	}
 	return out.GetRevocations(), err
 }

@@ -100,7 +100,7 @@ func parseRefundMark(text string) (bool, error) {
 	if isRefund, ok := listfile.ParseYesNo(text); ok {
 		return isRefund, nil
 	}
-	return false, problem.Errorf("%.40q is not true or false; if the column does not mark the rows that are refunds, leave it out with --column TITLE=-", mask.Text(text))
+	return false, problem.Errorf("%.40q is not true or false; if the column is not a refund indicator, leave it out with --column TITLE=-", mask.Text(text))
 }
 
 // negativeAmountError refuses to guess that a row is a refund, because a statement also writes payments with a minus.
@@ -237,7 +237,7 @@ func (q *Question) Validate() error {
 	mayBeListed := func(s questionSubject) bool { return s.mayBeListed() }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
-		return problem.Errorf("subject: is missing; specify at least one identifier")
+		return problem.Errorf("subject: required; specify at least one identifier")
 	case len(q.subjects) > risk.MaxSubjects:
 		return problem.Errorf("subject: the check has %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, mayBeListed):
@@ -322,8 +322,8 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 // gets the advice "allow".
 
 var (
-	errNoSubject = problem.Errorf("subject: the subject is missing; fill in an identifier, or %s", sayNoSubjects)
-	errNoPayee   = problem.Errorf("payee: the payee is missing; fill in a payee identifier, or %s", sayNoSubjects)
+	errNoSubject = problem.Errorf("subject: required; fill in an identifier, or %s", sayNoSubjects)
+	errNoPayee   = problem.Errorf("payee: required; fill in a payee identifier, or %s", sayNoSubjects)
 )
 
 func isPayeeColumn(c Column) bool { return strings.HasPrefix(c.Field, risk.RolePayee.String()+".") }
@@ -378,7 +378,7 @@ func (c placeholderHint) Chinese() string { return i18n.Chinese(c.String()) }
 
 var errCardNeedsExact = problem.Errorf("card: fails its check digit (Luhn); %s",
 	problem.Remedy("check the digits, or add --exact if this UnionPay card has no check digit",
-		"check the digits; if this UnionPay card has no check digit, say so under “Long numbers that end in zeros”"))
+		"check the digits; if this UnionPay card has no check digit, select “are genuine” under “Long numbers that end in zeros”"))
 
 // mayBeListed reports whether a node can look up the subject.
 func (s *questionSubject) mayBeListed() bool { return s.subject.Value != "" }

@@ -187,7 +187,7 @@ func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) er
 	case r.Network != network.String():
 		return problem.Errorf("network: the request is for network %s, but this node is in %s", r.Network, network)
 	case index < 0:
-		return problem.Errorf("this node has no vote in the network; only voting nodes sign")
+		return problem.Errorf("this node is not a voter; only voters need to sign")
 	case r.Nodes[index].Spared:
 		return problem.Errorf("this node belongs to the hub; only member nodes need to sign")
 	case wallclock.Now().After(r.Until):

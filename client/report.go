@@ -309,7 +309,7 @@ func (r *Report) subject() (token.Subject, error) {
 	switch {
 	case r.Kind == 0:
 		return token.Subject{}, problem.Errorf("kind: no identifier kind was specified; %s, or map a column to a kind",
-			problem.Remedy("name it with --kind", "choose it under “Kind”"))
+			problem.Remedy("specify it with --kind", "choose it under “Kind”"))
 	case r.Value == "":
 		return token.Subject{}, problem.Errorf("%s: is empty; enter a value", r.Kind)
 	}

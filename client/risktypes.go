@@ -93,7 +93,7 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 	}
 	if r.hasRole && body.Part != risk.CaseRoleVictim {
 		riskType, _ := risk.RiskTypeOf(r.Item.Code)
-		return problem.Errorf("role: is %s, but risk type %d describes victims: %s (%s); omit the role, or use a risk type for suspects",
+		return problem.Errorf("role: set to %s, but risk type %d describes victims: %s (%s); omit the role, or use a risk type for suspects",
 			body.Part, r.Item.Code, riskType.English, riskType.Chinese)
 	}
 	body.Part = risk.CaseRoleVictim

@@ -134,7 +134,7 @@ func (c *Client) RollbackRules(ctx context.Context, author *Author) (from uint32
 		return 0, err
 	}
 	if sets.Active == 0 {
-		return 0, problem.Errorf("rules: no rule set is in force; publish and activate one")
+		return 0, problem.Errorf("rules: no rule set is active; publish and activate one")
 	}
 	_, err = author.Do(ctx, &risk.RollbackRules{From: sets.Active}, nil, nil)
 	return sets.Active, err
@@ -178,7 +178,7 @@ func (c *Client) SwitchBrake(ctx context.Context, version uint32, off bool) (*ap
 // explainBrake rewords the error from a node that predates the brake.
 func explainBrake(err error) error {
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return problem.Errorf("endpoint: the node at %s runs an older release and has no brake; %s",
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not support the brake; %s",
 			callErr.Address, updateOrAskAnother)
 	}
 	return err

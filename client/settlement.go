@@ -75,13 +75,13 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 	}
 	switch {
 	case !hasColumn["time"] && !hasColumn["transaction_date"]:
-		return problem.Errorf("column: no column has the time of the payments; %s",
+		return problem.Errorf("column: no payment time column was found; %s",
 			problem.Remedy("select one with --column NAME=%s", "select one with NAME=%s under “Columns”", "time"))
 	case !hasColumn["amount"] && !hasColumn["amount_decimal"]:
-		return problem.Errorf("column: no column has the amounts; %s",
+		return problem.Errorf("column: no amount column was found; %s",
 			problem.Remedy("select one with --column NAME=%s", "select one with NAME=%s under “Columns”", "amount"))
 	case s.Several && !hasColumn["transaction_id"]:
-		return problem.Errorf("column: no column has the payment numbers, so a payment that appears in two files would count twice; %s",
+		return problem.Errorf("column: no transaction id column was found, so a payment that appears in two files would count twice; %s",
 			problem.Remedy("select the column with --column NAME=%s",
 				"select the column with NAME=%s under “Columns”", "transaction_id"))
 	}
@@ -184,11 +184,11 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 		s.Declined++
 		return nil
 	case payment.TimeMs == 0:
-		return problem.Errorf("time: is missing; enter the time of the payment")
+		return problem.Errorf("time: required; enter the payment time")
 	case !hasAmount:
-		return problem.Errorf("amount: is missing; write 0 if nothing was paid")
+		return problem.Errorf("amount: required; enter 0 if nothing was paid")
 	case s.Several && payment.TransactionId == "":
-		return problem.Errorf("transaction_id: is missing; enter it so that a payment that appears in two files is not counted twice")
+		return problem.Errorf("transaction_id: required, so that a payment that appears in two files is not counted twice")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return err
@@ -327,7 +327,7 @@ func (s *SettlementReader) WarningTexts() []i18n.Text {
 		s.defaults.types.Describe(i18n.Textf("rows of these unknown types count as payments; remove them if they are not")),
 		s.defaults.domesticWallets.Describe(i18n.Textf("these unknown wallets count as domestic; "+
 			"if they are foreign, add a column scene (业务方向) or payer_country (钱包国家)")),
-		s.defaults.namelessWallets.Describe(i18n.Textf("these are not names of wallets, so their payments have no wallet")))
+		s.defaults.namelessWallets.Describe(i18n.Textf("these are not wallet names, so their payments are not attributed to a wallet")))
 }
 
 func (s *SettlementReader) recordZonedTime(paidAt time.Time) {

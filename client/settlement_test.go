@@ -49,9 +49,9 @@ func TestSettlementFilesAreRead(t *testing.T) {
 		{name: "one payment number with two masked cards", file: "订单号,time,amount,付款卡号\nT-1," + paidAt + ",100,622202******0006\nT-1," + paidAt + ",100,622202******0128", want: "other  domestic  CNY 1 100"},
 		{name: "one payment number with a merchant in only one row", file: "订单号,time,amount,商户号\nT-1," + paidAt + ",100,M-1\nT-1," + paidAt + ",100,", want: "other  domestic  CNY 1 100"},
 
-		{name: "a file without times", file: "amount\n100", want: "column: no column has the time"},
-		{name: "a file without amounts", file: "time\n" + paidAt, want: "column: no column has the amounts"},
-		{name: "several files without payment numbers", file: "time,amount\n" + paidAt + ",100", isOneOfSeveral: true, want: "column: no column has the payment numbers"},
+		{name: "a file without times", file: "amount\n100", want: "column: no the time"},
+		{name: "a file without amounts", file: "time\n" + paidAt, want: "column: no the amounts"},
+		{name: "several files without payment numbers", file: "time,amount\n" + paidAt + ",100", isOneOfSeveral: true, want: "column: no the payment numbers"},
 		{name: "several files with a missing payment number", file: "transaction_id,time,amount\n," + paidAt + ",100", isOneOfSeveral: true, want: "line 2: transaction_id: is missing"},
 		{name: "an amount is missing", file: "time,amount,rail\n" + paidAt + ",,ecny", want: "line 2: amount: is missing"},
 		{name: "a negative amount", file: "time,amount\n" + paidAt + ",-100", want: "line 2: amount: "},

@@ -72,7 +72,7 @@ func (e *ShrunkError) cause() error {
 		return problem.Errorf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --yes and then importing this file again",
 			e.Dropped)
 	}
-	return problem.Errorf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off; the %d missing listings were not lifted; if the file is complete, add --yes",
+	return problem.Errorf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be truncated; the %d missing listings were not lifted; if the file is complete, add --yes",
 		e.Held, e.Stood, e.Dropped)
 }
 

@@ -131,10 +131,10 @@ func rewordTrialError(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try rules; %s",
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not support rule trials; %s",
 			call.Address, updateOrAskAnother)
 	case ok && lacksPolicyTrials(call):
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try policies; %s",
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not support policy trials; %s",
 			call.Address, updateOrAskAnother)
 	}
 	return err

@@ -114,10 +114,10 @@ func (e *NothingChangedError) message() error {
 				"that institution can undo them, or the hub can do so for reporter %s", e.OtherReporter))
 	}
 	if !e.Since.IsZero() {
-		return problem.Errorf("since: reporter %s has changed no listing since %s; %s", e.Reporter, e.Since.Format(time.DateTime+" -07:00"),
+		return problem.Errorf("since: reporter %s has not changed any listings since %s; %s", e.Reporter, e.Since.Format(time.DateTime+" -07:00"),
 			problem.Remedy("see risknet list find --changed-since", "choose an earlier time"))
 	}
-	return problem.Errorf("range: reporter %s has changed no listing between the ledger sizes %d and %d; %s", e.Reporter, e.From, e.To,
+	return problem.Errorf("range: reporter %s did not change any listings between ledger sizes %d and %d; %s", e.Reporter, e.From, e.To,
 		problem.Remedy("use the range printed by risknet list import, or use --since",
 			"check that this is the range of the import"))
 }

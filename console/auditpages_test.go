@@ -277,8 +277,8 @@ func TestPastAnswerPageExplainsUnknownAnswer(t *testing.T) {
 		reason           audit.UnknownAnswerError
 		english, chinese string
 	}{
-		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossByLift, At: liftedAt, Leaf: 60}}}, "listing 51.0 was ended as an error on 20", "名单记录 51.0 已于 20"},
-		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossUnexplained}}}, "the words of listing 51.0 are not kept", "名单记录 51.0 的内容不再保留"},
+		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossByLift, At: liftedAt, Leaf: 60}}}, "listing 51.0 was lifted as an error on 20", "名单记录 51.0 已于 20"},
+		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossUnexplained}}}, "the content of listing 51.0 are not kept", "名单记录 51.0 的内容不再保留"},
 		{audit.UnknownAnswerError{Unidentified: 3}, "may have been about this payment: 3", "可能与该笔交易有关的名单记录和保护名单：3 条"},
 	} {
 		ledger.answerError = &tc.reason

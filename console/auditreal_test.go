@@ -110,7 +110,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	// be reconstructed.
 	size := strconv.FormatUint(network.Node("n1").Head().Size, 10)
 	withdrawAsFalseReport(t, network, entry+".0")
-	wantTexts(t, web.checkPastState("size", size), "Can no longer be determined", "listing "+entry+".0 was ended as an error on ")
+	wantTexts(t, web.checkPastState("size", size), "Can no longer be determined", "listing "+entry+".0 was lifted as an error on ")
 	wantTexts(t, web.checkPastState("size", entry), "No risk was found", "allow")
 
 	institution := corruptListing(t, network)

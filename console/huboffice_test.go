@@ -81,7 +81,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	wantTexts(t, bea.post(400, "rules/change", changedForm...), "nothing has been signed", "turns off rule large-today in rule set 2 for 3h")
 	wantTexts(t, bea.post(200, "rules/change", append(switchOffForm, "read", shownHash)...), "off until")
 	wantTexts(t, ann.post(200, "rules/change", "do", "restore", "active", "2", "version", "1"), "Rule set 1, in force")
-	wantTexts(t, ann.post(400, "rules/change", "do", "restore", "active", "1", "version", "1"), "rule set 1 is in force already")
+	wantTexts(t, ann.post(400, "rules/change", "do", "restore", "active", "1", "version", "1"), "rule set 1 is already in force")
 	await.Condition(t, "the start page to finish loading", func() bool {
 		page = ann.get(200, "today")
 		return !strings.Contains(page, "is still being read")

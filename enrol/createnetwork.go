@@ -67,7 +67,7 @@ func (o *CreateNetworkOptions) validate() error {
 	}
 	err := verifyDirAbsent(o.Dir)
 	if _, occupied := errors.AsType[*dirExistsError](err); occupied || isEmptyDir(o.Dir) { // only a new directory appears atomically
-		return problem.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
+		return problem.Errorf("dir: %s exists; specify a new directory. If a network was created there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
 	}
 	return err
 }

@@ -116,7 +116,7 @@ func (a *acceptor) recordFailure(ctx context.Context, m *session, err error) {
 		return
 	default:
 		if a.unreported > 0 {
-			err = problem.Errorf("%w; before it, %d other connections failed in this way", err, a.unreported)
+			err = problem.Errorf("%w; %d earlier connections failed in the same way", err, a.unreported)
 		}
 		a.lastNotice, a.unreported = time.Now(), 0
 	}

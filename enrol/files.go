@@ -23,7 +23,7 @@ const (
 // verifyDirAbsent returns an error if dir exists and is not empty, so that a node's keys are never overwritten.
 func verifyDirAbsent(dir string) error {
 	if dir == "" {
-		return problem.Errorf("dir: is missing; specify a directory that does not exist yet")
+		return problem.Errorf("dir: required; specify a directory that does not exist yet")
 	}
 	if isEmptyDir(dir) {
 		return nil

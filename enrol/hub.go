@@ -129,7 +129,7 @@ func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
 	}
 	ring, err := apiv1.NewTokensClient(conn).Keyring(ctx, &apiv1.KeyringRequest{})
 	if err != nil {
-		return nil, problem.Errorf("token keys: %w; check that the node at %s is running, or ask another with --endpoint", err, endpoint)
+		return nil, problem.Errorf("token keys: %w; check that the node at %s is running, or try another with --endpoint", err, endpoint)
 	}
 	var keys []node.TokenKey
 	for _, k := range ring.Keys {

@@ -161,7 +161,7 @@ func (i *Invitation) Token() Token { return i.token }
 // Reasons why an invitation ended without a new node.
 var (
 	ErrExpired  = problem.Errorf("the invitation has expired, and no node has joined; create a new invitation")
-	ErrAttempts = problem.Errorf("the invitation has ended after %d failed attempts, and no node has joined; find out who made the attempts, then create a new invitation", maxWrongAttempts)
+	ErrAttempts = problem.Errorf("the invitation was closed after %d failed attempts, and no node has joined; find out who made the attempts, then create a new invitation", maxWrongAttempts)
 )
 
 // Joined describes the node that an invitation admitted.
@@ -292,10 +292,10 @@ func (s *session) approve(ctx context.Context) error {
 	}
 	s.setTimeout(messageTimeout)
 	if err := send(s.conn, &statusMessage{Word: statusApproved}); err != nil {
-		return problem.Errorf("the joiner has disconnected: %w", err)
+		return problem.Errorf("the joining node disconnected: %w", err)
 	}
 	if err := expectStatus(s.conn, statusReady); err != nil {
-		return problem.Errorf("the joiner has disconnected: %w", err)
+		return problem.Errorf("the joining node disconnected: %w", err)
 	}
 	return nil
 }

@@ -99,12 +99,12 @@ func (o *JoinOptions) connect(ctx context.Context) (*tls.Conn, error) {
 	defer cancel()
 	raw, err := dial(ctx, o.Token.Address)
 	if err != nil {
-		return nil, problem.Errorf("token: cannot connect to %s (%w); the invitation was used, has ended or is unreachable. Ask the hub's operator to check that it is still open, or to create a new one", o.Token.Address, err)
+		return nil, problem.Errorf("token: cannot connect to %s (%w); the invitation was used or closed, or the inviter is unreachable. Ask the hub's operator to check that the invitation is still open, or to create a new one", o.Token.Address, err)
 	}
 	conn := tls.Client(raw, inviterTLS(o.Token.CA))
 	err = conn.HandshakeContext(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return nil, errors.Join(problem.Errorf("token: %s did not answer within %s; it may be busy with other connections. Try again; if that does not help, ask the hub's operator to check who else is connecting", o.Token.Address, messageTimeout), conn.Close())
+		return nil, errors.Join(problem.Errorf("token: %s did not respond within %s; it may be busy with other connections. Try again; if that does not help, ask the hub's operator to check who else is connecting", o.Token.Address, messageTimeout), conn.Close())
 	}
 	if err != nil {
 		return nil, errors.Join(problem.Errorf("token: %s could not be verified as the inviter: %w; ask the hub's operator for a new invitation", o.Token.Address, err), conn.Close())
@@ -227,7 +227,7 @@ func (j *joiner) exchangeProofs() error {
 }
 
 func connectionError(err error) error {
-	return problem.Errorf("join: the exchange with the inviter failed: %w; try again, or ask for a new invitation if this one has ended", err)
+	return problem.Errorf("join: the exchange with the inviter failed: %w; try again, or ask for a new invitation if this one is no longer open", err)
 }
 
 // requestAdmission sends the request, and waits for the operator's approval.

@@ -71,4 +71,4 @@ func ParseToken(text string) (Token, error) {
 	return t, nil
 }
 
-var errDamaged = problem.Errorf("token: is cut short or altered; paste the whole line that `risknet node invite` printed")
+var errDamaged = problem.Errorf("token: is truncated or altered; paste the whole line that `risknet node invite` printed")

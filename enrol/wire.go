@@ -136,7 +136,7 @@ func receiveOrError(r io.Reader, into interface{ errorText() string }) error {
 		return err
 	}
 	if text := into.errorText(); text != "" {
-		return problem.Errorf("the other side answered: %q", text)
+		return problem.Errorf("the other side responded: %q", text)
 	}
 	return nil
 }

@@ -112,9 +112,9 @@ func (l *Listings) ValidateForEscrow() error {
 	case l.AreSuspended():
 		return problem.Errorf("merchant: the hub has suspended one of this merchant's listings; an escrow can start when that listing is in force again")
 	case weight.Origins == 0:
-		return problem.Errorf("merchant: no report in force advises action against this merchant for risk type 09, 13 or 14; an escrow needs two independent origins or an authority; check the merchant number")
+		return problem.Errorf("merchant: this merchant has no listing in force that advises action for risk type 09, 13 or 14; an escrow needs reports from two independent sources or from an authority; check the merchant number")
 	case weight.Origins == 1 && !weight.Authority:
-		return problem.Errorf("merchant: only one origin reports this merchant with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
+		return problem.Errorf("merchant: only one source has reported this merchant for risk type 09, 13 or 14; an escrow needs a report from a second independent source or from an authority")
 	case l.IsProtected && !weight.Authority:
 		return problem.Errorf("merchant: the hub protects this merchant against members' reports; an escrow needs a report from an authority")
 	}

@@ -50,7 +50,7 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 	case o.Hold != "":
 		return false, problem.WrongState.Errorf("orders: %s is blocked by hold %s; do not move the money until that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
-		return false, problem.Errorf("amount: order %s has %s open, not %s; transfer exactly the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
+		return false, problem.Errorf("amount: order %s has an open amount of %s, not %s; transfer exactly the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	}
 	e.Amount = o.Open
 	return true, nil
@@ -71,7 +71,7 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 	case o.Open == 0 && o.State != Refunded:
 		return false, o.wrongStateError()
 	case e.Amount > refundable:
-		return false, problem.Errorf("amount: order %s has only %s open, not %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
+		return false, problem.Errorf("amount: order %s has an open amount of only %s, less than %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	case e.Amount != 0 && e.Amount < refundable && o.eventCount >= maxOrderEvents:
 		return false, problem.Errorf("amount: order %s has reached the limit of %d records; a further refund must cover the whole remaining amount", o.Order, maxOrderEvents)
 	}

@@ -48,11 +48,8 @@ func Notice(v *apiv1.Escrow, acquirer, contact string, now time.Time, chinese bo
 			"Unless the reports apply again by %s, the escrow will end at that time.\n", formatMillis(v.SuspendedUntilMs))
 	}
 	if v.State != Ended {
-		write("{letter}Deadline: by %s, our staff will decide whether to pay the open money out to you, return it to the buyers, or withhold it until a new date. The escrow ends earlier if the reports no longer apply.\n", formatMillis(v.DecideByMs))
-		write("{letter}\nWhat you can do:\n"+
-			"1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we will check with the carrier.\n"+
-			"2. If you cannot deliver, refund the buyer. That closes the order.\n"+
-			"3. If the reports are wrong, file a complaint with %s. If it succeeds, the escrow ends and the open money is paid out to you.\n", acquirer)
+		write("{letter}Deadline: by %s, our staff will decide whether to pay the remaining funds out to you, return them to the buyers, or withhold them until a new date. The escrow ends earlier if the reports no longer apply.\n", formatMillis(v.DecideByMs))
+		write("{letter}\nWhat you can do:\n1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we will check with the carrier.\n2. If you cannot deliver, refund the buyer. That closes the order.\n3. If the reports are wrong, file a complaint with %s. If it is upheld, the escrow ends and the remaining funds are paid out to you.\n", acquirer)
 	}
 	if contact != "" {
 		write("{letter}Contact: %s\n", contact)

@@ -74,7 +74,7 @@ func TestPastCheckReproducesBrakedRules(t *testing.T) {
 	if got := checkAgain(); got.Advice != "deny" || len(got.BrakedRules) > 0 {
 		t.Errorf("without the brake the answer is %s, with braked rules %v", got.Advice, got.BrakedRules)
 	}
-	if err := past.BrakeRules([]string{"to-large"}); err == nil || err.Error() != `braked: rule set 2 has no rule "to-large"; copy the names from the answer's braked_rules field` {
+	if err := past.BrakeRules([]string{"to-large"}); err == nil || err.Error() != `braked: rule set 2 has no rule "to-large"; copy the names from the decision's braked_rules field` {
 		t.Errorf("a misspelt rule: %v", err)
 	}
 	if err := past.BrakeRules(original.BrakedRules); err != nil {

@@ -272,7 +272,7 @@ func receiptOf(a *store.Applied) *apiv1.Receipt {
 	if first := a.Result.First; first != nil {
 		r.Repeated, outcomes = true, first.Outcomes
 		if first.Refusal != risk.Accepted {
-			text := i18n.Textf("this command was refused when it was first submitted")
+			text := i18n.Textf("this command was rejected when it was first submitted")
 			refusal = &risk.Error{Kind: first.Refusal, Text: text.String(), InChinese: text.Chinese()}
 		}
 	}
@@ -310,7 +310,7 @@ func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, lea
 	}()
 	receipt, err := sendToLeader(ctx, peer, req, onPromise)
 	if status.Code(err) == codes.Canceled || status.Code(err) == codes.DeadlineExceeded {
-		return nil, rpcerror.Errorf(problem.NotNow, "the leader did not answer in time; send the same bytes again; the command will not be applied twice")
+		return nil, rpcerror.Errorf(problem.NotNow, "the leader did not respond in time; send the same bytes again; the command will not be applied twice")
 	}
 	return receipt, err
 }

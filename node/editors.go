@@ -24,7 +24,7 @@ func (a *access) requireEditor(caller Identity, door string) error {
 	if len(editors) == 0 || !slices.Contains(editorDoors, door) || slices.Contains(editors, caller.Name) {
 		return nil
 	}
-	return problem.Errorf("certificate: %q may not change exceptions or own rules at node %s; use a certificate that the node's setting editors names",
+	return problem.Errorf("certificate: %q may not change exceptions or own rules on node %s; use a certificate listed in the node's editors setting",
 		caller.Name, a.cfg.Name)
 }
 

@@ -32,7 +32,7 @@ var bulkReads = []string{
 	"GET /state/records",
 }
 
-var errNeedsOwnNode = problem.Errorf("you are a guest here, and this needs a node of your own")
+var errNeedsOwnNode = problem.Errorf("your institution is a guest on this node, and this feature requires a node of your own")
 
 // newGuests returns the guests by name, and warns of guests without a reporting id.
 func newGuests(b *base) map[string]*guest {
@@ -120,6 +120,6 @@ func (a *access) validateGuestStage(caller Identity, door string) error {
 
 func (a *access) unknownGuestError(caller Identity) error {
 	return problem.Errorf(
-		"serves: node %s has a reporting id for %s that its ledger does not know; ask %s to correct it in node.yaml",
+		"serves: node %s is configured with a reporting id for %s that is not in its ledger; ask %s to correct it in node.yaml",
 		a.cfg.Name, caller.Institution, a.creds.Identity.Institution)
 }

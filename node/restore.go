@@ -96,7 +96,7 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 	}
 	kinds, result.LeftOutBytes = selectKinds(kinds, o)
 	if o.AnswersOnly && len(kinds) == 0 {
-		return result, problem.Errorf("BACKUP: %s has no stored answers of node %s; use a backup of this node", b.Path, cfg.Name)
+		return result, problem.Errorf("BACKUP: %s contains no decisions from node %s; use a backup of this node", b.Path, cfg.Name)
 	}
 	result.Path = b.Path
 	for _, kind := range kinds {
@@ -137,8 +137,7 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.Kind, error) {
 	m := b.Manifest
 	if m == nil && o.OwnOnly {
-		return nil, problem.Errorf("BACKUP: %s has no own data: it is damaged, or was made with --shared-only or by "+
-			"v0.3.0 or before; use another backup", b.Path)
+		return nil, problem.Errorf("BACKUP: %s contains no own data: it is damaged, or was made with --shared-only or by v0.3.0 or earlier; use another backup", b.Path)
 	}
 	if m == nil {
 		return nil, nil
@@ -149,11 +148,9 @@ func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.K
 	}
 	switch institution := creds.Identity.Institution; {
 	case m.Network != cfg.Network:
-		return nil, problem.Errorf("BACKUP: %s is of the network %.16s, but this node belongs to %.16s; use a backup "+
-			"of this network", b.Path, m.Network, cfg.Network)
+		return nil, problem.Errorf("BACKUP: %s belongs to network %.16s, but this node belongs to %.16s; use a backup of this network", b.Path, m.Network, cfg.Network)
 	case m.Institution != institution && o.OwnOnly:
-		return nil, problem.Errorf("BACKUP: %s has the own data of %s, but this node belongs to %s; use a backup of "+
-			"your own institution", b.Path, m.Institution, institution)
+		return nil, problem.Errorf("BACKUP: %s contains %s's own data, but this node belongs to %s; use your own institution's backup", b.Path, m.Institution, institution)
 	case m.Institution != institution:
 		return nil, nil
 	}
@@ -185,8 +182,7 @@ func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info Backu
 		return info, err
 	}
 	if hasData {
-		return info, problem.Errorf("data: %s already has a state; add --own-only to restore only your own data, "+
-			"or move the subdirectories state and raft elsewhere, and try again", cfg.Data)
+		return info, problem.Errorf("data: %s already contains node state; add --own-only to restore only your own data, or move the state and raft subdirectories elsewhere and try again", cfg.Data)
 	}
 	archive, size, err := b.OpenState()
 	if err != nil {
@@ -230,8 +226,7 @@ func unpackOwnData(ctx context.Context, cfg *Config, b *backup.Backup, kinds []b
 		return fmt.Errorf("data: %w", err)
 	}
 	if free < needed {
-		return problem.Errorf("data: %s: %d bytes are free, but %d may be needed to restore the own data; "+
-			"free some space", cfg.Data, free, needed)
+		return problem.Errorf("data: %s: %d bytes are free, but %d may be needed to restore your own data; free some space", cfg.Data, free, needed)
 	}
 	return losses.Unpack(ctx, cfg.Data, b, kinds)
 }

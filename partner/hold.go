@@ -128,13 +128,13 @@ func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 		return h.wrongStateError(h.Holder)
 	}
 	if h.AllowedBy == "" && (!h.isHeld() || until > h.latestEnd) || h.isHeld() && h.Longer == Refused && until > h.latestEnd && !h.isAllowedAfterRefusal {
-		return problem.WrongState.Errorf("id: nobody has allowed this hold, or it was allowed and then refused; do not hold the money until a person allows the hold (risknet hold allow). To allow holds automatically, use risknet partner accept")
+		return problem.WrongState.Errorf("id: this hold has not been approved, or was approved and then refused; do not hold the funds until a staff member approves it (risknet hold allow). To approve holds automatically, use risknet partner accept")
 	}
 	if h.isHeld() && h.autoApprovedHours != 0 && h.autoApprovedHours < h.Hours && until > h.HeldUntilMs {
-		return problem.Errorf("until: a hold requested by %s lasts at most %d hours without manual approval; ask a staff member to allow a longer hold", h.Asker, h.autoApprovedHours)
+		return problem.Errorf("until: a hold requested by %s lasts at most %d hours without manual approval; ask a staff member to approve a longer hold", h.Asker, h.autoApprovedHours)
 	}
 	if limit := now + int64(h.autoApprovedHours)*time.Hour.Milliseconds(); h.State == Asked && h.autoApprovedHours != 0 && until > limit {
-		return problem.Errorf("until: a hold requested by %s lasts at most %d hours without manual approval; hold the money until %s, or ask a staff member to allow a longer hold", h.Asker, h.autoApprovedHours, formatTime(limit))
+		return problem.Errorf("until: a hold requested by %s lasts at most %d hours without manual approval; hold the funds until %s, or ask a staff member to approve a longer hold", h.Asker, h.autoApprovedHours, formatTime(limit))
 	}
 	return nil
 }
@@ -219,7 +219,7 @@ func (h *HoldState) Apply(m *apiv1.PartnerMessage) error {
 		}
 	case Allow, Held, Refused, Released, Returned:
 		if m.From != h.Holder || m.To != h.Asker && m.What != Allow {
-			return problem.Errorf("answer: only %s can answer, because it has the money", h.Holder)
+			return problem.Errorf("answer: only %s can respond, because it has the funds", h.Holder)
 		}
 	default:
 		return problem.Errorf("answer: %q is not a valid answer to a hold request", m.What)
@@ -277,10 +277,10 @@ func (h *HoldState) recordAllowed(m *apiv1.PartnerMessage) error {
 		return h.wrongStateError(m.From)
 	}
 	if h.State == Refused && m.Hours != 0 {
-		return problem.WrongState.Errorf("id: the hold was refused, so only a person can allow it now")
+		return problem.WrongState.Errorf("id: the hold was refused, so it now requires manual approval")
 	}
 	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // the approval is for a superseded request
-		return problem.WrongState.Errorf("id: the requesting institution now wants a later end time than the one you allowed; review the hold again")
+		return problem.WrongState.Errorf("id: the requesting institution now wants a later end time than the one you approved; review the hold again")
 	}
 	if h.State == Refused || h.isHeld() && h.Longer == Refused {
 		h.AllowedBy, h.isAllowedAfterRefusal = "", true
@@ -378,7 +378,7 @@ func (h *HoldState) wrongStateError(sender string) error {
 	isAsker := sender == h.Asker
 	switch {
 	case h.State == Asked && !h.Withdrawn && isAsker:
-		return problem.WrongState.Errorf("id: %s has not answered yet; to change the request, withdraw it and ask again", h.Holder)
+		return problem.WrongState.Errorf("id: %s has not responded yet; to change the request, withdraw it and send a new one", h.Holder)
 	case h.State == Asked && !h.Withdrawn:
 		return problem.WrongState.Errorf("id: no money is held yet; answer with held or refused")
 	case h.isHeld():

@@ -31,7 +31,7 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 	}
 	switch {
 	case !h.Received:
-		return "", problem.WrongState.Errorf("id: only the institution that has the money can notify the merchant")
+		return "", problem.WrongState.Errorf("id: only the institution that has the funds can notify the merchant")
 	case h.State != Held && h.State != PartlyHeld:
 		return "", problem.WrongState.Errorf("id: the hold is %s; a notice is available only while money is held", StateLabel(h.State))
 	}

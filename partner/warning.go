@@ -51,13 +51,13 @@ func (w *WarningState) ViewFor(institution string) *apiv1.OrderWarning {
 func (w *WarningState) Apply(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.From != w.Receiver || m.To != w.Sender:
-		return problem.Errorf("answer: only %s can answer, because it received the warning", w.Receiver)
+		return problem.Errorf("answer: only %s can respond, because it received the warning", w.Receiver)
 	case !slices.Contains([]string{Seen, Confirmed, NotConfirmed}, m.What):
 		return problem.Errorf("answer: %q must be seen, done or not_confirmed", m.What)
 	case w.State == Confirmed || w.State == NotConfirmed:
 		return problem.WrongState.Errorf("id: the warning was closed as %s at %s, so it cannot be answered again", StateLabel(w.State), formatTime(w.EndedAtMs))
 	case m.AtMs >= w.OpenUntil():
-		return problem.WrongState.Errorf("id: the deadline to answer passed at %s", formatTime(w.OpenUntil()))
+		return problem.WrongState.Errorf("id: the response deadline passed at %s", formatTime(w.OpenUntil()))
 	case m.What == Confirmed && !isHandlingResult(m.Code):
 		return problem.Errorf("result: %d must be the number of a handling result (see risknet codes)", m.Code)
 	case m.What == Seen && w.State == Seen:

@@ -113,12 +113,12 @@ func places(header []string, named map[string]string) (map[string]int, error) {
 		}
 		at[field] = slices.Index(header, column)
 		if at[field] < 0 && (field != "scenario" || named[field] != "") {
-			return nil, problem.Errorf("header: has no column %q for the %s; name it with --column %s=NAME", column, field, field)
+			return nil, problem.Errorf("header: has no column %q for the %s; add --column %s=NAME", column, field, field)
 		}
 	}
 	for field := range named {
 		if _, known := columns[field]; !known {
-			return nil, problem.Errorf("column: %q is not a field of a payment; the fields are time, customer, terminal, amount, fraud and scenario", field)
+			return nil, problem.Errorf("column: %q is not a payment field; the fields are time, customer, terminal, amount, fraud and scenario", field)
 		}
 	}
 	return at, nil

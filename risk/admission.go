@@ -150,7 +150,7 @@ func (p *ChangeStage) apply(s *stateMachine) error {
 	case raw == nil:
 		return refuse(NotFound, "reporter", "no institution %s", p.Reporter)
 	case inst.Role == RoleHub:
-		return refuse(NotPermitted, "reporter", "admission stages do not apply to the hub")
+		return refuse(NotPermitted, "reporter", "onboarding stages do not apply to the hub")
 	case inst.Stage == p.To:
 		return refuse(NothingToDo, "to", "the institution is already %s", p.To)
 	case inst.Stage == StageExited:
@@ -181,7 +181,7 @@ func (p *ChangeStage) validateFields() error {
 	hasSizeAndRoot := p.Size > 0 && !p.Root.IsZero()
 	switch {
 	case (p.To == StageShadow) == p.Proof.IsZero():
-		return refuse(BadField, "proof", "the hash of the conformance report is required for stage shadow, and not allowed for other stages")
+		return refuse(BadField, "proof", "the conformance report's hash is required for stage shadow, and not allowed for other stages")
 	case (p.To == StageSigned) != hasSizeAndRoot || !hasSizeAndRoot && (p.Size > 0 || !p.Root.IsZero()):
 		return refuse(BadField, "size", "the ledger size and root that were compared are required for stage signed, and not allowed for other stages")
 	case (p.To == StageSigned) != (p.Purposes != 0) || p.Purposes&^AllPurposes != 0:

@@ -178,7 +178,7 @@ func (b *ListingBody) validate() error {
 	case b.Phases&^(1<<PhasePre|1<<PhaseIn|1<<PhasePost) != 0:
 		return refuse(BadField, "phase", "must be pre, in or post")
 	case !b.Purposes.Valid():
-		return refuse(BadField, "purposes", "at least one known purpose must be given")
+		return refuse(BadField, "purposes", "at least one valid purpose is required")
 	case b.Tier > MaxTier:
 		return refuse(BadField, "tier", "must be 0 to %d", MaxTier)
 	case b.OccurredTo != 0 && b.OccurredTo < b.OccurredFrom:

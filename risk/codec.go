@@ -103,7 +103,7 @@ func (r *reader) text(limit int) string {
 		return ""
 	}
 	if n > limit {
-		r.fail("has a text of %d bytes; at most %d are allowed", n, limit)
+		r.fail("contains a text of %d bytes; at most %d are allowed", n, limit)
 		return ""
 	}
 	b := r.take(n)

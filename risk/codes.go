@@ -257,7 +257,7 @@ func ParseRiskType(text string, table CodeTable) (ParsedRiskType, error) {
 		if codes := codesByName[name]; len(codes) > 0 {
 			index := slices.IndexFunc(codes, func(code uint16) bool { return code == uint16(n) || code == PersonCodeOffset+uint16(n) })
 			if index < 0 {
-				return ParsedRiskType{}, problem.Errorf("%q has the number of one risk type and the name of another; see risknet codes", text)
+				return ParsedRiskType{}, problem.Errorf("%q combines the number of one risk type with the name of another; see risknet codes", text)
 			}
 			return ParsedRiskType{Code: codes[index]}, nil
 		}
@@ -269,7 +269,7 @@ func findTypeByNumber(text string, n uint16, table CodeTable) (ParsedRiskType, e
 	if n > PersonCodeOffset && n <= MaxPersonCode || n < PersonCodeOffset && table == PersonTable {
 		code := PersonCodeOffset + n%PersonCodeOffset
 		if _, known := RiskTypeOf(code); !known {
-			return ParsedRiskType{}, problem.Errorf("%q is not the number of a risk type of persons; see risknet codes", text)
+			return ParsedRiskType{}, problem.Errorf("%q is not a risk type code for persons; see risknet codes", text)
 		}
 		return ParsedRiskType{Code: code}, nil
 	}

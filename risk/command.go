@@ -82,7 +82,7 @@ func (c *Command) appendTo(dst []byte) []byte {
 // limits and trailing bytes.
 func DecodeCommand(header []byte) (*Command, error) {
 	if len(header) > MaxHeaderBytes {
-		return nil, refuse(Malformed, "command", "the command has %d bytes; at most %d are allowed, so send fewer items", len(header), MaxHeaderBytes)
+		return nil, refuse(Malformed, "command", "the command is %d bytes; at most %d are allowed, so send fewer items", len(header), MaxHeaderBytes)
 	}
 	r := readerOf("command", header)
 	r.version()

@@ -134,7 +134,7 @@ func ParseMeasureRecordKey(key []byte) (ListingID, ID) {
 // apply applies each act separately, so a refused act does not stop the others.
 func (p *Feedback) apply(s *stateMachine) error {
 	if len(p.Acts) == 0 {
-		return refuse(BadField, "acts", "no listings were specified; add the listings and the measures taken")
+		return refuse(BadField, "acts", "no listings were specified; add the listings and the actions taken")
 	}
 	s.outcomes = make([]Outcome, len(p.Acts))
 	for i, act := range p.Acts {
@@ -195,7 +195,7 @@ func (s *stateMachine) recordMeasure(listing *Listing, raw []byte, action Advice
 	case previous != nil && measure.Action == action:
 		return Outcome{Status: Unchanged, Target: listing.ID}, nil
 	case listing.Taken[action] == math.MaxUint16:
-		return Outcome{}, refuse(TooMany, "action", "%d institutions have already reported this measure; the counter is full", math.MaxUint16)
+		return Outcome{}, refuse(TooMany, "action", "%d institutions have already reported this action; the counter is full", math.MaxUint16)
 	}
 	if previous != nil {
 		listing.Taken[measure.Action]--

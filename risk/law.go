@@ -24,10 +24,10 @@ func (s *stateMachine) authorize() error {
 		return kind.refuseRole()
 	}
 	if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {
-		return refuse(NotPermitted, "author", "an institution in stage %s may not send a %s command", author.Stage, kind)
+		return refuse(NotPermitted, "author", "an institution in stage %s is not allowed to send a %s command", author.Stage, kind)
 	}
 	if want := s.hubKeysNeeded(); s.needsQuorum() && s.countHubSigners() < want {
-		return refuse(NeedsCosigner, "signers", "this %s command needs %d hub keys, %d signed; add another hub key to the profile's cosigning_keys (if too many keys are lost, see risknet key rescue)", kind, want, s.countHubSigners())
+		return refuse(NeedsCosigner, "signers", "this %s command needs %d hub keys, but only %d signed; add another hub key to the profile's cosigning_keys (if too many keys are lost, see risknet key rescue)", kind, want, s.countHubSigners())
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (s *stateMachine) countHubSigners() int {
 func (p *FoundNetwork) apply(s *stateMachine) error {
 	switch {
 	case s.net != nil:
-		return refuse(AlreadyExists, "network", "this network has already been founded")
+		return refuse(AlreadyExists, "network", "this network has already been created")
 	case s.cmd.Author.IsZero():
 		return refuse(BadField, "author", "must be 16 random bytes")
 	case p.Name == "" || strings.ContainsFunc(p.Name, unicode.IsControl):
@@ -86,11 +86,11 @@ func (p *FoundNetwork) apply(s *stateMachine) error {
 	case p.Threshold == 0 || int(p.Threshold) > len(p.HubKeys):
 		return refuse(BadField, "threshold", "must be between 1 and the number of hub keys (%d)", len(p.HubKeys))
 	case len(s.cmd.Signers) < int(p.Threshold):
-		return refuse(NeedsCosigner, "signers", "founding the network needs %d hub keys, but only %d signed", p.Threshold, len(s.cmd.Signers))
+		return refuse(NeedsCosigner, "signers", "creating the network needs %d hub keys, but only %d signed", p.Threshold, len(s.cmd.Signers))
 	}
 	for _, signer := range s.cmd.Signers {
 		if signer.Reporter != s.cmd.Author {
-			return refuse(BadField, "signers", "all founding keys must sign under the hub's reporting id")
+			return refuse(BadField, "signers", "all keys that create the network must sign under the hub's reporting id")
 		}
 	}
 	if err := refuseDuplicates(p.HubKeys); err != nil {
@@ -134,7 +134,7 @@ func (s *stateMachine) validateNewInstitution(reporter ID, role InstitutionRole,
 	case err != nil:
 		return err
 	case known != nil:
-		return refuse(AlreadyExists, "reporter", "%s has already been admitted; add a key to it instead", reporter)
+		return refuse(AlreadyExists, "reporter", "%s has already been onboarded; add a key to it instead", reporter)
 	case !role.Valid() || role == RoleHub:
 		return refuse(BadField, "role", "must be member or auditor")
 	case reporter.IsZero():
@@ -171,7 +171,7 @@ func (s *stateMachine) loadKeyOwner(reporter ID) (*Institution, []byte, error) {
 	inst := &Institution{Reporter: reporter}
 	raw, err := s.load(inst.key(), inst.read)
 	if err == nil && raw == nil {
-		err = refuse(NotFound, "reporter", "no institution %s; admit it first", reporter)
+		err = refuse(NotFound, "reporter", "no institution %s; onboard it first", reporter)
 	}
 	if err == nil && inst.Stage == StageExited {
 		err = refuse(Ended, "reporter", "the institution has left the network and cannot come back")
@@ -306,7 +306,7 @@ func (p *OpenEpoch) apply(s *stateMachine) error {
 	case p.Epoch != newest+1:
 		return refuse(BadField, "epoch", "the next epoch is %d", newest+1)
 	case len(epochs.Live) >= MaxLiveEpochs:
-		return refuse(TooMany, "epoch", "%d epochs are live; close the oldest first", len(epochs.Live))
+		return refuse(TooMany, "epoch", "%d epochs are open; close the oldest first", len(epochs.Live))
 	}
 	old := epochs.appendTo(nil)
 	epochs.Live = append(epochs.Live, *p)
@@ -320,7 +320,7 @@ func (p *CloseEpoch) apply(s *stateMachine) error {
 		return err
 	}
 	if len(epochs.Live) < 2 || epochs.Live[0].Epoch != p.Epoch {
-		return refuse(BadField, "epoch", "only the older of two live epochs can be closed")
+		return refuse(BadField, "epoch", "only the older of two open epochs can be closed")
 	}
 	old := epochs.appendTo(nil)
 	epochs.Live = epochs.Live[1:]
@@ -353,7 +353,7 @@ func (p *ResetTime) apply(s *stateMachine) error {
 	case p.Time <= 0:
 		return refuse(BadField, "time", "must be in milliseconds since 1970")
 	case p.Time >= s.clock.Time:
-		return refuse(BadField, "time", "a reset can only set the network's time back; the time moves ahead by itself")
+		return refuse(BadField, "time", "a reset can only set the network's time back; the time advances automatically")
 	case p.Time < s.cmd.Time-MaxAheadMillis || p.Time > s.cmd.Time+MaxAheadMillis:
 		return refuse(BadField, "time", "must be within 5 minutes of the command's own time")
 	}

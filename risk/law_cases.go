@@ -708,7 +708,7 @@ func (s *stateMachine) readRecordedParts(parts []reportIdentifier) error {
 			continue
 		case Unchanged, Extended, Revised, WasRenewed, TooManyListings:
 		case Refused:
-			return refuse(p.outcome.Refusal, "outcome", "the report was refused because of earlier listings")
+			return refuse(p.outcome.Refusal, "outcome", "the report was rejected because of earlier listings")
 		default:
 			return refuse(BadField, "outcome", "a report cannot have the outcome %s", p.outcome.Status)
 		}

@@ -64,7 +64,7 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *TextRecord)
 			}
 		}
 		if len(body.Data) > MaxSealedTextBytes {
-			return Outcome{}, refuse(BadField, "words", "the text has %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
+			return Outcome{}, refuse(BadField, "words", "the text is %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
 		}
 		text := &TextRecord{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
 		out, err := apply(int(id.Item), text)
@@ -138,7 +138,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 		return err
 	}
 	if allowedFrom := lastComplaint.StateSince() + RepeatComplaintDays*dayMillis; s.now < allowedFrom {
-		return refuse(TooMany, "listing", "a complaint about listing %s ended less than %d days ago, and the listing has not been revised since", l.ID, RepeatComplaintDays)
+		return refuse(TooMany, "listing", "a complaint about listing %s was closed less than %d days ago, and the listing has not been revised since", l.ID, RepeatComplaintDays)
 	}
 	return nil
 }
@@ -294,7 +294,7 @@ func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw
 	case s.cmd.Author != c.Reporter && s.cmd.Author != c.Filer && !s.isHub():
 		return Outcome{}, refuse(NotPermitted, "act", "only the reporter, the hub and the institution that opened the complaint can share its texts")
 	case closed && s.now >= text.Until:
-		return Outcome{}, refuse(Ended, "complaint", "the complaint ended more than %d days ago, and its texts are destroyed", SealedTextDays)
+		return Outcome{}, refuse(Ended, "complaint", "the complaint was closed more than %d days ago, and its texts have been erased", SealedTextDays)
 	case shares >= MaxKeyShares || shares >= MaxKeyShares-KeySharesReservedForHub && !s.isHub():
 		return Outcome{}, refuse(TooMany, "complaint", "the texts have already been shared %d times; ask the hub", shares)
 	}
@@ -315,7 +315,7 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	}
 	switch {
 	case !known:
-		return refuse(BadField, "act", "must be a valid act, such as concede or overturn")
+		return refuse(BadField, "act", "must be a valid action, such as concede or overturn")
 	case transition.allowedParty == byReporter && s.cmd.Author != l.Reporter:
 		return refuse(NotPermitted, "act", "only the reporter of listing %s can %s", l.ID, a.Act)
 	case transition.allowedParty == byFiler && s.cmd.Author != c.Filer:
@@ -325,11 +325,11 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	case state.Closed():
 		return refuse(Ended, "complaint", "the complaint is already closed (%s)", state)
 	case !slices.Contains(transition.fromStates, state):
-		return refuse(BadField, "act", "this act is not possible while a complaint is %s; see risknet complaint show", state)
+		return refuse(BadField, "act", "this action is not possible while a complaint is %s; see risknet complaint show", state)
 	case a.Act == AskPapers && (c.Papers != 0 || s.now >= c.By):
-		return refuse(TooMany, "act", "papers can be requested only once, and only before the answer is late")
+		return refuse(TooMany, "act", "documents can be requested only once, and only before the response is overdue")
 	case (a.Act == ConfirmListing) != a.Basis.Valid():
-		return refuse(BadField, "basis", "a basis is required to confirm a listing, and is not allowed with any other act")
+		return refuse(BadField, "basis", "a basis is required to confirm a listing, and is not allowed with any other action")
 	case a.Act != Amend && a.AtMost != 0 || a.AtMost != 0 && (!a.AtMost.Valid() || a.AtMost == Deny):
 		return refuse(BadField, "at_most", "a cap on the advice is allowed only when amending a listing, and must be milder than deny")
 	}
@@ -348,7 +348,7 @@ func (s *stateMachine) requireAuditor() error {
 			return err
 		}
 	}
-	return refuse(NeedsCosigner, "signers", "the listing is the hub's own, so an auditor's key must sign the decision too")
+	return refuse(NeedsCosigner, "signers", "the hub reported this listing, so an auditor's key must also sign the decision")
 }
 
 // adjustDeadlinesForPapers handles requests for supporting documents (papers). AskPapers postpones

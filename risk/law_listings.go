@@ -110,7 +110,7 @@ func CheckPublish(item *Item, now int64) error {
 	case !item.Kind.Valid():
 		return refuse(BadField, "kind", "unknown kind of identifier")
 	case !item.Scope.FitsKind(item.Kind):
-		return refuse(BadField, "scope", "%s does not fit a listing of kind %s", item.Scope, item.Kind)
+		return refuse(BadField, "scope", "%s is not valid for a listing of kind %s", item.Scope, item.Kind)
 	case item.Level < 1 || item.Level > 3:
 		return refuse(BadField, "level", "must be 1 (most severe), 2 or 3")
 	case !item.List.Valid():
@@ -122,7 +122,7 @@ func CheckPublish(item *Item, now int64) error {
 	case item.Expiry <= now:
 		return refuse(BadExpiry, "expiry", "has passed; specify a time in the future")
 	case item.Expiry > now+MaxListingMillis:
-		return refuse(BadExpiry, "expiry", "is more than five years away")
+		return refuse(BadExpiry, "expiry", "is more than five years in the future")
 	case item.SourceDate > now+MaxAheadMillis:
 		return refuse(BadField, "source_date", "is in the future; specify the date of the source data")
 	}
@@ -170,7 +170,7 @@ func (s *stateMachine) validatePublication(item *Item) error {
 		return err
 	}
 	if s.net.Protocol < firstProtocolWithSources && item.Origin.Kind == OriginOwn && !item.Origin.Ref.IsZero() {
-		return refuse(BadField, "origin", "protocol %d does not support a source name with the origin own; omit the name", s.net.Protocol)
+		return refuse(BadField, "origin", "protocol %d does not support a source name when origin is own; omit the name", s.net.Protocol)
 	}
 	if err := validateCode(item.Code, s.net.Protocol); err != nil {
 		return err
@@ -611,7 +611,7 @@ func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body
 }
 
 func tooManySourcesError(parallelCount int) error {
-	return refuse(TooMany, "origin", "the subject has %d listings from other sources already, which is the limit for one risk code; report it under another risk code", parallelCount+1)
+	return refuse(TooMany, "origin", "the subject already has %d listings from other sources, which is the limit for one risk code; report it under another risk code", parallelCount+1)
 }
 
 // replayTooManyListings validates a recorded [TooManyListings] outcome when the ledger is replayed,

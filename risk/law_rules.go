@@ -57,9 +57,9 @@ func (p *ActivateRules) apply(s *stateMachine) error {
 	case set == nil:
 		return refuse(NotFound, "version", "no rule set %d; the newest is %d", p.Version, head.Last)
 	case head.Active == p.Version:
-		return refuse(NothingToDo, "version", "rule set %d is already in force", p.Version)
+		return refuse(NothingToDo, "version", "rule set %d is already active", p.Version)
 	}
-	if err := s.requireApproval(set, i18n.Textf("create a draft for the holder of another key to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
+	if err := s.requireApproval(set, i18n.Textf("create a draft for another key holder to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
 		return err
 	}
 	return s.activateRuleSet(&head, set, DefaultStopLimit)
@@ -91,9 +91,9 @@ func (p *RollbackRules) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case p.From != head.Active:
-		return refuse(NothingToDo, "from", "rule set %d is in force, not %d", head.Active, p.From)
+		return refuse(NothingToDo, "from", "rule set %d is active, not %d", head.Active, p.From)
 	case set == nil || set.Previous == 0:
-		return refuse(NotFound, "from", "no rule set was in force before this one; publish and activate another")
+		return refuse(NotFound, "from", "no rule set was active before this one; publish and activate another")
 	}
 	previousSet, err := LoadRuleSet(s, set.Previous)
 	if err != nil {

@@ -332,7 +332,7 @@ func LookupOutcome(st State, id Hash, notAfter int64) (*CommandOutcome, error) {
 		return found, err
 	}
 	if notAfter < s.now {
-		return nil, refuse(TooOld, "not_after", "passed %d s ago on the network's clock, so the outcome of the command may be forgotten; look for it in the ledger", (s.now-notAfter)/1000)
+		return nil, refuse(TooOld, "not_after", "passed %d s ago by the network's clock, so the command's outcome may no longer be stored; look for it in the ledger", (s.now-notAfter)/1000)
 	}
 	return nil, nil
 }

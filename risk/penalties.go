@@ -274,7 +274,7 @@ func (p *StrikeErrors) Validate(errors uint64) error {
 	case errors == 0:
 		return refuse(NothingToDo, "reporter", "the institution has no errors")
 	case p.Count == 0 || p.Count > errors:
-		return refuse(BadField, "errors", "the institution has %d; specify a number from 1 to %[1]d", errors)
+		return refuse(BadField, "errors", "the institution's error count is %d; specify a number from 1 to %[1]d", errors)
 	case hasControlCharacter(p.Comment):
 		return refuse(BadField, "comment", "must be text on one line")
 	}

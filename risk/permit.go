@@ -202,7 +202,7 @@ func (p *Permits) apply(s *stateMachine) error {
 			return refuse(NotFound, "product", "there is no product %q; the products are %s", change.Product, products.ids())
 		}
 		if slices.ContainsFunc(p.Changes[:i], func(o PermitChange) bool { return o.Product == change.Product && o.Acquirer == change.Acquirer }) {
-			return refuse(BadField, "acquirer", "%q is given twice for %s", change.Acquirer, change.Product)
+			return refuse(BadField, "acquirer", "%q is specified twice for %s", change.Acquirer, change.Product)
 		}
 		permit, raw, err := s.loadPermit(change.Product, change.Acquirer)
 		if err != nil {

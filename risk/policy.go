@@ -186,7 +186,7 @@ func (p *Policy) Check() error {
 	case slices.Max(perMilleValues) > 1000:
 		return refuse(BadField, "policy", "the value %d is too large; weights, factors and thresholds are per mille, so the maximum is 1000", slices.Max(perMilleValues))
 	case !slices.IsSorted(p.Tiers[:]):
-		return refuse(BadField, "tiers", "a higher tier of proof must not weigh less than a lower tier")
+		return refuse(BadField, "tiers", "a higher evidence tier must not weigh less than a lower tier")
 	case p.StepUp > p.Hold || p.Hold > p.Deny:
 		return refuse(BadField, "deny", "the thresholds must satisfy step_up <= hold_funds <= deny")
 	case p.StepUp == 0:
@@ -196,7 +196,7 @@ func (p *Policy) Check() error {
 	case p.Fade == 0 || p.Trust == 0:
 		return refuse(BadField, "fade_days", "fade_days and trust must both be at least 1")
 	case len(p.Cases) > MaxCases:
-		return refuse(TooMany, "cases", "%d codes are given; at most %d are allowed", len(p.Cases), MaxCases)
+		return refuse(TooMany, "cases", "%d codes were specified; at most %d are allowed", len(p.Cases), MaxCases)
 	}
 	return nil
 }
@@ -328,9 +328,9 @@ func (p *RollbackPolicy) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case p.From != active.Version:
-		return refuse(NothingToDo, "from", "policy %d is in force, not %d", active.Version, p.From)
+		return refuse(NothingToDo, "from", "policy %d is active, not %d", active.Version, p.From)
 	case activeRaw == nil:
-		return refuse(NothingToDo, "from", "the built-in policy 0 is in force; there is no earlier policy to restore")
+		return refuse(NothingToDo, "from", "the built-in policy 0 is active; there is no earlier policy to restore")
 	case former == nil:
 		return refuse(NotFound, "from", "the predecessor of policy %d was not kept, because policy %d was activated before protocol 8; restore the old parameters with risknet policy set", active.Version, active.Version)
 	}
@@ -425,7 +425,7 @@ func (l *MaxLifetimes) Of(code uint16) int64 {
 func (l *MaxLifetimes) Check(item *Item, now int64) error {
 	longest := l.Of(item.Code)
 	if item.Expiry > now+longest {
-		return refuse(BadExpiry, "expiry", "is too far away; a listing with code %d can last at most %d days", item.Code, longest/dayMillis)
+		return refuse(BadExpiry, "expiry", "is too far in the future; a listing with code %d can last at most %d days", item.Code, longest/dayMillis)
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ func CheckProtect(item *Item, now int64) error {
 	case !item.Kind.Valid():
 		return refuse(BadField, "kind", "this protocol does not support this kind of identifier")
 	case !item.Scope.FitsKind(item.Kind):
-		return refuse(BadField, "scope", "%s does not fit a subject of kind %s", item.Scope, item.Kind)
+		return refuse(BadField, "scope", "%s is not valid for a subject of kind %s", item.Scope, item.Kind)
 	case item.Expiry <= now:
 		return refuse(BadExpiry, "expiry", "is missing or in the past; every protection needs an expiry")
 	case item.Expiry > now+MaxProtectionMillis:

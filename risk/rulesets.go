@@ -152,7 +152,7 @@ func (s *stateMachine) requireApproval(set *RuleSet, hint i18n.Text) error {
 	if err != nil || isApproved {
 		return err
 	}
-	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, but only %d signed; %s", set.Version, s.net.Threshold, s.countHubSigners(), hint)
+	return refuse(NeedsCosigner, "version", "rule set %d has never been active, so it needs %d hub keys, but only %d signed; %s", set.Version, s.net.Threshold, s.countHubSigners(), hint)
 }
 
 // wasEverActive reports whether a rule set with the same text was ever active, under any protocol.
@@ -181,9 +181,9 @@ func (p *RestoreRules) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case p.From != head.Active:
-		return refuse(NothingToDo, "from", "rule set %d is in force, not %d", head.Active, p.From)
+		return refuse(NothingToDo, "from", "rule set %d is active, not %d", head.Active, p.From)
 	case p.To == head.Active:
-		return refuse(NothingToDo, "to", "rule set %d is already in force", p.To)
+		return refuse(NothingToDo, "to", "rule set %d is already active", p.To)
 	case set == nil:
 		return refuse(NotFound, "to", "no rule set %d; the newest is %d", p.To, head.Last)
 	}
@@ -192,7 +192,7 @@ func (p *RestoreRules) apply(s *stateMachine) error {
 		return err
 	}
 	if !isApproved {
-		return refuse(BadField, "to", "rule set %d was never in force, so it cannot be restored; see risknet rules activate", p.To)
+		return refuse(BadField, "to", "rule set %d has never been active, so it cannot be restored; see risknet rules activate", p.To)
 	}
 	return s.activateEarlier(&head, set)
 }
@@ -228,7 +228,7 @@ func (p *SwitchRule) apply(s *stateMachine) error {
 	case set == nil:
 		return refuse(NotFound, "version", "no rule set is in force")
 	case p.Version != head.Active:
-		return refuse(NothingToDo, "version", "rule set %d is in force, not %d", head.Active, p.Version)
+		return refuse(NothingToDo, "version", "rule set %d is active, not %d", head.Active, p.Version)
 	case p.Rule == "" || strings.ContainsFunc(p.Rule, isInvalidRuleIDRune):
 		return refuse(BadField, "rule", "must be the id of a rule: lower-case words joined by hyphens")
 	case p.Millis < 0 || p.Millis > MaxRuleOffMillis:
@@ -438,7 +438,7 @@ func (p *SetRulesStage) apply(s *stateMachine) error {
 	case set == nil:
 		return refuse(NotFound, "version", "no rule set %d; the newest is %d", p.Version, head.Last)
 	case head.Active == p.Version && p.Stage != RulesEverywhere:
-		return refuse(BadField, "stage", "rule set %d is in force everywhere; to return to an earlier set, use risknet rules rollback", p.Version)
+		return refuse(BadField, "stage", "rule set %d is active everywhere; to return to an earlier set, use risknet rules rollback", p.Version)
 	}
 	if err := p.validateFields(); err != nil {
 		return err
@@ -470,7 +470,7 @@ func (p *SetRulesStage) validateFields() error {
 	case stopsPayments && (p.StopLimitPPM == 0 || p.StopLimitPPM > maxStopLimit):
 		return refuse(BadField, "may_stop", "must be above 0%% and at most 100%% of all payments")
 	case !stopsPayments && p.StopLimitPPM != 0:
-		return refuse(BadField, "may_stop", "must be empty in this stage, because the rule set stops no payment yet")
+		return refuse(BadField, "may_stop", "must be empty in this stage, because the rule set does not stop payments yet")
 	case (p.Stage == RulesAtSomeInstitutions) != (len(p.Institutions) > 0):
 		return refuse(BadField, "institutions", `is required for the stage "some", and not allowed for other stages`)
 	}
@@ -514,7 +514,7 @@ func (p *SetRulesStage) nextRecord(previous *StagedRules, now int64) (*StagedRul
 		}
 	}
 	if string(next.appendTo(nil)) == string(previous.appendTo(nil)) {
-		return nil, refuse(NothingToDo, "stage", "rule set %d is in this stage already, with the same stop limit", p.Version)
+		return nil, refuse(NothingToDo, "stage", "rule set %d is already in this stage, with the same stop limit", p.Version)
 	}
 	return &next, nil
 }

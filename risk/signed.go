@@ -87,7 +87,7 @@ const entryOverheadBytes = 24
 // DecodeSigned decodes a signed command. It does not decode the header.
 func DecodeSigned(data []byte) (*Signed, error) {
 	if limit := MaxEntryBytes - entryOverheadBytes; len(data) > limit {
-		return nil, refuse(Malformed, "command", "has %d bytes with its bodies; at most %d are allowed, so send fewer items", len(data), limit)
+		return nil, refuse(Malformed, "command", "is %d bytes including its bodies; at most %d are allowed, so send fewer items", len(data), limit)
 	}
 	r := readerOf("command", data)
 	r.version()

@@ -122,9 +122,9 @@ func (r *Result) withRefusal(err error) (Result, error) {
 func (s *stateMachine) verify() (retiredKeyErr, err error) {
 	switch {
 	case s.net == nil && s.cmd.Params.Kind() != KindFoundNetwork:
-		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
+		return nil, refuse(WrongNetwork, "network", "no network has been created here; create or join one first")
 	case s.net == nil && !s.cmd.Network.IsZero():
-		return nil, refuse(WrongNetwork, "network", "a founding command must not specify a network")
+		return nil, refuse(WrongNetwork, "network", "a command that creates a network must not specify a network")
 	case s.net != nil && s.cmd.Network != s.net.ID && s.entry.Signed.ID() != s.net.ID:
 		return nil, refuse(WrongNetwork, "network", "the command was signed for network %s, but this network is %s; sign it again for this network", abbreviateHash(s.cmd.Network), abbreviateHash(s.net.ID))
 	}
@@ -171,7 +171,7 @@ func (s *stateMachine) signerKey(signer Signer) (*AuthorKey, error) {
 				return &AuthorKey{Reporter: signer.Reporter, Public: k}, nil
 			}
 		}
-		return nil, refuse(UnknownKey, "key", "a founding command must be signed by the hub keys that it lists; key %s is not among them", signer.Key)
+		return nil, refuse(UnknownKey, "key", "a command that creates a network must be signed by the hub keys that it lists; key %s is not among them", signer.Key)
 	}
 	key, _, err := s.authorKey(signer.Reporter, signer.Key)
 	if key == nil && err == nil {

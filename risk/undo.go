@@ -203,7 +203,7 @@ func (u *listingWithHistory) hasEndedPermanently(now int64) bool {
 }
 
 func (u *listingWithHistory) versionRemovedError() error {
-	return refuse(TooOld, "listings", "the earlier version of listing %s is gone, because versions are kept for at most %d days or %d changes; report the subject again", u.ID, EarlierVersionMillis/dayMillis, MaxEarlierVersions)
+	return refuse(TooOld, "listings", "the earlier version of listing %s is no longer stored, because versions are kept for at most %d days or %d changes; report the subject again", u.ID, EarlierVersionMillis/dayMillis, MaxEarlierVersions)
 }
 
 // outcomeWithoutChange returns the outcome for a listing that has no change to revert.
@@ -249,7 +249,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 	for _, member := range u.caseListings {
 		switch {
 		case member.changedLater:
-			return refuse(AlreadyExists, "listings", "the reporter of listing %s has changed it again since; undo the later change first", member.ID)
+			return refuse(AlreadyExists, "listings", "the reporter has since changed listing %s again; undo the later change first", member.ID)
 		case member.hasEndedPermanently(u.now), !member.isNew && member.previous == nil && member.StateAt(u.now).Terminal():
 			return endedError(member.ID)
 		case member.isPreviousRemoved, !member.isNew && member.previous == nil:
@@ -263,7 +263,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 		case restore && u.quarantined:
 			return refuse(NotPermitted, "author", "a quarantined institution can end listings, but cannot restore any")
 		case restore && member.Disputed() && len(u.caseListings) > 1 && !u.hadSameCase():
-			return refuse(NotPermitted, "listings", "a complaint about listing %s is open, and the undo would change its case; answer the complaint first", member.ID)
+			return refuse(NotPermitted, "listings", "a complaint about listing %s is open, and the undo would change its case; respond to the complaint first", member.ID)
 		}
 		if member.isNew {
 			newCount++
@@ -486,7 +486,7 @@ func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uin
 	}
 	state.now = s.now
 	if s.net == nil {
-		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
+		return nil, refuse(WrongNetwork, "network", "no network has been created here; create or join one first")
 	}
 	s.cmd = &Command{Author: author, Params: undo, Signers: slices.Repeat([]Signer{{Reporter: author}}, int(s.net.Threshold))}
 	if err := s.validateProtocol(); err != nil {

@@ -181,7 +181,7 @@ func (reader *yamlReader) readListed(node *yaml.Node, f *Facts) {
 			continue
 		}
 		if subject.Listed {
-			reader.errorAt(node.Content[i], "%q is given twice in listed", node.Content[i].Value)
+			reader.errorAt(node.Content[i], "%q appears twice in listed", node.Content[i].Value)
 		}
 		*subject = reader.readSubjectFacts(node.Content[i+1])
 		f.Any.merge(subject)

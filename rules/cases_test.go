@@ -65,10 +65,10 @@ func TestRunTestsRejectsInvalidFiles(t *testing.T) {
 		head + "present: [moon]\n  want: {advice: deny}":                          `3:13: test "t": "moon" is neither a role nor a kind`,
 		head + "payment: {purpose: fun}\n  want: {advice: deny}":                  `3:22: test "t": payment.purpose: "fun" is not known`,
 		head + "listed: {ip: {black: yes}}\n  want: {advice: deny}":               `3:24: test "t": black must be true or false`,
-		head + "listed: {ip: {}, ip: {}}\n  want: {advice: deny}":                 `3:20: test "t": "ip" is given twice in listed`,
+		head + "listed: {ip: {}, ip: {}}\n  want: {advice: deny}":                 `3:20: test "t": "ip" appears twice in listed`,
 		head + "seen: {payer: 3}\n  want: {advice: deny}":                         `3:17: test "t": seen.payer must be a mapping`,
-		head + "seen: {payer: {}, payer: {}}\n  want: {advice: deny}":             `3:21: test "t": "payer" is given twice in seen`,
-		head + "seen: {payer: {excess: 1, excess: 2}}\n  want: {advice: deny}":    `3:29: test "t": "excess" is given twice in seen.payer`,
+		head + "seen: {payer: {}, payer: {}}\n  want: {advice: deny}":             `3:21: test "t": "payer" appears twice in seen`,
+		head + "seen: {payer: {excess: 1, excess: 2}}\n  want: {advice: deny}":    `3:29: test "t": "excess" appears twice in seen.payer`,
 		head + "listed: {ip: {codes: [x]}}\n  want: {advice: deny, rules: [r0, ]": "not YAML",
 	} {
 		_, err := rules.RunTests(p, []byte(text))

@@ -260,7 +260,7 @@ func (c *compiler) checkCost(r *Rule, checked *cel.Ast) bool {
 	case err != nil:
 		c.errorAt(r, 0, "the cost cannot be estimated: %v", err)
 	case estimate.Max == math.MaxUint64:
-		c.errorAt(r, 0, "the cost has no bound, but the limit is %d: loop only over lists of codes or constants", risk.MaxRuleCost)
+		c.errorAt(r, 0, "the cost is unbounded, but the limit is %d: loop only over lists of codes or constants", risk.MaxRuleCost)
 	case estimate.Max > risk.MaxRuleCost:
 		c.errorAt(r, 0, "the cost is estimated at up to %d, but the limit is %d: loop over fewer lists or split the rule", estimate.Max, risk.MaxRuleCost)
 	default:

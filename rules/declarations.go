@@ -79,7 +79,7 @@ func (reader *yamlReader) declarations(n *yaml.Node) (list []*Declaration) {
 		case !risk.IsFactName(name) || slices.Contains(celKeywords, name):
 			reader.errorAt(pair[0], "%v", risk.ErrFactName)
 		case slices.ContainsFunc(list, func(d *Declaration) bool { return d.Name == name }):
-			reader.errorAt(pair[0], "field %q is given twice in %s", name, "facts")
+			reader.errorAt(pair[0], "field %q appears twice in %s", name, "facts")
 		default:
 			list = append(list, reader.declaration(name, pair[1]))
 		}
@@ -104,9 +104,9 @@ func (reader *yamlReader) declaration(name string, n *yaml.Node) *Declaration {
 		d.IsRequired = reader.flag(required, label+".required")
 		reader.hasRequiredKey = true
 	}
-	factType := reader.requiredField(fields, n, "type", "use a range such as 0..1000, a list of words, or bool")
+	factType := reader.requiredField(fields, n, "type", "use a range such as 0..1000, a list of enum values, or bool")
 	if fields["required"] == nil || fields["required"].Value == "false" {
-		reader.requiredField(fields, n, "default", "specify what rules read if a check lacks the fact, such as -1, unknown or false")
+		reader.requiredField(fields, n, "default", "specify the value to use if a check lacks the fact, such as -1, unknown or false")
 	}
 	if factType != nil && reader.readFactType(d, factType) {
 		reader.readDefault(d, fields["default"])
@@ -146,7 +146,7 @@ func (reader *yamlReader) readRange(d *Declaration, n *yaml.Node) {
 	high, highErr := strconv.ParseInt(strings.TrimSpace(last), 10, 64)
 	switch {
 	case lowErr != nil || highErr != nil || low > high:
-		reader.errorAt(n, "facts.%s: %q is not a type; use a range of whole numbers such as 0..1000, a list of words, or bool", d.Name, n.Value)
+		reader.errorAt(n, "facts.%s: %q is not a type; use a range of whole numbers such as 0..1000, a list of enum values, or bool", d.Name, n.Value)
 	case low < -maxFactNumber || high > maxFactNumber:
 		reader.errorAt(n, "facts.%s: a number of more than ten digits could be an identifier; use a smaller range, or a larger unit", d.Name)
 	default:
@@ -157,12 +157,12 @@ func (reader *yamlReader) readRange(d *Declaration, n *yaml.Node) {
 func (reader *yamlReader) readWords(d *Declaration, n *yaml.Node) {
 	d.words = []string{}
 	if len(n.Content) == 0 || len(n.Content) > maxFactWords {
-		reader.errorAt(n, "facts.%s: the list has %d words; use 1 to %d", d.Name, len(n.Content), maxFactWords)
+		reader.errorAt(n, "facts.%s: the list has %d enum values; use 1 to %d", d.Name, len(n.Content), maxFactWords)
 		return
 	}
 	for _, item := range n.Content {
 		if _, isKnown := d.findDeclared(item.Value); isKnown {
-			reader.errorAt(item, "facts.%s: %q is given twice; letter case does not matter", d.Name, item.Value)
+			reader.errorAt(item, "facts.%s: %q appears twice (values are case-insensitive)", d.Name, item.Value)
 		}
 		reader.addWord(d, item)
 	}
@@ -171,7 +171,7 @@ func (reader *yamlReader) readWords(d *Declaration, n *yaml.Node) {
 
 func (reader *yamlReader) addWord(d *Declaration, n *yaml.Node) {
 	if n.Kind != yaml.ScalarNode || !factWordPattern().MatchString(n.Value) {
-		reader.errorAt(n, "facts.%s: %q is not a word; use up to %d letters, digits and underscores", d.Name, n.Value, maxWordLength)
+		reader.errorAt(n, "facts.%s: %q is not a valid enum value; use up to %d letters, digits and underscores", d.Name, n.Value, maxWordLength)
 	}
 	d.words = append(d.words, n.Value)
 }

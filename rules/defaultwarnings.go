@@ -14,7 +14,7 @@ func (v *review) reportDefaults(r *reviewedRule) {
 			continue
 		}
 		if v.matchesDefaultByAccident(r, f) {
-			v.warn(r, "also matches checks that lack %[1]s, because its default is %[2]s; exclude that value, name it if you mean it, or declare the fact with required: true", f.name, f.declared.Default())
+			v.warn(r, "also matches checks that lack %[1]s, because its default is %[2]s; exclude that value, test for it explicitly if intended, or declare the fact with required: true", f.name, f.declared.Default())
 		}
 	}
 }

@@ -113,7 +113,7 @@ func TestYAMLSpecialCharactersAreExplained(t *testing.T) {
 	for condition, want := range map[string]string{
 		`&payee.black`: "begins with &", `*payee.black`: "begins with *", `%payee.black`: "begins with %", "@payee.black": "begins with @", "`payee.black`": "begins with `",
 		`{payee.black}`: "begins with {", `> 5`: "begins with >", "|| payee.black": "begins with |", "? payee.black": "begins with ?",
-		"|\n      payee.black # five\n      && payer.black": "# has no meaning here; write //",
+		"|\n      payee.black # five\n      && payer.black": "# is not valid here; write //",
 	} {
 		_, err := rules.Compile([]byte(newSetWithCondition("when: " + condition)))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {

@@ -62,7 +62,7 @@ func (c *compiler) countConstants(r *Rule, parsed *cel.Ast) (count int, ok bool)
 		case hasOneType(values):
 			count += len(values)
 		case len(values) > risk.MaxRuleNodes:
-			c.errorAt(r, 0, "a list of %d values must have only whole numbers or only strings; write all of them alike", len(values))
+			c.errorAt(r, 0, "a list of %d values must contain only whole numbers or only strings; use one type for all values", len(values))
 		}
 	}))
 	return count, len(c.reader.problems) == before

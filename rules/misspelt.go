@@ -59,7 +59,7 @@ var unexpectedWord = regexp.MustCompile(`^Syntax error: (?:mismatched|extraneous
 // right operator. It returns "" for other errors.
 func suggestOperator(message string) i18n.Text {
 	if match := unexpectedWord.FindStringSubmatch(message); match != nil && operatorWords[strings.ToLower(match[1])] != "" {
-		return i18n.Textf("%s has no meaning here; write %s", match[1], operatorWords[strings.ToLower(match[1])])
+		return i18n.Textf("%s is not valid here; write %s", match[1], operatorWords[strings.ToLower(match[1])])
 	}
 	match := unknownCharacter.FindStringSubmatch(message)
 	if match == nil {
@@ -68,8 +68,8 @@ func suggestOperator(message string) i18n.Text {
 	symbol := strings.TrimSpace(match[1])
 	for _, s := range wrongSymbols {
 		if strings.HasPrefix(symbol, s.wrong) {
-			return i18n.Textf("%s has no meaning here; write %s", s.wrong, s.right)
+			return i18n.Textf("%s is not valid here; write %s", s.wrong, s.right)
 		}
 	}
-	return i18n.Textf("%q has no meaning here", symbol)
+	return i18n.Textf("%q is not valid here", symbol)
 }

@@ -34,15 +34,15 @@ func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 		"a Chinese colon":                {replace("name: ", "name："), "1:1: not YAML: the colon is a full-width character"},
 		"a non-breaking space":           {replace("name: ", "name:\u00a0"), "1:1: not YAML: the field is followed by a non-breaking space"},
 		"curly quotes":                   {replace(`"10,000 yuan or more."`, "“10,000 yuan or more.”"), `reason contains curly quotes, which YAML does not recognize: write " in place of “ and ”`},
-		"curly quotes in a condition":    {replace(`"CNY"`, "“CNY”"), `6:60: rule "large": “ has no meaning here; write "`},
-		"an assignment":                  {replace("==", "="), `rule "large": = has no meaning here; write ==`},
-		"a reversed >=":                  {replace(">=", "=>"), `rule "large": => has no meaning here; write >=`},
-		"a mathematical ≥":               {replace(">=", "≥"), `rule "large": ≥ has no meaning here; write >=`},
-		"a single &":                     {replace("&&", "&"), `rule "large": & has no meaning here; write &&`},
-		"a word for an operator":         {replace("&&", "AND"), `rule "large": AND has no meaning here; write &&`},
-		"a Chinese word for an operator": {replace("&&", "且"), `rule "large": 且 has no meaning here; write &&`},
+		"curly quotes in a condition":    {replace(`"CNY"`, "“CNY”"), `6:60: rule "large": “ is not valid here; write "`},
+		"an assignment":                  {replace("==", "="), `rule "large": = is not valid here; write ==`},
+		"a reversed >=":                  {replace(">=", "=>"), `rule "large": => is not valid here; write >=`},
+		"a mathematical ≥":               {replace(">=", "≥"), `rule "large": ≥ is not valid here; write >=`},
+		"a single &":                     {replace("&&", "&"), `rule "large": & is not valid here; write &&`},
+		"a word for an operator":         {replace("&&", "AND"), `rule "large": AND is not valid here; write &&`},
+		"a Chinese word for an operator": {replace("&&", "且"), `rule "large": 且 is not valid here; write &&`},
 		"an amount in yuan":              {replace("1000000", "10000.00"), "payment.amount is a whole number, in minor units of the currency: 1 yuan is 100"},
-		"a symbol without a replacement": {replace("&&", "§"), `"§" has no meaning here`},
+		"a symbol without a replacement": {replace("&&", "§"), `"§" is not valid here`},
 	} {
 		_, err := rules.Compile([]byte(test.text))
 		problems, _ := errors.AsType[rules.Problems](err)

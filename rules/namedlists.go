@@ -97,9 +97,9 @@ func (c *compiler) checkNamedLists(r *Rule, checked *cel.Ast) bool {
 		case !c.reader.isOwn:
 			c.errorAt(r, 0, "%s: only an institution's own rules can read its named lists; add --here, or remove this condition", f.name)
 		case !isTested:
-			c.errorAt(r, 0, "%[1]s: can only be asked for one name at a time; write \"vip\" in %[1]s", f.name)
+			c.errorAt(r, 0, "%[1]s: can be tested for only one name at a time; write \"vip\" in %[1]s", f.name)
 		case !listname.IsValid(name):
-			c.errorAt(r, 0, "%s: %.40q cannot be the name of a list; begin with a letter, and use at most 32 of a to z, 0 to 9, - and _", f.name, name)
+			c.errorAt(r, 0, "%s: %.40q is not a valid list name; start with a letter, and use at most 32 characters from a to z, 0 to 9, - and _", f.name, name)
 		}
 	}))
 	return len(c.reader.problems) == before
@@ -128,7 +128,7 @@ func (reader *yamlReader) readTestLists(p *Program, n *yaml.Node, f *Facts) {
 		for _, item := range reader.list(pair[1], "lists."+pair[0].Value) {
 			name := strings.TrimSpace(item.Value)
 			if !slices.Contains(p.listNames, name) {
-				reader.errorAt(item, "lists: no rule of the set reads the list %q%s", name, SuggestText(name, p.listNames))
+				reader.errorAt(item, "lists: no rule in the set reads the list %q%s", name, SuggestText(name, p.listNames))
 			}
 			subject.AddList(name)
 			f.Any.AddList(name)

@@ -14,7 +14,7 @@ func (p *Program) NoticeWarnings() []Warning {
 	v := &review{}
 	for _, r := range p.rules {
 		if r.Advice > risk.Observe && r.PublicReasonEN == "" && !risk.IsSecretRisk(uint32(r.Code)) {
-			v.warn(&reviewedRule{compiledRule: r}, "has no public_reason, so a customer's notice says little; add public_reason: {en: …, zh: …}, without thresholds")
+			v.warn(&reviewedRule{compiledRule: r}, "has no public_reason, so the customer notice will explain little; add public_reason: {en: …, zh: …}, without thresholds")
 		}
 	}
 	return v.warnings
@@ -23,7 +23,7 @@ func (p *Program) NoticeWarnings() []Warning {
 // reportListingCap tells the author of an own rule that its advice may be lowered.
 func (v *review) reportListingCap(r *reviewedRule) {
 	if r.ownListings != 0 && r.Advice > risk.Observe {
-		v.warn(r, "reads a listing, so it is no stricter than that listing may be, and may not reach %s; to stop a subject at your institution, use risknet override", r.Advice)
+		v.warn(r, "reads a listing, so its advice is capped at what that listing allows, and might not reach %s; to stop a subject at your institution, use risknet override", r.Advice)
 	}
 }
 
@@ -40,7 +40,7 @@ func (c *valueReview) reviewDeclaredWords(f *fact, words []string) {
 func (c *valueReview) reviewOrderOfWords(call ast.CallExpr) {
 	for _, operand := range call.Args() {
 		if f := c.fact(operand); f != nil && f.declared != nil && f.declared.words != nil {
-			c.report("%[1]s is compared by the alphabet, not by the declared order; name the words, as in %[1]s in […]", f.name)
+			c.report("%[1]s is compared alphabetically, not in the declared order; list the values, as in %[1]s in […]", f.name)
 		}
 	}
 }

@@ -226,7 +226,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 	if v := fields["limit"]; v != nil {
 		r.limit, r.Limit = v, reader.text(v, "limit", risk.MaxRuleBytes)
 		if r.Advice != risk.Limit {
-			reader.errorAt(v, "limit is only for the advice limit; change the advice, or remove the amount")
+			reader.errorAt(v, "limit applies only if the advice is limit; change the advice, or remove the amount")
 		}
 	}
 	if v := fields["mode"]; v != nil {
@@ -274,7 +274,7 @@ func (reader *yamlReader) phases(n *yaml.Node) (set uint8) {
 		case item.Kind != yaml.ScalarNode || err != nil:
 			reader.errorAt(item, "phase: %q is not a phase; use pre, in or post", item.Value)
 		case set&(1<<phase) != 0:
-			reader.errorAt(item, "phase: %s is given twice", phase)
+			reader.errorAt(item, "phase: %s appears twice", phase)
 		default:
 			set |= 1 << phase
 		}

@@ -35,7 +35,7 @@ var setbackFacts = []struct {
 	doc     func(span, who i18n.Text) i18n.Text
 }{
 	{"declined_count_", Decline, func(s *Setbacks) *[Windows]int64 { return &s.DeclinedCount }, func(span, who i18n.Text) i18n.Text {
-		return i18n.Textf("{fact}number of checks in the last %s for %s that were reported as declined, without those that risknet denied", span, who)
+		return i18n.Textf("{fact}number of checks in the last %s for %s that were reported as declined, excluding those that risknet denied", span, who)
 	}},
 	{"fraud_count_", Fraud, func(s *Setbacks) *[Windows]int64 { return &s.FraudCount }, func(span, who i18n.Text) i18n.Text {
 		return i18n.Textf("{fact}number of payments that were reported as charged_back or confirmed_fraud in the last %s for %s", span, who)
@@ -44,7 +44,7 @@ var setbackFacts = []struct {
 		return i18n.Textf("{fact}number of refunds in the last %s for %s", span, who)
 	}},
 	{"refund_amount_", Refund, func(s *Setbacks) *[Windows]int64 { return &s.RefundAmount }, func(span, who i18n.Text) i18n.Text {
-		return i18n.Textf("{fact}total of the refunds, in minor units of this payment's currency, in the last %s for %s", span, who)
+		return i18n.Textf("{fact}total refund amount, in minor units of this payment's currency, in the last %s for %s", span, who)
 	}},
 }
 

@@ -159,11 +159,11 @@ func (t *factCatalog) addSubjectFacts(prefix string, who i18n.Text, bit subjects
 	t.add(&fact{name: prefix + ".codes", doc: i18n.Textf("{fact}risk codes of the listings about %s", who), subjectSet: bit, size: MaxCodes,
 		codes: func(f *Facts) []uint16 { return at(f).Codes }})
 	num("reporters", "{fact}number of institutions that report %s", func(a *SubjectFacts) int64 { return int64(a.Reporters) })
-	num("origins", "{fact}number of independent origins among the reports about %s", func(a *SubjectFacts) int64 { return int64(a.Origins) })
+	num("origins", "{fact}number of independent sources among the reports about %s", func(a *SubjectFacts) int64 { return int64(a.Origins) })
 	num("confidence", "{fact}the policy's confidence (0 to 1000) in the listings about %s", func(a *SubjectFacts) int64 { return int64(a.Confidence) })
 	flag("authority", "{fact}%s is listed by an authority, such as a court or a regulator", func(a *SubjectFacts) bool { return a.Authority })
 	flag("own", "{fact}%s is reported by this node's own institution", func(a *SubjectFacts) bool { return a.Own })
-	flag("black", "{fact}%s is on a black list", func(a *SubjectFacts) bool { return a.Black })
+	flag("black", "{fact}%s is on a blacklist", func(a *SubjectFacts) bool { return a.Black })
 	flag("hint", "{fact}%s is on a hint list", func(a *SubjectFacts) bool { return a.Hint })
 	flag("watch", "{fact}%s is on a watch list", func(a *SubjectFacts) bool { return a.Watch })
 	flag("victim", "{fact}%s is protected as a victim", func(a *SubjectFacts) bool { return a.Victim })

@@ -53,15 +53,15 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 	for w, window := range WindowNames {
 		windows = 1 << w
 		span := i18n.Pair(window, windowZH[w])
-		num("count_"+window, i18n.Textf("{fact}number of payments that the institution has checked in the last %s for %s, stopped ones included. A window is never shorter than its name, and at most an eighth longer", span, who),
+		num("count_"+window, i18n.Textf("{fact}number of payments that the institution has checked in the last %s for %s, including stopped ones. A window is never shorter than its nominal length, and at most an eighth longer", span, who),
 			func(m *Velocity) int64 { return m.Count[w] })
 		num("amount_"+window, i18n.Textf("{fact}total amount, in minor units of this payment's currency, checked in the last %s for %s, stopped payments included. A busy subject keeps its 8 latest currencies", span, who),
 			func(m *Velocity) int64 { return m.Amount[w] })
-		num("parties_"+window, i18n.Textf("{fact}number of different counterparties in the last %s for %s. It is exact up to 16, and up to 100,000 within a fifth in 95 of 100 readings", span, who),
+		num("parties_"+window, i18n.Textf("{fact}number of distinct counterparties in the last %s for %s. It is exact up to 16; up to 100,000, it is within a fifth of the true count in 95 of 100 readings", span, who),
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
-	num("habit_payments", i18n.Textf("{fact}number of earlier payments (same currency; not stopped, or confirmed as good) used to compute the usual amount of %s", who), func(m *Velocity) int64 { return m.Payments })
+	num("habit_payments", i18n.Textf("{fact}number of earlier payments (same currency; not stopped, or confirmed as legitimate) used to compute the usual amount of %s", who), func(m *Velocity) int64 { return m.Payments })
 	num("habit_mean", i18n.Textf("{fact}usual amount, in minor units: the mean of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Mean })
 	num("habit_spread", i18n.Textf("{fact}standard deviation, in minor units, of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Spread })
 	num("excess", i18n.Textf("{fact}how unusual this amount is: 300 means 3 standard deviations above the usual amount of %s", who), func(m *Velocity) int64 { return m.Excess })
@@ -72,9 +72,9 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 		added.isAboutToday = true
 		added.protocol = paidTodayProtocol
 	}
-	today("paid_count_today", i18n.Textf("{fact}number of payments since midnight at the set's utc_offset for %s, without those denied or reported as declined", who),
+	today("paid_count_today", i18n.Textf("{fact}number of payments since midnight at the set's utc_offset for %s, excluding those denied or reported as declined", who),
 		func(m *Velocity) int64 { return m.PaidCountToday })
-	today("paid_amount_today", i18n.Textf("{fact}total amount, in minor units of this payment's currency, since midnight at the set's utc_offset for %s, without payments denied or reported as declined", who),
+	today("paid_amount_today", i18n.Textf("{fact}total amount, in minor units of this payment's currency, since midnight at the set's utc_offset for %s, excluding payments denied or reported as declined", who),
 		func(m *Velocity) int64 { return m.PaidAmountToday })
 	t.addSetbackFacts(prefix, who, bit, at)
 }
@@ -269,7 +269,7 @@ func (reader *yamlReader) checkDuplicateKeys(n *yaml.Node, what string) {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if first := lines[key.Value]; first > 0 {
-			reader.errorAt(key, "%q is given twice in %s, first in line %d", key.Value, what, first)
+			reader.errorAt(key, "%q appears twice in %s, first on line %d", key.Value, what, first)
 		}
 		lines[key.Value] = key.Line
 	}

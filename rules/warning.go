@@ -142,7 +142,7 @@ func (v *review) reportEarlyDivision(r *reviewedRule) {
 		}
 	}))
 	if isFound {
-		v.warn(r, "a division of whole numbers drops the fraction, so 16 / 20 * 100 is 0; multiply first, as in 16 * 100 / 20")
+		v.warn(r, "integer division drops the fraction, so 16 / 20 * 100 is 0; multiply first, as in 16 * 100 / 20")
 	}
 }
 
@@ -193,7 +193,7 @@ func (v *review) reportRedundant(r *reviewedRule) {
 		}
 	}
 	r.isRedundant = true
-	v.warn(r, "changes no advice: whenever it is true, %s gives the same or stricter advice; remove this rule or make its advice stricter", strings.Join(coveringRules, " or "))
+	v.warn(r, "never changes the advice: whenever it is true, %s gives the same or stricter advice; remove this rule or make its advice stricter", strings.Join(coveringRules, " or "))
 }
 
 // makesRedundant reports whether other is true whenever r is, with advice at least as strict. It

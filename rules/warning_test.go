@@ -188,14 +188,14 @@ func TestWarnRedundantRule(t *testing.T) {
 		rules []string
 		want  string // text of the expected warning; empty for none
 	}{
-		{[]string{"deny payee.listed", "deny payee.listed"}, `rule "r1": changes no advice: whenever it is true, "r0"`},
-		{[]string{"step_up payee.listed && payment.amount > 100", "deny payee.listed"}, `rule "r0": changes no advice: whenever it is true, "r1"`},
+		{[]string{"deny payee.listed", "deny payee.listed"}, `rule "r1": never changes the advice: whenever it is true, "r0"`},
+		{[]string{"step_up payee.listed && payment.amount > 100", "deny payee.listed"}, `rule "r0": never changes the advice: whenever it is true, "r1"`},
 		{[]string{"limit payment.amount > 1000000", "limit payment.amount >= 5000000"}, `"r1": changes no advice`},
 		{[]string{`deny payment.mcc in ["7995", "7801"]`, `deny "7995" == payment.mcc`}, `"r1": changes no advice`},
 		{[]string{"deny payee.listed", "step_up payee.black"}, `"r1": changes no advice`},
 		{[]string{"deny any.black", "step_up payee.black"}, `"r1": changes no advice`},
 		{[]string{"deny payee.listed || payer.listed", "deny payer.listed && payee.listed"}, `"r1": changes no advice`},
-		{[]string{"pre: deny payee.listed", "in: deny payee.listed", "step_up payee.black"}, `"r2": changes no advice: whenever it is true, "r0" or "r1"`},
+		{[]string{"pre: deny payee.listed", "in: deny payee.listed", "step_up payee.black"}, `"r2": never changes the advice: whenever it is true, "r0" or "r1"`},
 		{[]string{"deny !(payment.amount <= 1000000)", "deny payment.amount > 1000000 && payer.listed"}, `"r1": changes no advice`},
 		{[]string{"deny payee.black", "step_up payee.listed"}, ""},
 		{[]string{"step_up payee.listed", "deny payee.black"}, ""},

@@ -38,7 +38,7 @@ func newYAMLReader(source []byte) (*yamlReader, *yaml.Node) {
 	reader := &yamlReader{}
 	switch {
 	case len(source) > risk.MaxRuleSetBytes:
-		reader.addProblem(1, 1, "the file has %d bytes; at most %d are allowed: split the set or shorten it", len(source), risk.MaxRuleSetBytes)
+		reader.addProblem(1, 1, "the file is %d bytes; at most %d are allowed: split the set or shorten it", len(source), risk.MaxRuleSetBytes)
 		return reader, nil
 	case !utf8.Valid(source):
 		reader.addProblem(1, 1, "the file is not UTF-8 text: save it as UTF-8")
@@ -117,7 +117,7 @@ func (reader *yamlReader) fields(n *yaml.Node, label any, known ...string) map[s
 		case key.Kind != yaml.ScalarNode || !containsString(known, key.Value):
 			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, SuggestText(key.Value, known))
 		case values[key.Value] != nil:
-			reader.errorAt(key, "field %q is given twice in %s", key.Value, label)
+			reader.errorAt(key, "field %q appears twice in %s", key.Value, label)
 		default:
 			values[key.Value] = value
 		}
@@ -160,7 +160,7 @@ func (reader *yamlReader) text(n *yaml.Node, label string, limit int) string {
 	case n.Kind != yaml.ScalarNode || n.ShortTag() == "!!null" || strings.TrimSpace(n.Value) == "":
 		reader.errorAt(n, "%s must be text", label)
 	case len(n.Value) > limit:
-		reader.errorAt(n, "%s has %d bytes; at most %d are allowed", label, len(n.Value), limit)
+		reader.errorAt(n, "%s is %d bytes; at most %d are allowed", label, len(n.Value), limit)
 	default:
 		return strings.TrimSpace(n.Value)
 	}

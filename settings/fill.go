@@ -58,7 +58,7 @@ func eachEntry(n *yaml.Node, path string, allowedKeys []string, visit func(name 
 		case allowedKeys != nil && strings.Contains(name.Value, ".") && slices.Contains(allowedKeys, firstPart(name.Value)):
 			return errorAt(name, "%s: keys cannot contain dots; write `%s:` on its own line and indent the rest below it", joinKey(path, quoteShort(name.Value)), firstPart(name.Value))
 		case allowedKeys != nil && !slices.Contains(allowedKeys, name.Value):
-			return errorAt(name, "%s is not a key; use %s", joinKey(path, describeUnknownKey(name, value)), strings.Join(allowedKeys, ", "))
+			return errorAt(name, "%s is not a known key; use %s", joinKey(path, describeUnknownKey(name, value)), strings.Join(allowedKeys, ", "))
 		case lineByKey[name.Value] > 0:
 			return errorAt(name, "%s: this key is set twice, first on line %d; remove one of the two", joinKey(path, quoteShort(name.Value)), lineByKey[name.Value])
 		}

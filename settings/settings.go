@@ -86,7 +86,7 @@ func Set(target any, key, text string) error {
 	v := reflect.ValueOf(target).Elem()
 	for name := range strings.SplitSeq(key, ".") {
 		if v = field(v, name); !v.IsValid() {
-			return problem.Errorf("%s is not a key", key)
+			return problem.Errorf("%s is not a known key", key)
 		}
 	}
 	node := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}

@@ -108,8 +108,8 @@ func TestDecodeRejectsAmbiguousValues(t *testing.T) {
 		"section: 5":                    "section: must be a section, not a value; write its settings below it",
 		"section: []":                   "section: must be a section",
 		"section.inner: 5":              "section.inner: keys cannot contain dots; write `section:` on its own line and indent the rest below it",
-		"txt: x":                        "txt is not a key; use text, usual,",
-		"section: {iner: 5}":            "section.iner is not a key; use inner",
+		"txt: x":                        "txt is not a known key; use text, usual,",
+		"section: {iner: 5}":            "section.iner is not a known key; use inner",
 		"text: a\ntext: b":              "line 2: text: this key is set twice, first on line 1; remove one of the two",
 		"section: {inner: 1, inner: 2}": "section.inner: this key is set twice",
 		"shares: {a: 1, a: 2}":          "shares.a: this key is set twice",
@@ -121,7 +121,7 @@ func TestDecodeRejectsAmbiguousValues(t *testing.T) {
 		"text: [":                       "use YAML, with one `key: value` pair per line",
 		"text: *nobody":                 "unknown anchor",
 		strings.Repeat("[", 50_000):     "exceeded max depth",
-		"text: a\n" + strings.Repeat("x", 500) + ": 1": "x… is not a key",
+		"text: a\n" + strings.Repeat("x", 500) + ": 1": "x… is not a known key",
 	} {
 		s := defaults()
 		err := settings.Decode([]byte(text), &s)
@@ -149,7 +149,7 @@ func TestSetReadsEnvironmentVariables(t *testing.T) {
 	if err := settings.Set(&s, "list", ""); err != nil || s.List != nil {
 		t.Errorf("empty list: got %q, %v", s.List, err)
 	}
-	for _, v := range [][3]string{{"wait", "5", "wait: 5 has no unit"}, {"list", "a,,b", "list[1]: this list item is empty"}, {"count", "", "count: "}, {"list", "[a", "list: "}, {"no.key", "1", "is not a key"}} {
+	for _, v := range [][3]string{{"wait", "5", "wait: 5 has no unit"}, {"list", "a,,b", "list[1]: this list item is empty"}, {"count", "", "count: "}, {"list", "[a", "list: "}, {"no.key", "1", "is not a known key"}} {
 		if err := settings.Set(&s, v[0], v[1]); err == nil || !strings.Contains(err.Error(), v[2]) {
 			t.Errorf("%v: %v", v, err)
 		}

@@ -150,7 +150,7 @@ func (d *Demo) start(ctx context.Context) error {
 		owners = append(owners, n.Name+" "+d.nameOf(n.Institution))
 	}
 	d.printLine("each node belongs to a made-up institution: %s; the first is the hub, which runs the network", strings.Join(owners, ", "))
-	d.printLine("the nodes have elected %s as their leader; a starter set of rules is in force", leader)
+	d.printLine("the nodes have elected %s as their leader; a starter rule set is active", leader)
 	return nil
 }
 
@@ -328,7 +328,7 @@ func (d *Demo) publishRule(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.printLine("rule set %d is in force on every node", version)
+	d.printLine("rule set %d is active on every node", version)
 	return d.checkNightPayment(ctx, risk.StepUp)
 }
 

@@ -20,7 +20,7 @@ import (
 )
 
 const figuresInEnglish = `
-   frauds stopped, of 1,900  good payments stopped, of 20,914
+   frauds stopped, of 1,900  false positives, of 20,914
                         900                               200  each institution knows only its own reports
                       1,000                               600  risknet: the institutions share their reports
 `

@@ -64,7 +64,7 @@ func storyHistory() *history.History {
 // showBenefit replays the story's payments with and without sharing.
 func (d *Demo) showBenefit(ctx context.Context) error {
 	payments := storyHistory()
-	d.printStep("what sharing does: three weeks of made-up payments, replayed at ten institutions")
+	d.printStep("the effect of sharing: a backtest on three weeks of made-up payments at ten institutions")
 	if !d.Stay { // unless the demo keeps running, stop the nodes to free CPU time
 		if err := d.awaitLocal(ctx, i18n.Textf("the nodes to stop"), func(context.Context) error { return d.net.Stop() }); err != nil {
 			return err
@@ -85,8 +85,8 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 // printComparison prints the results with and without sharing, and explains the figures.
 func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
-	d.printLine("Each day a false shop opens, and delivers only one order in ten. Half of its victims complain, about a day later.")
-	d.printLine("Three accounts a day are stolen too, and used at honest merchants. Both rows have the same payments and the same rules.")
+	d.printLine("Each day a fake shop opens, and delivers only one order in ten. Half of its victims complain, about a day later.")
+	d.printLine("Three accounts a day are also stolen and used at legitimate merchants. Both rows use the same payments and the same rules.")
 	d.printLine("A payment counts as stopped if the advice was to verify the payer, or anything stricter.")
 	d.printLine("")
 	tableWriter := table.NewWriter()
@@ -97,7 +97,7 @@ func (d *Demo) printComparison(result *replay.Result) {
 	tableWriter.SetColumnConfigs([]table.ColumnConfig{{Number: 1, Align: text.AlignRight}, {Number: 2, Align: text.AlignRight}})
 	tableWriter.AppendHeader(table.Row{
 		d.localize(i18n.Textf("frauds stopped, of %s", frauds)),
-		d.localize(i18n.Textf("good payments stopped, of %s", good)),
+		d.localize(i18n.Textf("false positives, of %s", good)),
 	})
 	for _, policy := range comparedPolicies {
 		tally := result.Policies[policy.name]
@@ -108,6 +108,6 @@ func (d *Demo) printComparison(result *replay.Result) {
 		d.printLine("%s", line)
 	}
 	d.printLine("")
-	d.printLine("Sharing is made for such shops. It helps little against stolen accounts, which can even get an honest merchant reported.")
+	d.printLine("Sharing is designed to catch such shops. It helps little against stolen accounts, which can even get a legitimate merchant reported.")
 	d.printLine("`risknet replay` runs this comparison on your own payments.")
 }

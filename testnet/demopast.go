@@ -175,7 +175,7 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	if err := d.await(ctx, i18n.Textf("the nodes to be ready"), sim.watchMerchants); err != nil {
 		return err
 	}
-	d.printLine("the nodes now live through eight made-up weeks, with payments on the last nine days, which you can browse in the web console later")
+	d.printLine("the nodes now simulate eight weeks of history, with payments on the last nine days, which you can browse in the web console later")
 	for daysAgo := pastDays; daysAgo > 0; daysAgo-- {
 		if err := sim.awaitPayments(ctx, time.Duration(daysAgo)*24*time.Hour); err != nil {
 			return err

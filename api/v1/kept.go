@@ -7,13 +7,13 @@ func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) 
 	allowFromMs, othersFromMs := x.AllowedFromMs, x.AdvisedFromMs
 	switch {
 	case allowFromMs > 0 && othersFromMs > 0:
-		return "stored allow answers go back to " + formatTime(allowFromMs) + ", and all other answers to " + formatTime(othersFromMs)
+		return "stored allow decisions go back to " + formatTime(allowFromMs) + ", and all other decisions to " + formatTime(othersFromMs)
 	case allowFromMs > 0:
-		return "stored allow answers go back to " + formatTime(allowFromMs) + "; no other answers have been removed"
+		return "stored allow decisions go back to " + formatTime(allowFromMs) + "; no other decisions have been removed"
 	case othersFromMs > 0:
-		return "stored answers other than allow go back to " + formatTime(othersFromMs)
+		return "stored decisions other than allow go back to " + formatTime(othersFromMs)
 	case x.KeptFromMs > 0: // only nodes of an earlier release responded
-		return "stored answers go back to " + formatTime(x.KeptFromMs)
+		return "stored decisions go back to " + formatTime(x.KeptFromMs)
 	}
 	return ""
 }

@@ -158,7 +158,7 @@ func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) erro
 	if similarIndex < 0 || len(o.Columns) > 0 {
 		return nil
 	}
-	return problem.Errorf("line %d: header: %q is not a field; if you mean %s, correct the title; otherwise %s",
+	return problem.Errorf("line %d: header: %q is not a field; if you mean %s, rename the column; otherwise %s",
 		r.headerLine, title, o.Fields[similarIndex], selectColumnsRemedy)
 }
 
@@ -169,7 +169,7 @@ func (r *RowReader) refuseDuplicateColumn(title, field string, o *RowOptions) er
 	if first < r.mappedCount {
 		return nil
 	}
-	return problem.Errorf("line %d: header: %q and %q are both %s; remove one column, or %s",
+	return problem.Errorf("line %d: header: %q and %q both map to %s; remove one column, or %s",
 		r.headerLine, r.Columns[first].Name, title, field, selectColumnsRemedy)
 }
 

@@ -101,7 +101,7 @@ func (rec *record) parse(separator byte) {
 	rec.fields, rec.err = splitCSVFields(rec.text, separator)
 }
 
-var errOpenQuote = problem.Errorf("a quote is opened and not closed; add the closing quote, or double each quote that is part of the value")
+var errOpenQuote = problem.Errorf("a quote is not closed; add the closing quote, or double each quote that is part of the value")
 
 // splitCSVFields splits a record as RFC 4180 describes. It also accepts what payment systems write:
 //
@@ -126,7 +126,7 @@ func splitCSVFields(text string, separator byte) (fields []string, err error) {
 		fields = append(fields, field)
 		text, hasMore = strings.CutPrefix(strings.TrimLeft(text, padding), string(separator))
 		if !hasMore && text != "" {
-			return nil, problem.Errorf("not CSV: field %d goes on after its closing quote; put the field in quotes and double each quote inside it",
+			return nil, problem.Errorf("not CSV: field %d continues after its closing quote; put the field in quotes and double each quote inside it",
 				len(fields))
 		}
 	}

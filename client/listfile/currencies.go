@@ -93,7 +93,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		if len(codes) > 0 &&
 			len(currency.codes) > 0 &&
 			!slices.ContainsFunc(codes, func(code string) bool { return slices.Contains(currency.codes, code) }) {
-			return problem.Errorf("column: %s and the title %q specify different currencies; %s", currency.source, c.Name,
+			return problem.Errorf("column: %s and the heading %q specify different currencies; %s", currency.source, c.Name,
 				problem.Remedy("select one amount column with --column NAME=amount",
 					"select one amount column with NAME=amount under “Columns”"))
 		}
@@ -206,7 +206,7 @@ func mayBeOtherCurrency(cell string) bool {
 }
 
 func unreadCurrencyError(title string) error {
-	return problem.Errorf("currency: the column %q seems to have currencies, but is not used; %s", title,
+	return problem.Errorf("currency: column %q seems to contain currencies, but is not used; %s", title,
 		problem.Remedy("if they are the currencies of the amounts, add --column '%[1]s=currency'; if not, add --column '%[1]s=-'",
 			"if they are the currencies of the amounts, enter %[1]s=currency under “Columns”; if not, enter %[1]s=- there", title))
 }

@@ -95,7 +95,7 @@ func (r *RowReader) rewriteDates(row *Row) {
 
 func (r *RowReader) invalidMonthError(field FieldName, date string) error {
 	if r.dateOrder == monthFirst {
-		return problem.Errorf("%s: %q has an invalid month if read like the earlier dates, which have the month first; write the date like 2026-01-31", field, date)
+		return problem.Errorf("%s: %q has an invalid month if read month-first, like the earlier dates; write the date like 2026-01-31", field, date)
 	}
-	return problem.Errorf("%s: %q has an invalid month if read like the earlier dates, which have the day first; write the date like 2026-01-31", field, date)
+	return problem.Errorf("%s: %q has an invalid month if read day-first, like the earlier dates; write the date like 2026-01-31", field, date)
 }

@@ -150,7 +150,7 @@ func (s declarationSite) describe() i18n.Text {
 	if s.isAboveHeader {
 		return i18n.Textf("the line %q above the header", s.text)
 	}
-	return i18n.Textf("the title %q", s.text)
+	return i18n.Textf("the heading %q", s.text)
 }
 
 func (s declarationSite) String() string { return s.describe().String() }

@@ -57,7 +57,7 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	case !o.Guess:
 	case ipsumLine.MatchString(lines[firstIndex]):
 		return problem.Errorf("file: each identifier is followed by a count, as in the IPsum list; %s",
-			problem.Remedy("say --format ipsum", "choose IPsum under “File format”"))
+			problem.Remedy("add --format ipsum", "choose IPsum under “File format”"))
 	case firstLine[0] == '{':
 		r.format = FormatNDJSON
 	case len(o.Columns) > 0 || len(o.leftOut) > 0 || r.beginsWithHeader(lines[firstIndex:], o):

@@ -14,7 +14,7 @@ import (
 // names its format. Read line by line, fragments of it could pass as identifiers.
 
 var (
-	errAdBlock     = problem.Errorf("file: the file has AdBlock filter rules; download the version of the list with one domain per line")
+	errAdBlock     = problem.Errorf("file: the file contains AdBlock filter rules; download the version of the list with one domain per line")
 	errAdBlockRule = problem.Errorf("the line is an AdBlock filter rule; write one identifier per line")
 	errHosts       = problem.Errorf("file: the file is a hosts file; keep only the names, one per line, for example with awk '!/^#/ {print $2}'")
 	errResolver    = problem.Errorf("file: the file configures a DNS server (dnsmasq, Unbound or RPZ); " +

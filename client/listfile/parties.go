@@ -214,7 +214,7 @@ func (r *RowReader) refuseOverlookedColumn() error {
 		kind, isKind := fieldKind(field)
 		switch {
 		case field == "amount" && !r.hasField("amount") && !r.hasField("amount_decimal"):
-			return problem.Errorf("line %d: header: no amount column was recognised, but %q may be one; if so, %s; if not, remove that column",
+			return problem.Errorf("line %d: header: no amount column was recognized, but %q may be one; if so, %s; if not, remove that column",
 				r.headerLine, title, mapColumnRemedy(title, "amount"))
 		case !isKind || !slices.Contains(personalKinds, kind) && kind != risk.KindMerchant:
 		case !hasParty("payee."), !hasParty("payer."):

@@ -70,7 +70,7 @@ func joinRange(helper *auxiliaryColumn, first, second string) (string, error) {
 			return prefix.String(), nil
 		}
 	}
-	return first, problem.Errorf("ip: the range up to the column %q is not one prefix; write it as prefixes such as 203.0.113.0/24, each in a row of its own", helper.Name)
+	return first, problem.Errorf("ip: the range that ends in column %q is not a single prefix; split it into prefixes such as 203.0.113.0/24, one per row", helper.Name)
 }
 
 // maskLength reads 24, /24 and 255.255.255.0. It returns -1 for any other text.

@@ -26,7 +26,7 @@ func parseOneColumnLine(text string, kind risk.Kind) (value string, err error) {
 	}
 	if len(cells) > 1 {
 		return "", problem.Errorf("found several columns; write one identifier per line, or %s",
-			problem.Remedy("add a header such as '%s,note', and say --format csv",
+			problem.Remedy("add a header such as '%s,note', and pass --format csv",
 				"add a header such as '%s,note'", kind.String()))
 	}
 	return cells[0], nil

@@ -38,7 +38,7 @@ type otherSheets struct {
 }
 
 var (
-	errPicture    = problem.Errorf("file: the file is a picture, not a list; obtain the list as a workbook or text file")
+	errPicture    = problem.Errorf("file: the file is an image, not a list; obtain the list as a workbook or text file")
 	errPDF        = problem.Errorf("file: the file is a PDF document, not a list; obtain the list as a workbook or text file")
 	errCompressed = problem.Errorf("file: the file is compressed; unpack it first")
 	errParquet    = problem.Errorf("file: the file is in Parquet format; convert it to CSV, for example with DuckDB; for exported decisions, use the query under “Backtest on exported decisions” in docs/integrate/warehouse.md")

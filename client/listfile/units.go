@@ -38,7 +38,7 @@ func isAmount(c Column) bool { return c.Field == "amount" || c.Field == "amount_
 func refuseScaledUnitInTitles(columns []Column) error {
 	for _, c := range columns {
 		if _, unit := findScaledUnit(c.Name); unit != "" && isAmount(c) {
-			return problem.Errorf("column: %q has amounts in units of %s; write each amount in full, such as 12500.00, and remove the unit from the title", c.Name, unit)
+			return problem.Errorf("column: %q has amounts in units of %s; write each amount in full, such as 12500.00, and remove the unit from the heading", c.Name, unit)
 		}
 	}
 	return nil
@@ -185,7 +185,7 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 		switch {
 		case unit == "" || unit == r.unit.unitName:
 		case r.unit.unitName != "":
-			return problem.Errorf("%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)",
+			return problem.Errorf("%w: %s and %s; put the correct unit in the amount column's heading, such as 金额(元)",
 				ErrContradictingUnits, r.unit.unitName, unit)
 		default:
 			r.unit.unitName = unit
@@ -204,7 +204,7 @@ func (r *RowReader) addUnitToTitles() error {
 		return nil
 	}
 	if r.unit.unitName == "角" { // jiao, a tenth of a yuan
-		return problem.Errorf("file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and title the column 金额(元)")
+		return problem.Errorf("file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and name the column 金额(元)")
 	}
 	for i := range r.Columns {
 		c := &r.Columns[i]
@@ -297,6 +297,6 @@ func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error
 		r.unit.unitName == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
 		return unit != "", nil
 	}
-	return true, problem.Errorf("%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)",
+	return true, problem.Errorf("%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the amount column's heading, such as 金额(%s)",
 		ErrContradictingUnits, rec.line, unit, unit)
 }

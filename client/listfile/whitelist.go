@@ -165,7 +165,7 @@ func (r *RowReader) explainsCaption(text string) bool {
 }
 
 func whiteListError(caption string, line int) error {
-	remedy := problem.Remedy("choose another sheet with --sheet NAME", "name another sheet under “Worksheet”")
+	remedy := problem.Remedy("choose another sheet with --sheet NAME", "enter another sheet name under “Worksheet”")
 	if line > 0 {
 		return problem.Errorf("file: the text %q on line %d indicates that some rows must not be listed; remove that section, or %s", caption, line, remedy)
 	}

@@ -29,14 +29,14 @@ const folderLockTimeout = 2 * time.Second
 // LockFolder creates a folder if necessary, and locks it.
 func LockFolder(dir string) (*Folder, error) {
 	if err := os.MkdirAll(filepath.Join(dir, partsDir), 0o700); err != nil {
-		return nil, problem.Errorf("%w; choose a writable folder", err)
+		return nil, problem.Errorf("%w; choose a writable directory", err)
 	}
 	lock, err := durable.Lock(dir, folderLockTimeout)
 	if errors.Is(err, durable.ErrLocked) {
 		return nil, problem.Errorf("another backup is being written to %s; wait until it has finished", dir)
 	}
 	if err != nil {
-		return nil, problem.Errorf("%w; choose a writable folder", err)
+		return nil, problem.Errorf("%w; choose a writable directory", err)
 	}
 	return &Folder{dir: dir, lock: lock}, nil
 }
@@ -152,7 +152,7 @@ func (f *Folder) ValidateOwner(owner *Manifest, origin *apiv1.OwnDataOrigin) err
 	if owner.Network == origin.Network && owner.Institution == origin.Institution && owner.Node == origin.Node {
 		return nil
 	}
-	return problem.Errorf("%s has backups of another node (%s of %s, network %.8s); give each node its own folder",
+	return problem.Errorf("%s contains another node's backups (%s of %s, network %.8s); give each node its own directory",
 		f.dir, owner.Node, owner.Institution, owner.Network)
 }
 

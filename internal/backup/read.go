@@ -33,7 +33,7 @@ func OpenChosen(path string, lostAtMs int64) (file *os.File, err error) {
 		file, err = os.Open(path)
 	}
 	if err != nil {
-		return nil, problem.Errorf("BACKUP: %w; specify a file or folder created by `risknet node backup`", err)
+		return nil, problem.Errorf("BACKUP: %w; specify a file or directory created by `risknet node backup`", err)
 	}
 	return file, nil
 }
@@ -48,7 +48,7 @@ func choose(path string, lostAtMs int64) (string, error) {
 		return "", err
 	}
 	if len(names) == 0 {
-		return "", problem.Errorf("the folder %s has no backup", path)
+		return "", problem.Errorf("the directory %s contains no backup", path)
 	}
 	for _, name := range slices.Backward(names) {
 		m, err := readManifest(filepath.Join(path, name))
@@ -74,7 +74,7 @@ func ChooseBeforeGeneration(path, generation string) (string, error) {
 			return filepath.Join(path, name), nil // Open reports a damaged manifest
 		}
 	}
-	return "", problem.Errorf("BACKUP: the folder %s has no backup from before the node lost its data; name one of its .json files", path)
+	return "", problem.Errorf("BACKUP: the directory %s contains no backup from before the node lost its data; specify one of its .json files", path)
 }
 
 // ListNewer returns the paths of a folder's backups that are newer than chosen. It returns nil for a file.
@@ -198,7 +198,7 @@ func copyPart(ctx context.Context, to io.Writer, parts fs.FS, part *Part) (readE
 		}
 		buffer = buffer[:min(rest, int64(len(buffer)))]
 		if _, err := io.ReadFull(file, buffer); err != nil {
-			return problem.Errorf("%s cannot be read to its end", part.path()), nil
+			return problem.Errorf("%s cannot be read completely", part.path()), nil
 		}
 		hash.Write(buffer)
 		if _, err := to.Write(buffer); err != nil {

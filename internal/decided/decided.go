@@ -81,6 +81,6 @@ func ClearingWarnings(ctx context.Context, node exporter, epoch uint32, now time
 		return nil, err
 	}
 	return []i18n.Text{i18n.Textf(
-		"closing epoch %d forgets the clearing of up to %s; the next import lists a cleared subject again, so ask the members to remove the records rejected as cleared from their files",
+		"closing epoch %d discards the cleared status of up to %s; the next import would list a cleared subject again, so ask the members to remove the records rejected as cleared from their files",
 		epoch, i18n.Count(count, "listing"))}, nil
 }

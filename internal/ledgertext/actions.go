@@ -4,7 +4,7 @@ import "github.com/risknet/risknet/risk"
 
 // actions says what an accepted command did. A %s stands for its target; see [audit.Line.Said].
 var actions = map[risk.CommandKind]string{
-	risk.KindFoundNetwork:        "{ledger}founded the network %s",
+	risk.KindFoundNetwork:        "{ledger}created the network %s",
 	risk.KindAdmit:               "{ledger}admitted %s",
 	risk.KindAddKey:              "{ledger}added key %s",
 	risk.KindRetireKey:           "{ledger}retired key %s",
@@ -23,14 +23,14 @@ var actions = map[risk.CommandKind]string{
 	risk.KindRevokeCertificate:   "{ledger}revoked certificate %s",
 	risk.KindSetPolicy:           "{ledger}set the policy",
 	risk.KindSetMaxLifetimes:     "{ledger}set the maximum lifetimes of listings",
-	risk.KindFeedback:            "{ledger}reported measures taken because of listings",
+	risk.KindFeedback:            "{ledger}reported actions taken on listings",
 	risk.KindProtect:             "{ledger}changed the protected subjects",
 	risk.KindSetInstitutionCodes: "{ledger}changed the institution codes: %s",
 	risk.KindReplaceHubKeys:      "{ledger}replaced the hub's lost keys: %s",
 	risk.KindRestoreRules:        "{ledger}restored %s",
 	risk.KindSwitchRule:          "{ledger}turned %s",
 	risk.KindComplain:            "{ledger}opened complaints",
-	risk.KindAnswerComplaints:    "{ledger}answered complaints",
+	risk.KindAnswerComplaints:    "{ledger}responded to complaints",
 	risk.KindSetHolidays:         "{ledger}set the holidays",
 	risk.KindSetSealingKey:       "{ledger}set a sealing key",
 	risk.KindErase:               "{ledger}erased the content of listings",

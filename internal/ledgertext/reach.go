@@ -21,7 +21,7 @@ func RetentionLimit() i18n.Text {
 // be above 1. closedAt is when the preceding epoch was closed, or zero if that is unknown.
 func EpochLimit(oldestOpen uint32, closedAt time.Time) i18n.Text {
 	if closedAt.IsZero() {
-		return i18n.Textf("this search is complete only back to the closing of epoch %d, because it cannot find listings of closed epochs",
+		return i18n.Textf("this search is complete only back to when epoch %d was closed, because it cannot find listings from closed epochs",
 			oldestOpen-1)
 	}
 	return i18n.Textf("this search is complete only back to %s, when epoch %d was closed, because it cannot find listings of closed epochs",

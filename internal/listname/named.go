@@ -24,7 +24,7 @@ func Validate(field, name string) error {
 		return nil
 	}
 	return problem.InField(field, problem.Usage.Errorf(
-		"%s: %.40q cannot be the name of a list; begin with a letter, and use at most 32 of a to z, 0 to 9, - and _", field, name))
+		"%s: %.40q is not a valid list name; start with a letter, and use at most 32 characters from a to z, 0 to 9, - and _", field, name))
 }
 
 // InAdvice returns the name of the list that an import fills, or "" if the import gives an advice.

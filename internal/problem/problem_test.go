@@ -8,7 +8,7 @@ import (
 )
 
 // This text is in the catalogue.
-var errNoReason = Errorf("reason: is missing; choose one")
+var errNoReason = Errorf("reason: required; choose one")
 
 const noReasonInChinese = "请选择原因"
 
@@ -17,10 +17,10 @@ func TestErrorHasBothLanguages(t *testing.T) {
 		err                     error
 		english, chinese, alone string
 	}{
-		{errNoReason, "reason: is missing; choose one", noReasonInChinese, noReasonInChinese},
-		{fmt.Errorf("a.csv: %w", errNoReason), "a.csv: reason: is missing; choose one", noReasonInChinese, "a.csv: " + noReasonInChinese},
-		{errors.Join(errNoReason, io.EOF), "reason: is missing; choose one\nEOF", noReasonInChinese, noReasonInChinese + "\nEOF"},
-		{Usage.Wrap(errNoReason), "reason: is missing; choose one", noReasonInChinese, noReasonInChinese},
+		{errNoReason, "reason: required; choose one", noReasonInChinese, noReasonInChinese},
+		{fmt.Errorf("a.csv: %w", errNoReason), "a.csv: reason: required; choose one", noReasonInChinese, "a.csv: " + noReasonInChinese},
+		{errors.Join(errNoReason, io.EOF), "reason: required; choose one\nEOF", noReasonInChinese, noReasonInChinese + "\nEOF"},
+		{Usage.Wrap(errNoReason), "reason: required; choose one", noReasonInChinese, noReasonInChinese},
 		{Rename(errNoReason, "reason", "why"), "why: is missing; choose one", noReasonInChinese, noReasonInChinese},
 		{Errorf("{some context}not in the catalogue: %d", 7), "not in the catalogue: 7", "", "not in the catalogue: 7"},
 		{Errorf("%s", "{user}text"), "{user}text", "", "{user}text"},

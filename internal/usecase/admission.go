@@ -42,9 +42,9 @@ func (r ApproveAdmission) Plan(ctx context.Context, hub *client.Client) (*Approv
 	oneLine := strings.Join(strings.Fields(r.Vetted), " ")
 	vetted := cmp.Or(oneLine, approval.EarlierVetting())
 	if r.Request.Kind == joining.NewInstitution && vetted == "" {
-		return nil, problem.Usage.Errorf("vetted: is missing; %s", problem.Remedy(
-			"a new institution gets the token key and every listing, so say with --vetted how it was vetted",
-			"a new institution gets the token key and every listing, so say how it was vetted"))
+		return nil, problem.Usage.Errorf("vetted: required; %s", problem.Remedy(
+			"a new institution gets the token key and every listing, so describe how it was vetted with --vetted",
+			"a new institution gets the token key and every listing, so describe how it was vetted"))
 	}
 	if approval.Node != nil && !approval.IsRegistered {
 		signedAt := approval.Certificates[0].NotBefore
@@ -93,7 +93,7 @@ func (r MoveInstitution) Plan(ctx context.Context, hub admissionHub) (*MovePlan,
 		return nil, problem.Usage.Errorf("purposes: %v", err)
 	}
 	if r.revealsName() {
-		return nil, problem.Usage.Errorf("comment: every member can read it beside the reporting id; leave the institution's name out")
+		return nil, problem.Usage.Errorf("comment: every member can read it next to the reporting id; remove the institution's name")
 	}
 	from, err := r.currentStage(ctx, hub)
 	if err != nil {
@@ -109,8 +109,8 @@ func (r MoveInstitution) Plan(ctx context.Context, hub admissionHub) (*MovePlan,
 	isSigning := prepares(risk.StageShadow, risk.StageSigned)
 	switch {
 	case isSigning && len(r.Purposes) == 0:
-		err = problem.Usage.Errorf("purposes: are missing; %s", problem.Remedy(
-			"name those of the contract, such as --purposes transaction_screening", "tick those of the contract"))
+		err = problem.Usage.Errorf("purposes: required; %s", problem.Remedy(
+			"specify the purposes in the contract, such as --purposes transaction_screening", "select the purposes in the contract"))
 	case r.Institution.ReportFile != "" || prepares(risk.StageSandbox, risk.StageShadow):
 		params.Proof, err = r.Institution.Proof(ctx, hub)
 	case r.Institution.Node != "" || isSigning:

@@ -109,8 +109,8 @@ func (c AdmissionCandidate) chooseNode(ctx context.Context, hub admissionHub, in
 			return network.Nodes[first].Name, nil
 		}
 		if time.Since(began) > c.Patience || !loop.Pause(ctx, pollInterval) {
-			return "", problem.Errorf("node: no node of %s is up with the whole ledger; %s", institution, problem.Remedy(
-				"ask it to start its node, and see risknet cluster status", "ask it to start its node, and see Network"))
+			return "", problem.Errorf("node: %s has no running node with the complete ledger; %s", institution, problem.Remedy(
+				"ask it to start its node, and see risknet cluster status", "ask it to start its node, and check the Network page"))
 		}
 	}
 }
@@ -136,7 +136,7 @@ func (c AdmissionCandidate) Proof(ctx context.Context, hub admissionHub) (proof 
 	}
 	text, err := os.ReadFile(c.ReportPath())
 	if c.ReportFile == "" && errors.Is(err, fs.ErrNotExist) {
-		return proof, problem.Errorf("proof: is missing; run the conformance test first")
+		return proof, problem.Errorf("proof: required; run the conformance test first")
 	}
 	if err != nil {
 		return proof, problem.Errorf("proof: %w; specify the report file written by `institution conformance`", err)

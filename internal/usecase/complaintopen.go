@@ -107,7 +107,7 @@ func (r ComplaintOpening) Plan(ctx context.Context, node complaintSender) (*Comp
 // a receipt for one.
 func ValidateComplaintFiler(profile *client.Profile) error {
 	if profile.Role() == identity.RoleAuditor {
-		return problem.Errorf("profile: an auditor cannot take objections; the institution that has stopped the payment can")
+		return problem.Errorf("profile: an auditor cannot open complaints; ask the institution that stopped the payment")
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func (r ComplaintOpening) distinctListings(ctx context.Context, node complaintSe
 	finder, canFind := node.(complaintListingFinder)
 	switch {
 	case len(listings) == 0:
-		return nil, problem.Errorf("listing: is missing; name at least one")
+		return nil, problem.Errorf("listing: required; specify at least one")
 	case r.Route == ComplaintInFile && len(listings) > MaxComplaintsPerBatch:
 		return nil, problem.Usage.Errorf("request: a file can contain at most %d complaints; specify fewer listings, or omit --request",
 			MaxComplaintsPerBatch)
@@ -175,7 +175,7 @@ func complaintReaderWarnings(sealer *client.Sealer, keyless []string) (warnings 
 		case reader == sealer.Own:
 			warnings.addWithRemedy(ComplaintReaderHasNoKey,
 				i18n.Textf("you have no sealing key, so you will not be able to read this text later"),
-				problem.Remedy("see risknet key seal", "make your key on the Complaints page"))
+				problem.Remedy("see risknet key seal", "create your key on the Complaints page"))
 		case reader == sealer.Hub:
 			warnings.add(ComplaintReaderHasNoKey, i18n.Textf("the hub has no sealing key, so it cannot read the text"))
 		case sealer.HasKey(sealer.Hub):
@@ -195,7 +195,7 @@ func ComplaintRefusal(name string) Warning {
 		refusal.Text = i18n.Textf("a complaint about this listing is already open")
 		refusal.Remedy = new(problem.Remedy("see risknet complaint list --listing", "find it on the Complaints page"))
 	case risk.TooMany.String():
-		refusal.Text = i18n.Textf("either too many of your complaints are open, or the last complaint about this listing ended less than 90 days ago and nothing new was reported")
+		refusal.Text = i18n.Textf("either too many of your complaints are open, or the last complaint about this listing was closed less than 90 days ago and nothing new was reported")
 	case risk.Ended.String():
 		refusal.Text = i18n.Textf("it has already ended")
 	case risk.NotPermitted.String():

@@ -140,7 +140,7 @@ func (p *ComplaintStepsPlan) addAnswer(complaint *apiv1.Complaint) error {
 func (r ComplaintAnswer) validateForHub(complaint *apiv1.Complaint) error {
 	if r.Answer.Act != risk.SendPapers && r.Answer.Act != risk.Cancel {
 		return problem.Usage.Errorf("receipt: with a receipt number, you can only send documents or withdraw the complaint; %s",
-			problem.Remedy("use --send-papers or --cancel", "choose one of these answers"))
+			problem.Remedy("use --send-papers or --cancel", "choose one of these responses"))
 	}
 	if err := client.VerifyReceipt(complaint, r.Receipt); err != nil {
 		return err
@@ -331,7 +331,7 @@ func (p *ComplaintStepsPlan) withdrawHolds(ctx context.Context, complaint string
 		cause := i18n.Pair("%s", "%[2]s", err.Error(), problem.ChineseAlone(err))
 		warnings.addWithRemedy(ComplaintHoldsUnknown,
 			i18n.Textf("cannot tell whether the holds on the merchant's orders were withdrawn: %s", cause),
-			problem.Remedy("see risknet inbox tail", "look at your inbox"))
+			problem.Remedy("see risknet inbox tail", "check your inbox"))
 		return nil
 	}
 	return holds

@@ -160,7 +160,7 @@ func (p *DaysPlan) noteZone(rulesZone *time.Location) {
 	text := i18n.Textf("warning: days begin at midnight in %s, but the active rules use UTC%s, where %s would be on another day",
 		zone, offset, i18n.Count(moved, "payment"))
 	p.Warnings.addWithRemedy(DaysOtherZone, text, problem.Remedy(
-		"to close the days in that zone, add --zone %s, or set TZ if the file names its zone",
+		"to close the days in that time zone, add --zone %s, or set TZ if the file specifies its zone",
 		"to close the days in that zone, use risknet report close --zone %s", offset))
 }
 

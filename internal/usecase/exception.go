@@ -79,9 +79,9 @@ func (r PutException) Plan(ctx context.Context, node exceptionNode) (_ *PutExcep
 func (r PutException) validate() error {
 	switch {
 	case r.Comment == "":
-		return problem.Errorf("comment: is missing; enter a reason, which will be shown with the check result")
+		return problem.Errorf("comment: required; enter a reason, which will be shown with the check result")
 	case len(r.Comment) > risk.MaxTextBytes:
-		return problem.Errorf("comment: a comment of at most %d bytes is required; it is shown in every answer that uses the exception", risk.MaxTextBytes)
+		return problem.Errorf("comment: a comment of at most %d bytes is required; it is shown in every decision that uses the exception", risk.MaxTextBytes)
 	}
 	if hasOnlyTokens := r.Value == "" && r.Subject != nil; !hasOnlyTokens {
 		if err := r.ValidateValue(); err != nil {
@@ -95,7 +95,7 @@ func validateExceptionEnd(until time.Time) error {
 	leftMillis := until.UnixMilli() - wallclock.Now().UnixMilli()
 	switch {
 	case leftMillis <= 0:
-		return problem.Errorf("expires: the expiry time is missing or in the past; specify when the exception ends")
+		return problem.Errorf("expires: the expiry time is missing or in the past; specify when the exception expires")
 	case leftMillis > risk.RetentionMillis:
 		return problem.Errorf("expires: the expiry time is more than 180 days away; no exception may last that long")
 	}

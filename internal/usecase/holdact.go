@@ -115,7 +115,7 @@ func validateHoldReason(act, reason string) error {
 	}
 	remedy := problem.Remedy("set --reason to one of %s", "choose one from the list", strings.Join(reasons, ", "))
 	if reason == "" {
-		return problem.Errorf("reason: is missing; %s", remedy)
+		return problem.Errorf("reason: required; %s", remedy)
 	}
 	return problem.Errorf("reason: %q is not known; %s", reason, remedy)
 }
@@ -164,7 +164,7 @@ func (r HoldAct) explain(err error) error {
 		return reasonErr
 	case field == "id" && endsHold && isUnanswered:
 		return problem.Errorf("id: no money is held yet; %s",
-			problem.Remedy("answer with risknet hold place or risknet hold refuse", "confirm the hold or refuse it"))
+			problem.Remedy("respond with risknet hold place or risknet hold refuse", "confirm the hold or refuse it"))
 	}
 	return err
 }

@@ -155,7 +155,7 @@ func HoldMerchantWarnings(ctx context.Context, node holdMerchantHasher, holds ..
 			i18n.Textf("the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant",
 				i18n.Count(len(orders), "hold"), orders[0]),
 			problem.Remedy("to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
-				"to correct the merchant, take the request back and ask again"))
+				"to correct the merchant, withdraw the request and ask again"))
 	}
 	return warnings
 }

@@ -93,7 +93,7 @@ func (r *Import) validate() error {
 		return r.validateNamedList()
 	case r.Here != nil && *r.Here == risk.Allow:
 		return problem.Usage.Errorf("here: \"allow\" has no effect on an identifier that you list; %s", problem.Remedy(
-			"choose stricter advice, or allow an identifier with \"risknet override put\"", "choose stricter advice, or make an exception"))
+			"choose stricter advice, or allow an identifier with \"risknet override put\"", "choose stricter advice, or add an exception"))
 	case r.OnlyHere && r.Sync && r.listName() == "":
 		return problem.Usage.Errorf("source: --sync needs the name of the list that it replaces; add --source NAME")
 	}
@@ -152,7 +152,7 @@ func (p *ImportPlan) requireSeparateLists(ctx context.Context) error {
 	}
 	switch {
 	case len(r.Input.Case) > 0:
-		return problem.WrongState.Errorf("protocol: programs can report from protocol %d on; ask the hub to raise it", client.SourcesProtocol)
+		return problem.WrongState.Errorf("protocol: reporting from a program requires protocol %d or later; ask the hub to raise the protocol", client.SourcesProtocol)
 	case r.Source == client.SingleReportsSource:
 		return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)",
 			client.SourcesProtocol, network.Protocol, i18n.Textf("use risknet list import"))
@@ -277,7 +277,7 @@ func (p *ImportPlan) run(ctx context.Context, importer *client.Importer) (Import
 // suggestOnlyHere adds the way out to the refusal of an institution that is not live.
 func suggestOnlyHere(err error) error {
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Field == "author" {
-		return problem.Errorf("%w; to use the list at your own nodes alone, run risknet list import --only-here ADVICE", err)
+		return problem.Errorf("%w; to use the list only at your own nodes, run risknet list import --only-here ADVICE", err)
 	}
 	return err
 }
@@ -285,7 +285,7 @@ func suggestOnlyHere(err error) error {
 // Command returns the one command of a single report, for a caller that stores it before it is sent.
 func (p *ImportPlan) Command(ctx context.Context) (*Command, error) {
 	command := &Command{}
-	rejection := problem.Errorf("subjects: has nothing that can be listed; check the values")
+	rejection := problem.Errorf("subjects: none can be listed; check the values")
 	importer := p.newImporter(ImportWatcher{Reject: func(reject client.Reject) error {
 		rejection = RejectError(reject)
 		return nil

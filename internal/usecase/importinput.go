@@ -105,12 +105,12 @@ func unknownKindError(rows []client.Row) error {
 	for _, separator := range []string{",", ";", "\t"} {
 		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) &&
 			strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
-			return problem.Usage.Errorf("kind: no column title was recognised; %s", problem.Remedy(
+			return problem.Usage.Errorf("kind: no column title was recognized; %s", problem.Remedy(
 				"specify which column contains the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier",
-				"write under “Columns” which one has the identifiers, such as contact number=phone, or choose the kind if each line is one identifier"))
+				"under “Columns”, specify which column contains the identifiers, such as contact number=phone, or choose the kind if each line is one identifier"))
 		}
 	}
-	return problem.Usage.Errorf("kind: is missing; %s", problem.Remedy("name it with --kind", "choose it under “Kind”"))
+	return problem.Usage.Errorf("kind: required; %s", problem.Remedy("specify it with --kind", "choose it under “Kind”"))
 }
 
 func (p *ImportPlan) hasColumn(field string) bool {

@@ -65,7 +65,7 @@ func (p *ImportPlan) compareWithPayments(ctx context.Context, open func() (*clie
 func (p *ImportPlan) warnOfPayments() {
 	f := p.Payments
 	if len(f.UnreachableNodes) > 0 {
-		p.Warnings.add(WarnNotCompared, i18n.Textf("the list was not compared with the payments stored on %s, which did not answer",
+		p.Warnings.add(WarnNotCompared, i18n.Textf("the list was not compared with the payments stored on %s, which did not respond",
 			strings.Join(f.UnreachableNodes, ", ")))
 	}
 	if len(f.NodesWithoutJournal) > 0 {
@@ -102,7 +102,7 @@ func (p *ImportPlan) refuseUnusualList() error {
 		return nil
 	}
 	return problem.Errorf("import: %s, so nothing was sent; %s", p.unusualText(),
-		problem.Remedy("if the list is right, add --paid-too", "if the list is right, fill in the form again"))
+		problem.Remedy("if the list is correct, add --paid-too", "if the list is correct, fill in the form again"))
 }
 
 // recordComparison makes the import a baseline for later ones, even if it was interrupted.

@@ -31,7 +31,7 @@ const (
 )
 
 func (p *ImportPlan) warnOfLongPipe() {
-	p.Warnings.add(WarnLongPipe, i18n.Textf("the list came from a pipe and is too long to keep in memory, so it was neither compared with payments nor checked in advance for sections that must not be imported, such as 白名单 (white list); pass a file name instead"))
+	p.Warnings.add(WarnLongPipe, i18n.Textf("the list came from a pipe and is too long to keep in memory, so it was neither compared with payments nor checked in advance for sections that must not be imported, such as 白名单 (allowlist); pass a file name instead"))
 }
 
 func (p *ImportPlan) warnOfIgnoredColumns() {
@@ -40,7 +40,7 @@ func (p *ImportPlan) warnOfIgnoredColumns() {
 	}
 	for _, column := range p.Rows.Columns {
 		if slices.Contains([]string{"effective", "purposes", "phases"}, column.Field) {
-			p.Warnings.add(WarnIgnoredColumn, i18n.Textf("the column %q is ignored, because an own list applies at once and to every check", column.Name))
+			p.Warnings.add(WarnIgnoredColumn, i18n.Textf("the column %q is ignored, because own lists apply immediately and to every check", column.Name))
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (p *ImportPlan) warnOfOldFile(w *Warnings, result *client.ImportResult) {
 
 func (w *Warnings) addListingsKept(result *client.ImportResult, missingFile string) {
 	if result.KeptUnnamed > 0 {
-		w.add(WarnListingsKept, i18n.Textf("kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
+		w.add(WarnListingsKept, i18n.Textf("kept %s of yours without a list name; import each of these lists with its own --source, and lift the rest with risknet list lift",
 			i18n.Count(result.KeptUnnamed, "listing")))
 	}
 	if result.Elsewhere > 0 {
@@ -140,7 +140,7 @@ func (w *Warnings) addSuspended(result *client.ImportResult) {
 
 func (w *Warnings) addUnmoved(count int) {
 	if count > 0 {
-		w.add(WarnListingsKept, i18n.Textf("kept %s under the old token key, because a move would override a suspension, a complaint, a cap or a link; keep importing the list as usual",
+		w.add(WarnListingsKept, i18n.Textf("kept %s under the old token key, because moving to the new key would override a suspension, a complaint, an advice cap or a link; keep importing the list as usual",
 			i18n.Count(count, "listing")))
 	}
 }
@@ -155,7 +155,7 @@ func (w *Warnings) addPredictedShrinkage(shrunk *client.ShrunkError) {
 		w.add(WarnWouldBeHeld, i18n.Textf("sync: the import would fail and keep the %s listings that are missing from the file, because the file seems to be another list with the same name; give each list its own name with --source",
 			i18n.Number(shrunk.Dropped)))
 	default:
-		w.add(WarnWouldBeHeld, i18n.Textf("sync: the import lifts the missing listings only with --yes, and fails otherwise; the file lacks %s of %s current listings, so it may be cut off",
+		w.add(WarnWouldBeHeld, i18n.Textf("sync: the import lifts the missing listings only with --yes, and fails otherwise; the file is missing %s of %s current listings, so it may be truncated",
 			i18n.Number(shrunk.Dropped), i18n.Number(shrunk.Stood)))
 	}
 }

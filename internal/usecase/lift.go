@@ -69,7 +69,7 @@ type liftNode interface {
 func (r Lift) Validate() error {
 	switch {
 	case r.Reason == 0:
-		return problem.Errorf("reason: is missing; choose one")
+		return problem.Errorf("reason: required; choose one")
 	case r.Alone && r.Reason == risk.LiftWrongReport:
 		return problem.Usage.Errorf("alone: --reason error always applies to the whole case; leave out --alone or --reason error")
 	case len(r.Note) > risk.MaxTextBytes || !utf8.ValidString(r.Note):
@@ -132,7 +132,7 @@ func requireOwnAndCurrent(listing *apiv1.Listing, profile *client.Profile) error
 		return err
 	}
 	if !isOwnReporter(listing.Reporter, profile) || state.Terminal() {
-		return problem.Errorf("listing: has ended, or is another institution's; choose one of your current listings")
+		return problem.Errorf("listing: is no longer current, or belongs to another institution; choose one of your current listings")
 	}
 	return nil
 }
@@ -187,11 +187,11 @@ func (p *LiftPlan) addWarnings(ctx context.Context, node weightReader) {
 	for _, listing := range p.Listings {
 		if listing.CaseId != "" && p.Reason != risk.LiftKeepingCase {
 			text := i18n.Textf("%s is a case with these identifiers: %s", listing.Id, kindsOfCase(listing))
-			remedy := problem.Remedy("all its listings will end, unless you add --alone", "all its listings will end")
+			remedy := problem.Remedy("all its listings will be lifted, unless you add --alone", "all its listings will be lifted")
 			p.Warnings.addWithRemedy(LiftEndsCase, text, remedy)
 		}
 		if listing.State == risk.Disputed.String() {
-			text := i18n.Textf("a complaint about %s is open; the lift concedes it, and cannot be undone", listing.Id)
+			text := i18n.Textf("a complaint about %s is open; lifting the listing concedes the complaint, and cannot be undone", listing.Id)
 			p.Warnings.add(LiftConcedesComplaint, text)
 		}
 	}
@@ -289,9 +289,9 @@ func weightText(perMille uint32) string {
 func describeWeightLoss(now, after string) i18n.Text {
 	switch {
 	case after != "":
-		return i18n.Textf("if a listing ends as a mistake, the weight of your reports falls from %s to about %s", now, after)
+		return i18n.Textf("if a listing is lifted as an error, the weight of your reports falls from %s to about %s", now, after)
 	case now != "":
-		return i18n.Textf("if a listing ends as a mistake, the weight of your reports falls (currently %s)", now)
+		return i18n.Textf("if a listing is lifted as an error, the weight of your reports falls (currently %s)", now)
 	}
-	return i18n.Textf("if a listing ends as a mistake, the weight of your reports falls")
+	return i18n.Textf("if a listing is lifted as an error, the weight of your reports falls")
 }

@@ -126,7 +126,7 @@ func TestLift(t *testing.T) {
 		must(t, err)
 		must(t, plan.Apply(t.Context(), n.author(member)))
 		if got := n.listingOfMerchant(member, "0102/ONE").ExpiresAtMs; got != later.UnixMilli() {
-			t.Errorf("the listing ends at %d, want %d", got, later.UnixMilli())
+			t.Errorf("the listing will be lifted at %d, want %d", got, later.UnixMilli())
 		}
 	})
 

@@ -123,7 +123,7 @@ func (p *ImportPlan) guardOwnListSize(list *ownList, read *ImportResult) error {
 // holdBackOwnList returns the reason why the earlier imports must stay, if the file wants some of their entries to end.
 func (p *ImportPlan) holdBackOwnList(list *ownList, read *ImportResult) error {
 	if read.HeldBack == nil && !p.request.Sync && read.Ended > 0 && read.Lifted+list.uncomparedEntries() > 0 {
-		return problem.Errorf("delisted: the entries that the file marks as delisted stay in force, because an own list ends them only when it is replaced; import the whole list with --sync")
+		return problem.Errorf("delisted: entries that the file marks as delisted stay in force, because they are removed from an own list only when the list is replaced; import the whole list with --sync")
 	}
 	return read.HeldBack
 }

@@ -54,7 +54,7 @@ func MissingListWarnings(ctx context.Context, node any, source []byte) (warnings
 	for _, name := range read {
 		if !slices.Contains(inForce, name) {
 			warnings.add(WarnMissingList, i18n.Textf(
-				"warning: your rules read the list %[1]q, which does not exist or has ended, so nobody is on it; correct the name, or import it with risknet list import --only-here list:%[1]s%[2]s",
+				"warning: your rules read the list %[1]q, which does not exist or has expired, so it is treated as empty; correct the name, or import it with risknet list import --only-here list:%[1]s%[2]s",
 				name, rules.SuggestText(name, inForce)))
 		}
 	}
@@ -76,7 +76,7 @@ func OwnListUndoWarnings(ctx context.Context, node *client.Client, undone *apiv1
 	}
 	status, err := node.OwnRules(ctx, "")
 	if slices.Contains(listsReadBy(status.GetSource()), name) {
-		warnings.add(WarnMissingList, i18n.Textf("warning: your rules read the list %q, and after this undo nobody is on it", name))
+		warnings.add(WarnMissingList, i18n.Textf("warning: your rules read the list %q, which will be empty after this undo", name))
 	}
 	return warnings, err
 }
@@ -84,7 +84,7 @@ func OwnListUndoWarnings(ctx context.Context, node *client.Client, undone *apiv1
 // validateNamedList runs the guards of an import into a named list.
 func (r *Import) validateNamedList() error {
 	if !r.OnlyHere || r.Here != nil {
-		return problem.Usage.Errorf("only-here: a named list stays with you and gives no advice; name either a list or an advice")
+		return problem.Usage.Errorf("only-here: a named list is private to your institution and gives no advice; specify either a list or advice, not both")
 	}
 	return listname.Validate("only-here", r.NamedList)
 }

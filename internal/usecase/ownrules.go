@@ -73,8 +73,8 @@ func (r ChangeOwnRules) Plan(ctx context.Context, node explain.OwnRulesReader) (
 	}
 	inForce := status.InForce()
 	if r.After != inForce.Id {
-		return nil, problem.WrongState.Errorf("rules: another own rule set came into force meanwhile; %s",
-			problem.Remedy("run the command again", "open the page anew, and propose your change again"))
+		return nil, problem.WrongState.Errorf("rules: another own rule set was activated in the meantime; %s",
+			problem.Remedy("run the command again", "reload the page, and propose your change again"))
 	}
 	plan := &OwnRulesPlan{Caveats: Caveats{NeedsConfirmation: true, NeedsSecondPerson: true}}
 	plan.Call = &apiv1.OwnRulesCall{After: r.After}
@@ -102,7 +102,7 @@ func (r ChangeOwnRules) Plan(ctx context.Context, node explain.OwnRulesReader) (
 	limit := plan.Call.MayStop
 	isNewLimit := limit != 0 && limit != cmp.Or(inForce.MayStop, risk.DefaultStopLimit)
 	if bytes.Equal(plan.Source, status.Source) && !isNewLimit {
-		plan.NoEffect = problem.Errorf("rules: this set is in force already; change it first")
+		plan.NoEffect = problem.Errorf("rules: this set is already in force; change it first")
 	}
 	return plan, nil
 }
@@ -138,9 +138,9 @@ func (r ChangeOwnRules) planRollback(
 	switch {
 	case r.Set != "":
 	case len(status.Source) == 0:
-		return problem.Errorf("rules: no own rule set is in force; name one from risknet rules history --here")
+		return problem.Errorf("rules: no own rule set is in force; specify one from risknet rules history --here")
 	case inForce.Rollback && elapsed < rulesRollbackCooldown:
-		return problem.Errorf("rules: a rollback has restored own rule set %s %s ago; nothing was done. To go further back, run: risknet rules rollback --here %s",
+		return problem.Errorf("rules: own rule set %s was restored by a rollback %s ago; nothing was done. To go further back, run: risknet rules rollback --here %s",
 			inForce.Set, max(0, elapsed).Round(time.Second), inForce.Before)
 	}
 	set := cmp.Or(r.Set, inForce.Before)
@@ -169,11 +169,11 @@ func (p *OwnRulesPlan) AddTrial(trial *client.DraftTrial) {
 	if p.Program == nil || !isTrialAbove(trial, limit) || !slices.ContainsFunc(p.Program.Rules(), canBeBraked) {
 		return
 	}
-	text := i18n.Textf("warning: in the trial, the set stopped an extra %s of all payments, and the brake reverts rules above %s",
+	text := i18n.Textf("warning: in the trial, the set stopped an extra %s of all payments, and the brake rolls back rules above %s",
 		FormatTrialShare(*trial.Stopped), explain.FormatMillionths(limit))
 	p.Warnings.addWithRemedy(OwnRulesAboveStopLimit, text, problem.Remedy(
-		"if you intend that, raise the limit with --may-stop, or write brake: off in those rules",
-		"if you intend that, raise the limit in the form, or write brake: off in those rules"))
+		"if this is intended, raise the limit with --may-stop, or set brake: off in those rules",
+		"if this is intended, raise the limit in the form, or set brake: off in those rules"))
 }
 
 // Apply makes the change. It warns of the institution's nodes that have not confirmed it.
@@ -182,7 +182,7 @@ func (p *OwnRulesPlan) Apply(ctx context.Context, node *client.Client) (*apiv1.O
 	var warnings Warnings
 	for _, name := range status.GetLaggingNodes() {
 		warnings.add(OwnRulesNodeLags,
-			i18n.Textf("warning: your node %s has not confirmed the change, and may answer without it until it reaches your other nodes", name))
+			i18n.Textf("warning: your node %s has not confirmed the change, and may serve checks without it until it can reach your other nodes", name))
 	}
 	return status, warnings, err
 }

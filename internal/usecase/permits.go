@@ -65,7 +65,7 @@ func (p *PermitsPlan) planGrant(ctx context.Context, grant risk.PermitChange, no
 	case err != nil || current == nil:
 		return err
 	case grant.Until == current.UntilMs && current.Reason == "": // otherwise the grant takes back a refused extension
-		return problem.Errorf("until: %s is the last day already; choose another one", client.LastDay(grant.Until))
+		return problem.Errorf("until: %s is already the last day; choose another date", client.LastDay(grant.Until))
 	case grant.Until < current.UntilMs: // this can stop payments to all of the acquirer's merchants
 		p.Warnings.add(WarnPermitShortened, i18n.Textf("warning: this shortens the %s permit for acquirer %s, which lasts until %s; if that is a mistake, grant it until that day",
 			grant.Product, grant.Acquirer, client.LastDay(current.UntilMs)))

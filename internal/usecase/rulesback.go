@@ -51,7 +51,7 @@ func (r RollBackRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan,
 	plan.EndedRollout = state.rolloutEndedBy(r.To)
 	for _, off := range state.Off {
 		plan.Warnings.add(RulesOffEnds,
-			i18n.Textf("warning: rule %s was turned off for the set in force only; turn it off again if the earlier set has it", off.Rule))
+			i18n.Textf("warning: rule %s was turned off only for the set in force; turn it off again if the earlier set contains it", off.Rule))
 	}
 	return plan, nil
 }
@@ -62,7 +62,7 @@ func (r RollBackRules) replacedSet(state *RulesState) (uint32, error) {
 	case r.From != nil:
 		return *r.From, nil
 	case state.Active == 0:
-		return 0, problem.Errorf("rules: no rule set is in force; publish and activate one")
+		return 0, problem.Errorf("rules: no rule set is active; publish and activate one")
 	case r.To == 0 && state.TookBack != 0 && elapsed < rulesRollbackCooldown:
 		return 0, problem.Errorf("rules: rule set %d was rolled back %s ago, and %d is in force; nothing was done. To roll back %d too, run: risknet rules rollback --from %d",
 			state.TookBack, max(0, elapsed).Round(time.Second), state.Active, state.Active, state.Active)

@@ -93,7 +93,7 @@ func (s *RulesState) VerifySeen(seen string) error {
 	}
 	return problem.Errorf("rules: %s", problem.Remedy(
 		"the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again",
-		"the active or staged rule set has changed since you opened the page, so nothing was done; open Rules and look again"))
+		"the active or staged rule set has changed since you opened the page, so nothing was done; review the Rules page again"))
 }
 
 // RulesPlan is a command of the hub that changes which rules run.
@@ -142,8 +142,7 @@ func RulesTrialWarnings(trial *client.DraftTrial, stopLimitPPM, active uint32) (
 	if active == 0 || !isTrialAbove(trial, stopLimitPPM) {
 		return nil
 	}
-	text := i18n.Textf("warning: in the trial, the new set stopped an extra %s of all payments compared with rule set %d, but the limit is %s. "+
-		"Once the set is in force, each node would revert the rules that stop too many",
+	text := i18n.Textf("warning: in the trial, the new set stopped an extra %s of all payments compared with rule set %d, but the limit is %s. Once the set is in force, each node would roll back the rules that stop too many",
 		FormatTrialShare(*trial.Stopped), active, explain.FormatMillionths(stopLimitPPM))
 	warnings.addWithRemedy(RulesAboveStopLimit, text, problem.Remedy(
 		"if this increase is intended, raise the limit with --may-stop",
@@ -199,7 +198,7 @@ func (r ActivateRules) Plan(ctx context.Context, node explain.Node) (*RulesPlan,
 }
 
 func rulesInForceError(version uint32) error {
-	return problem.Errorf("version: rule set %d is in force already", version)
+	return problem.Errorf("version: rule set %d is already in force", version)
 }
 
 // rolloutEndedBy returns the staged set that has to give way to version, or zero.

@@ -60,7 +60,7 @@ func (p *RulesPlan) rollBackCopies(ctx context.Context, author *client.Author, r
 		}
 		replaced = state.Active
 		if receipt, err = author.Do(ctx, &risk.RollbackRules{From: replaced}, nil, nil); err != nil {
-			return receipt, problem.Errorf("rules: rule set %d has the same text as %d and is now in force, because rolling it back too failed: %w", replaced, p.Before.Active, err)
+			return receipt, problem.Errorf("rules: rule set %d has the same text as %d and is now in force, because the attempt to roll it back as well failed: %w", replaced, p.Before.Active, err)
 		}
 	}
 }

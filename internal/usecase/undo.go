@@ -123,7 +123,7 @@ func (r Undo) Plan(ctx context.Context, node undoNode, progress func(found int))
 	plan.Count = plan.count()
 	plan.addSkips()
 	if plan.IsEstimate && !r.Action.IsSuspension() && network.Protocol >= client.UndoProtocol {
-		plan.Warnings.add(UndoIsEstimate, i18n.Textf("no node has tried this undo, so it may do less than its numbers say"))
+		plan.Warnings.add(UndoIsEstimate, i18n.Textf("no node has previewed this undo, so it may undo fewer changes than shown"))
 	}
 	if r.ForDraft && !r.Action.IsSuspension() {
 		plan.fitDraft()
@@ -144,7 +144,7 @@ func (r Undo) skipsPreview(ledgerSize uint64) bool {
 func (p *UndoPlan) verifyRights(isHub bool) error {
 	switch {
 	case p.IsForeign && !isHub:
-		return problem.Errorf("reporter: only the hub can undo changes of another institution; ask the hub")
+		return problem.Errorf("reporter: only the hub can undo another institution's changes; ask the hub")
 	case p.Action.IsSuspension() && !isHub:
 		return problem.Errorf("suspend: only the hub suspends and resumes listings; %s",
 			problem.Remedy("to undo your own changes, omit --suspend and --resume", "undo the upload instead"))
@@ -186,10 +186,10 @@ func (p *UndoPlan) validateProtocol(protocol uint32) error {
 	case p.Action == UndoEndAsErrors || p.Action.IsSuspension() || hasUndo:
 		return nil
 	}
-	remedy := problem.Remedy("the hub can raise the version with risknet cluster protocol.", "take the listings back one by one")
+	remedy := problem.Remedy("the hub can raise the version with risknet cluster protocol.", "lift the listings one by one")
 	if n := p.NewListings.Total(); n > 0 {
-		remedy = problem.Remedy("the hub can raise the version with risknet cluster protocol. Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone",
-			"take the listings back one by one", i18n.Count(n, "new listing"))
+		remedy = problem.Remedy("the hub can raise the version with risknet cluster protocol. Until then, you can use --as-errors to lift the %s. Each counts as a false report against its reporter, and no other changes are undone",
+			"lift the listings one by one", i18n.Count(n, "new listing"))
 	}
 	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; %s", protocol, client.UndoProtocol, remedy)
 }
@@ -214,7 +214,7 @@ func (p *UndoPlan) addSkips() {
 	}
 	if n := p.UnchangedByReason["source"]; n > 0 {
 		p.Skips.addWithRemedy(UndoSkips, i18n.Textf("skips %s that came from another list", i18n.Count(n, "listing")),
-			problem.Remedy("add --all-sources to undo that list too", "that upload has its own undo"))
+			problem.Remedy("add --all-sources to undo that list too", "undo that upload separately"))
 	}
 	for count, why := range groupUndoRefusals(p.Refusals) {
 		p.Skips.add(UndoSkips, i18n.Textf("cannot undo %s: %s", count, why))
@@ -224,7 +224,7 @@ func (p *UndoPlan) addSkips() {
 var undoRefusalTexts = map[risk.Refusal]i18n.Text{
 	risk.Ended:         i18n.Textf("they were ended by a complaint, the hub or an erasure"),
 	risk.NotFound:      i18n.Textf("their records expired and were deleted"),
-	risk.TooOld:        i18n.Textf("their earlier versions are not stored or have expired; versions are kept for 7 days, and only of changes made since protocol 8"),
+	risk.TooOld:        i18n.Textf("their earlier versions are not stored or have expired; versions are kept for 7 days, and only for changes made since protocol 8"),
 	risk.AlreadyExists: i18n.Textf("the reporter later reported or changed these listings again; undo the later change first"),
 	risk.NotPermitted:  i18n.Textf("a complaint about them is open, or their reporter is quarantined"),
 	risk.TooMany:       i18n.Textf("their cases have too many identifiers for one command; run the same command again"),

@@ -45,5 +45,5 @@ func (w *Warnings) addSkippedVictims(count int) {
 	}
 	text := i18n.Textf("victims skipped: %s; the advice for your own nodes does not apply to them", i18n.Number(count))
 	w.addWithRemedy(WarnVictims, text, problem.Remedy(
-		"to stop a victim's payments anyway, use risknet override put", "to stop a victim's payments anyway, make an exception"))
+		"to stop a victim's payments anyway, use risknet override put", "to stop a victim's payments anyway, add an exception"))
 }

@@ -91,7 +91,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 		wire.AddChinese(responses[0].Answer) // older nodes do not send the Chinese texts
 		return responses[0], nil
 	case len(unreachable) > 0:
-		return nil, rpcerror.Errorf(problem.NotNow, "this answer may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
+		return nil, rpcerror.Errorf(problem.NotNow, "this decision may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
 	}
 	if notFoundErr := notFound.Load(); notFoundErr != nil {
 		localErr = *notFoundErr

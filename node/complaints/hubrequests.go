@@ -141,9 +141,9 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if len(unreachable) > 0 {
 		slices.Sort(unreachable)
 		// FailedPrecondition stops the client from retrying at another node, which would not help.
-		return nil, withFileHint(req, problem.Errorf("no node of the hub could be reached (%q did not answer); try again later", unreachable))
+		return nil, withFileHint(req, problem.Errorf("no hub node could be reached (%q did not respond); try again later", unreachable))
 	}
-	return nil, withFileHint(req, problem.Errorf("no node of the hub was found; ask the hub to set \"reporter\" in node.yaml on its nodes"))
+	return nil, withFileHint(req, problem.Errorf("no hub node was found; ask the hub to set \"reporter\" in node.yaml on its nodes"))
 }
 
 // sendToNode sends a request to another node. Only hub nodes accept it.

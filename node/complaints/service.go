@@ -93,7 +93,7 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	case err != nil:
 		return nil, env.InternalError(err)
 	case c == nil:
-		return nil, rpcerror.Errorf(problem.NotFound, "id: there is no such complaint; it may have been deleted because it ended more than six months ago")
+		return nil, rpcerror.Errorf(problem.NotFound, "id: there is no such complaint; it may have been deleted because it was closed more than six months ago")
 	}
 	live, err := s.findLiveReporters()
 	if err != nil {

@@ -58,8 +58,8 @@ func TestTheEnvironmentOverridesTheFile(t *testing.T) {
 
 func TestErrorNamesTheInvalidKey(t *testing.T) {
 	for name, c := range map[string]struct{ add, env, want string }{
-		"unknown key":        {add: "stael: {}\n", want: "stael is not a key"},
-		"unknown inner key":  {add: "stale: {maxage: 3s}\n", want: "stale.maxage is not a key"},
+		"unknown key":        {add: "stael: {}\n", want: "stael is not a known key"},
+		"unknown inner key":  {add: "stale: {maxage: 3s}\n", want: "stale.maxage is not a known key"},
 		"allow when stale":   {add: "stale: {advice: allow}\n", want: "stale.advice"},
 		"too short":          {add: "stale: {max_age: 1ms}\n", want: "stale.max_age"},
 		"bad log format":     {add: "log: {format: xml}\n", want: "log.format"},

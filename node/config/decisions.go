@@ -60,16 +60,16 @@ const (
 
 func (d *Decisions) validate() error {
 	if d.Keep != 0 && (d.Keep < minDecisionKeep || d.Keep > maxDecisionKeep) {
-		return problem.Errorf("decisions.keep: %s is out of range; use %s to %s, such as 4320h, or 0 to store no answers", shortDuration(d.Keep), shortDuration(minDecisionKeep), shortDuration(maxDecisionKeep))
+		return problem.Errorf("decisions.keep: %s is out of range; use %s to %s, such as 4320h, or 0 to store no decisions", shortDuration(d.Keep), shortDuration(minDecisionKeep), shortDuration(maxDecisionKeep))
 	}
 	if d.KeepAllowed != 0 && d.Keep == 0 {
 		return problem.Errorf("decisions.keep_allowed: %s has no effect because decisions.keep is 0; remove keep_allowed, or set decisions.keep to at least the same duration", shortDuration(d.KeepAllowed))
 	}
 	if d.KeepAllowed != 0 && (d.KeepAllowed < minDecisionKeep || d.KeepAllowed > d.Keep) {
-		return problem.Errorf("decisions.keep_allowed: %s is out of range; use %s to %s (the value of decisions.keep), or 0 to keep \"allow\" answers as long as other answers", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))
+		return problem.Errorf("decisions.keep_allowed: %s is out of range; use %s to %s (the value of decisions.keep), or 0 to keep \"allow\" decisions as long as other decisions", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))
 	}
 	if d.Bytes != 0 && d.Bytes < minDecisionBytes {
-		return problem.Errorf("decisions.bytes: %d is too small; use %d or more, or 0 to store no answers", d.Bytes, minDecisionBytes)
+		return problem.Errorf("decisions.bytes: %d is too small; use %d or more, or 0 to store no decisions", d.Bytes, minDecisionBytes)
 	}
 	// Allowed is the number of "allow" answers stored per second.
 	if d.Allowed < 0 || d.Allowed > maxAllowedPerSecond {

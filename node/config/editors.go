@@ -8,11 +8,11 @@ import (
 // validateEditors refuses an empty list, which could mean nobody or everybody.
 func (c *Config) validateEditors() error {
 	if c.Editors != nil && len(c.Editors) == 0 {
-		return problem.Errorf("editors: the list is empty; name a certificate, or omit this setting")
+		return problem.Errorf("editors: the list is empty; add a certificate name, or omit this setting")
 	}
 	for _, name := range c.Editors {
 		if !identity.IsName(name) {
-			return problem.Errorf("editors: %q is not the name in a certificate; write a list such as [li, wang]", name)
+			return problem.Errorf("editors: %q is not a valid certificate name; use a list such as [li, wang]", name)
 		}
 	}
 	return nil
@@ -21,7 +21,7 @@ func (c *Config) validateEditors() error {
 func (c *Config) validateFeedReaders() error {
 	for _, name := range c.FeedReaders {
 		if !identity.IsName(name) {
-			return problem.Errorf("feed_readers: %q is not the name in a certificate; write a list such as [warehouse]", name)
+			return problem.Errorf("feed_readers: %q is not a valid certificate name; use a list such as [warehouse]", name)
 		}
 	}
 	return nil

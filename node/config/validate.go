@@ -236,8 +236,7 @@ func (c *Config) validateOtherSettings() error {
 		return problem.Errorf("journal.bytes: %d is too small; use %d or more, or 0 to disable the journal", c.Journal.Bytes, minJournalBytes)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Backup.Dir); err == nil && c.Backup.Dir != "" && filepath.IsLocal(relative) {
-		return problem.Errorf("backup.dir: %s is inside the data directory, and would be lost with it; "+
-			"choose a separate folder, best on another disk", c.Backup.Dir)
+		return problem.Errorf("backup.dir: %s is inside the data directory, and would be lost with it; choose a separate directory, preferably on another disk", c.Backup.Dir)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Anchor); err == nil && filepath.IsLocal(relative) {
 		return problem.Errorf("anchor: %s is inside the data directory; choose a separate directory, so that the node can detect when its data is replaced by an old copy", c.Anchor)

@@ -120,7 +120,7 @@ func selectAnswers(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (selected
 		return selected, true, nil
 	}
 	if selected = filter(selected, newTimeFilter(o)); len(selected) == 0 {
-		return nil, false, problem.Errorf("paid_from_ms: no answer for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
+		return nil, false, problem.Errorf("paid_from_ms: no decision for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
 	}
 	return selected, !apiv1.AreOnePayment(selected), nil
 }

@@ -33,10 +33,10 @@ func (id ID) Node() NodeIDPrefix { return NodeIDPrefix(id[6:10]) }
 // ParseID parses 32 hex digits.
 func ParseID(text string) (id ID, err error) {
 	if len(text) != 2*len(id) {
-		return id, problem.Errorf("decision id: %q has %d characters; use the 32 hex digits from the decision_id field of an answer", text, len(text))
+		return id, problem.Errorf("decision id: %q has %d characters; use the 32 hex digits from the decision_id field of a response", text, len(text))
 	}
 	if _, err := hex.Decode(id[:], []byte(text)); err != nil {
-		return id, problem.Errorf("decision id: %q is not hexadecimal; use the 32 hex digits from the decision_id field of an answer", text)
+		return id, problem.Errorf("decision id: %q is not hexadecimal; use the 32 hex digits from the decision_id field of a response", text)
 	}
 	return id, nil
 }

@@ -98,7 +98,7 @@ const (
 func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
 	d, err := a.findByID(ctx, id, institution)
 	if err == nil && d == nil {
-		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), i18n.Textf("id: no stored answer has this id"))
+		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), i18n.Textf("id: no decision was found with this id"))
 	}
 	if err != nil {
 		return nil, err
@@ -133,14 +133,14 @@ func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt 
 	case err != nil:
 		return err
 	case lost > 0:
-		return newNotFoundError(message, i18n.Textf("the answer may have been lost because this node's disk was full or too slow at the time"))
+		return newNotFoundError(message, i18n.Textf("the decision may have been lost because this node's disk was full or too slow at the time"))
 	case skipped > 0:
-		return newNotFoundError(message, i18n.Textf("this node was too busy at the time to store every \"allow\" answer, so it may have skipped this one"))
+		return newNotFoundError(message, i18n.Textf("this node was too busy at the time to store every \"allow\" decision, so it may have skipped this one"))
 	default:
 		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: a.logs.Allowed.CompleteSince(), AdvisedFromMs: a.logs.Advised.CompleteSince()}
 		if answeredAt < a.CompleteSince() {
 			keptSince := retention.KeptSince(apiv1.FormatMillis)
-			return newNotFoundError(message, i18n.Textf("the answer may be too old: %[1]s", keptSince, apiv1.FormatMillis(a.CompleteSince())))
+			return newNotFoundError(message, i18n.Textf("the decision may be too old: %[1]s", keptSince, apiv1.FormatMillis(a.CompleteSince())))
 		}
 	}
 	return newNotFoundError(message)

@@ -26,11 +26,11 @@ func (a *Archive) findNamedAnswer(ctx context.Context, gaps gapReader, decisionI
 	case err != nil:
 		return nil, err
 	case d == nil:
-		return nil, a.notFoundError(ctx, gaps, id.Time(), i18n.Textf("decision_id: no stored answer has this id"))
+		return nil, a.notFoundError(ctx, gaps, id.Time(), i18n.Textf("decision_id: no decision was found with this id"))
 	case d.Payment.GetRefund():
-		return nil, problem.Errorf("decision_id: this answer is that of a refund, which takes no outcome; specify the payment's own answer or its transaction id")
+		return nil, problem.Errorf("decision_id: this decision is for a refund, which cannot have an outcome; specify the original payment's decision id or transaction id")
 	case d.LookUp:
-		return nil, problem.Errorf("decision_id: this answer is that of a look-up, which is no payment; specify the payment's own answer or its transaction id")
+		return nil, problem.Errorf("decision_id: this decision is for a look-up, not a payment; specify the payment's decision id or transaction id")
 	}
 	return d, a.addOutcomes(ctx, d)
 }
@@ -83,7 +83,7 @@ func (a *Archive) findWithOutcomes(ctx context.Context, transactionID, instituti
 // findByTransaction returns the answers with a transaction id from the last maxPaymentAgeMillis.
 func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string) ([]*apiv1.Decision, error) {
 	if token.IsMissingNumber(transactionID) {
-		return nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id of the answer instead", transactionID)
+		return nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id instead", transactionID)
 	}
 	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: a.now() - maxPaymentAgeMillis}, institution)
 	if err != nil {
@@ -92,7 +92,7 @@ func (a *Archive) findByTransaction(ctx context.Context, transactionID, institut
 	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
 	isComplete, err := s.findByKey(ctx, TransactionKey(f.transactionID), f.from, f.to)
 	if err == nil && !isComplete {
-		err = problem.Errorf("transaction_id: at least %d answers have the transaction id %q, so it does not identify a payment; specify the decision_id of the answer instead", maxRecordsPerKey, transactionID)
+		err = problem.Errorf("transaction_id: at least %d decisions have the transaction id %q, so it does not identify a payment; specify the decision_id instead", maxRecordsPerKey, transactionID)
 	}
 	return s.found, err
 }
@@ -100,13 +100,13 @@ func (a *Archive) findByTransaction(ctx context.Context, transactionID, institut
 // noPaymentError returns the error for a transaction id without answers, with possible reasons.
 func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
 	since := a.now() - maxPaymentAgeMillis
-	clauses := []i18n.Text{i18n.Textf("transaction_id: no answer about %q is kept", transactionID)}
+	clauses := []i18n.Text{i18n.Textf("transaction_id: no decision was found for %q", transactionID)}
 	if from := max(since, a.CompleteSince()); from > 0 {
-		clauses = append(clauses, i18n.Textf("stored answers go back to %s", apiv1.FormatMillis(from)))
+		clauses = append(clauses, i18n.Textf("stored decisions go back to %s", apiv1.FormatMillis(from)))
 	}
 	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if skipped > 0 {
-		clauses = append(clauses, i18n.Textf("%d \"allow\" answers were not stored, because this node was too busy", skipped))
+		clauses = append(clauses, i18n.Textf("%d \"allow\" decisions were not stored, because this node was too busy", skipped))
 	}
 	return cmp.Or(err, newNotFoundError(clauses...))
 }
@@ -126,7 +126,7 @@ func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, ins
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case err == nil && answerCount > maxFoundAnswers:
-			err = problem.Errorf("transaction_id: too many answers match these transaction ids; report fewer outcomes at once")
+			err = problem.Errorf("transaction_id: too many decisions match these transaction ids; report fewer outcomes at once")
 		}
 		if err != nil {
 			results[i].Error = err.Error()

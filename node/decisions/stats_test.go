@@ -78,7 +78,7 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	if page := node.list(t, &apiv1.ListDecisionsRequest{Advice: "deny"}); page.KeptFromMs != 0 || page.AllowedFromMs != 0 {
 		t.Errorf("listing denied payments: got %v, want KeptFromMs and AllowedFromMs to be 0", page)
 	}
-	want := fmt.Sprintf("the answer may be too old: stored allow answers go back to %s; no other answers have been removed", apiv1.FormatMillis(page.AllowedFromMs))
+	want := fmt.Sprintf("the decision may be too old: stored allow decisions go back to %s; no other decisions have been removed", apiv1.FormatMillis(page.AllowedFromMs))
 	if _, err := node.Get(t.Context(), removedID, "acme"); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("a removed answer: %v; want %q", err, want)
 	}

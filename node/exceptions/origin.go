@@ -25,7 +25,7 @@ func (k *Keeper) changeByCaller(ctx context.Context) (check.Exception, error) {
 	isHidden := func(r rune) bool { return !unicode.IsGraphic(r) }
 	if len(person) > maxPersonBytes || !utf8.ValidString(person) || strings.ContainsFunc(person, isHidden) {
 		return check.Exception{}, rpcerror.Errorf(problem.Invalid,
-			"by: is not a person's name; use one line of at most %d bytes", maxPersonBytes)
+			"by: not a valid name; use one line of at most %d bytes", maxPersonBytes)
 	}
 	change := check.Exception{By: k.nodeTiebreaker(), Person: maskPerson(person)}
 	if k.Caller != nil { // a program that uses this package without a node may have none

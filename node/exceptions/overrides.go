@@ -191,13 +191,13 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	case withListing && advice == risk.Allow:
 		return problem.Errorf("advice: \"allow\" has no effect together with a listing; add the exception without a listing")
 	case override.ExpiresAtMs <= now:
-		return problem.Errorf("expires: the expiry time is missing or in the past; specify when the exception ends")
+		return problem.Errorf("expires: the expiry time is missing or in the past; specify when the exception expires")
 	case override.ExpiresAtMs > now+maxDuration && withListing:
 		return problem.Errorf("expires: the expiry time is more than five years away; no listing may last that long")
 	case override.ExpiresAtMs > now+maxDuration:
 		return problem.Errorf("expires: the expiry time is more than 180 days away; no exception may last that long")
 	case override.Comment == "" || len(override.Comment) > risk.MaxTextBytes:
-		return problem.Errorf("comment: a comment of at most %d bytes is required; it is shown in every answer that uses the exception", risk.MaxTextBytes)
+		return problem.Errorf("comment: a comment of at most %d bytes is required; it is shown in every decision that uses the exception", risk.MaxTextBytes)
 	}
 	return validateTokens(override)
 }

@@ -64,7 +64,7 @@ func Read(keys Keys, now time.Time, domain, subjectAndVerb string, request Reque
 // institution. The caller's certificate then shows alone to whom it belongs.
 func ReadFromInstitution(keys Keys, reporter risk.ID, now time.Time, domain string, request Request, call Call) error {
 	maySign := func(_ *risk.Network, key *risk.AuthorKey) bool { return reporter.IsZero() || key.Reporter == reporter }
-	refusal := problem.Errorf("key: this needs a current signing key of the node's institution; set signing_key in your profile to such a key")
+	refusal := problem.Errorf("key: a current signing key of the node's institution is required; set signing_key in your profile to such a key")
 	if err := verifySigner(keys, now, domain, maySign, refusal, request, call); err != nil {
 		return err
 	}

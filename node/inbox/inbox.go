@@ -323,7 +323,7 @@ func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) err
 	}
 	switch {
 	case previous.State == StateClaimed && isColleague:
-		return &ColleagueConflictError{new(i18n.Textf("%s has taken the entry", colleague))}
+		return &ColleagueConflictError{new(i18n.Textf("the entry is assigned to %s", colleague))}
 	case previous.State != StateDone:
 		return nil
 	case req.State == StateDone && req.Result != "" && previous.Result != "" && req.Result != previous.Result:

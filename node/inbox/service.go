@@ -81,7 +81,7 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	}
 	k.shared.Refresh(ctx)
 	if previous := k.Get(req.Id); req.State == StateDone && partner.WaitsForAnswer(previous) && previous.State != StateDone {
-		return nil, rpcerror.Errorf(problem.WrongState, "id: %s is waiting for your answer; to close this entry, answer with risknet hold or risknet warning, or in the console", previous.Partner)
+		return nil, rpcerror.Errorf(problem.WrongState, "id: %s is waiting for your response; to close this entry, respond with risknet hold or risknet warning, or in the console", previous.Partner)
 	}
 	if previous := k.Get(req.Id); req.State == StateDone && escrow.WaitsForDecision(previous) && previous.State != StateDone {
 		return nil, rpcerror.Errorf(problem.WrongState, "id: the orders in escrow are waiting for your decision; to close this entry, use risknet escrow decide")

@@ -24,7 +24,7 @@ func splitCursor(cursor, node string) (after uint64, others []string, err error)
 	for part := range strings.FieldsFuncSeq(strings.TrimSpace(cursor), func(r rune) bool { return r == ',' }) {
 		switch match := cursorPart.FindStringSubmatch(part); {
 		case match == nil:
-			return 0, nil, rpcerror.Errorf(problem.Invalid, "cursor: is not one that a node has given; pass it on unchanged, or an empty one to begin anew")
+			return 0, nil, rpcerror.Errorf(problem.Invalid, "cursor: not a cursor returned by a node; pass the cursor unchanged, or omit it to start from the beginning")
 		case match[1] == node:
 			after, _ = strconv.ParseUint(match[2], 10, 64) // 19 digits fit
 		default:

@@ -66,7 +66,7 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 		switch {
 		case !h.IsOpen() || h.Withdrawn || isNewer:
 		case h.State == partner.Asked:
-			return rpcerror.Errorf(problem.Exists, "order: your institution has already asked %s to hold %s of this order and is waiting for an answer (request %s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id)
+			return rpcerror.Errorf(problem.Exists, "order: your institution has already asked %s to hold %s of this order and is waiting for a response (request %s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id)
 		case m.Reference != "":
 			return rpcerror.Errorf(problem.Exists, "reference: %s is already held for this order (hold %s); to extend that hold, pass the reference to risknet hold extend", partner.Amount(h.Held, h.Currency), h.Id)
 		}

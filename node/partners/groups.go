@@ -178,7 +178,7 @@ func repeatedGroupAnswer(req *apiv1.AnswerHoldGroupRequest, group []*apiv1.Hold)
 		return nil, rpcerror.Errorf(problem.NotFound, "group: there is no group %q here; see risknet inbox tail", req.Group)
 	}
 	if !group[0].Received {
-		return nil, rpcerror.Errorf(problem.WrongState, "group: only %s can answer, because it has the money", group[0].Partner)
+		return nil, rpcerror.Errorf(problem.WrongState, "group: only %s can respond, because it has the funds", group[0].Partner)
 	}
 	answered := slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		if req.Answer == partner.Allow {

@@ -243,7 +243,7 @@ func maskFreeText(m *apiv1.PartnerMessage) {
 func validateOrders(orders ...string) error {
 	for _, order := range orders {
 		if serving.IsMissingTransactionID(order) {
-			return rpcerror.Errorf(problem.Invalid, "order: is missing; give the number of the order")
+			return rpcerror.Errorf(problem.Invalid, "order: required; enter the order number")
 		}
 		matches := mask.Find(order)
 		if len(matches) == 1 && matches[0].From == 0 && matches[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, matches[0].Kind) {

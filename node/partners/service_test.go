@@ -406,7 +406,7 @@ func TestMissingOrderIsRefused(t *testing.T) {
 	member := newTestMember(t)
 	for _, order := range []string{"", "null", "0", "000000000000", "N/A"} {
 		_, err := member.AskHold(t.Context(), &apiv1.AskHoldRequest{Partner: "acquirer", Order: order, Amount: 1, Currency: "CNY", Code: 12})
-		if err == nil || !strings.Contains(err.Error(), "order: is missing; give the number of the order") {
+		if err == nil || !strings.Contains(err.Error(), "order: required; enter the order number") {
 			t.Errorf("order %q: got %v, want a missing-order error", order, err)
 		}
 	}

@@ -147,7 +147,7 @@ func (s *Service) waitFor(ctx context.Context, waitMS uint32, find func() (found
 	})
 	switch {
 	case errors.Is(err, loop.ErrClosing):
-		return rpcerror.Errorf(problem.NotNow, "this node is closing; continue after the last cursor")
+		return rpcerror.Errorf(problem.NotNow, "this node is shutting down; resume after the last cursor")
 	case err != nil && ctx.Err() != nil:
 		return status.FromContextError(ctx.Err()).Err()
 	}

@@ -194,7 +194,7 @@ func (b *responseBuilder) fillDecision(permit *risk.Permit, now int64) {
 	b.resp.UntilMs = permit.Until
 	switch state {
 	case risk.PermitGranted:
-		text := i18n.Textf("%s is open to acquirer %s until %s", product, permit.Acquirer, until)
+		text := i18n.Textf("%s is enabled for acquirer %s until %s", product, permit.Acquirer, until)
 		b.resp.Allowed, b.resp.Reason = true, state.String()
 		b.resp.Text, b.resp.TextZh = text.String(), text.Chinese()
 	case risk.PermitRefused:
@@ -202,8 +202,8 @@ func (b *responseBuilder) fillDecision(permit *risk.Permit, now int64) {
 	case risk.PermitRevoked:
 		b.refuse(state.String(), i18n.Textf("%s was revoked for acquirer %s", product, permit.Acquirer), nextStep)
 	case risk.PermitExpired:
-		b.refuse(state.String(), i18n.Textf("%s was open to acquirer %s until %s", product, permit.Acquirer, until), askHub)
+		b.refuse(state.String(), i18n.Textf("%s was enabled for acquirer %s until %s", product, permit.Acquirer, until), askHub)
 	default:
-		b.refuse(state.String(), i18n.Textf("%s is not open to acquirer %s", product, permit.Acquirer), askHub)
+		b.refuse(state.String(), i18n.Textf("%s is not enabled for acquirer %s", product, permit.Acquirer), askHub)
 	}
 }

@@ -92,7 +92,7 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 		return 0, 0, env.InternalError(err)
 	}
 	if network == nil {
-		return 0, 0, rpcerror.Errorf(problem.NotNow, "this node has not founded or joined a network yet")
+		return 0, 0, rpcerror.Errorf(problem.NotNow, "this node has not created or joined a network yet")
 	}
 	reader.hub, reader.protocol = network.Hub, network.Protocol
 	if err := reader.awaitSize(stream.Context(), reader.req.To); err != nil {

@@ -67,7 +67,7 @@ func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Networ
 		return nil, env.InternalError(err)
 	}
 	if network == nil {
-		return nil, rpcerror.Errorf(problem.NotNow, "this node has not founded or joined a network yet")
+		return nil, rpcerror.Errorf(problem.NotNow, "this node has not created or joined a network yet")
 	}
 	nodes, err := st.Nodes()
 	if err != nil {

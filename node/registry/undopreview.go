@@ -71,7 +71,7 @@ func parseUndo(req *apiv1.PreviewUndoRequest) (undo *risk.Undo, err error) {
 		return nil, err
 	}
 	if len(req.Listings) > risk.MaxItems {
-		return nil, problem.Errorf("listings: there are more than one command can have; send them in several requests")
+		return nil, problem.Errorf("listings: too many for one command; send them in several requests")
 	}
 	undo = &risk.Undo{From: req.From, To: req.To, IsAbuse: req.Abuse, Listings: make([]risk.ListingID, len(req.Listings))}
 	if undo.Reporter, err = env.ParseReporter(req.Reporter); err != nil {

@@ -93,7 +93,7 @@ func (f *requestFacts) numberText(number float64) string {
 // addRedisFact adds the argument facts.NAME=VALUE to a request.
 func addRedisFact(req *apiv1.CheckRequest, name, value string) error {
 	if req.Facts[name] != nil {
-		return problem.Errorf("facts.%s: is given twice; remove one value", name)
+		return problem.Errorf("facts.%s: specified twice; remove one value", name)
 	}
 	if req.Facts == nil {
 		req.Facts = map[string]*structpb.Value{}

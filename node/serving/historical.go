@@ -96,7 +96,7 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	for _, entry := range ruleIDs {
 		id, version, _ := strings.Cut(entry, "@")
 		if !ruleExists[id] {
-			return problem.Errorf("braked: rule set %s has no rule %q; copy the names from the answer's braked_rules field", fmt.Sprint(program.Version), id)
+			return problem.Errorf("braked: rule set %s has no rule %q; copy the names from the decision's braked_rules field", fmt.Sprint(program.Version), id)
 		}
 		if len(ids) > 0 && version != formerVersion {
 			return problem.Errorf("braked: all entries must specify the same rule set, but %q differs from the previous entry", entry)
@@ -110,7 +110,7 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	}
 	h.checks.checker.Brake(program.Hash(), ids)
 	if len(h.checks.checker.BrakedRules()) == 0 {
-		return problem.Errorf("braked: rule set %s has no predecessor to revert to; if the rules were reverted to an earlier set, specify that set's version, as in %s@1", fmt.Sprint(program.Version), ids[0])
+		return problem.Errorf("braked: rule set %s has no predecessor to roll back to; if the rules were rolled back to an earlier set, specify that set's version, as in %s@1", fmt.Sprint(program.Version), ids[0])
 	}
 	return nil
 }

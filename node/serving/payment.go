@@ -124,9 +124,9 @@ func (req *decodedRequest) readAmount() error {
 func validateRefund(p *risk.Payment) error {
 	switch {
 	case p.Phase != risk.PhasePost:
-		return newFieldError("payment.phase", "a refund is checked in the phase post, not %s; specify post, or leave the phase out", p.Phase.String())
+		return newFieldError("payment.phase", "refunds are checked in the post phase, not %s; specify post, or omit the phase", p.Phase.String())
 	case p.Amount == 0:
-		return newFieldError("payment.amount", "a refund needs an amount above 0; specify the amount that is paid back, and its currency")
+		return newFieldError("payment.amount", "a refund needs an amount above 0; specify the refunded amount and its currency")
 	}
 	return nil
 }

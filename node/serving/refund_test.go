@@ -41,8 +41,8 @@ func TestRefundReachesTheCheckerInPhasePost(t *testing.T) {
 func TestInvalidRefundIsRefusedWithItsCure(t *testing.T) {
 	f := newFixture(t)
 	for want, payment := range map[string]*apiv1.Payment{
-		"payment.phase: a refund is checked in the phase post, not pre": {Refund: true, Phase: "pre", Amount: 1, Currency: "CNY"},
-		"payment.phase: a refund is checked in the phase post, not in":  {Refund: true, Phase: "in", Amount: 1, Currency: "CNY"},
+		"payment.phase: refunds are checked in the post phase, not pre": {Refund: true, Phase: "pre", Amount: 1, Currency: "CNY"},
+		"payment.phase: refunds are checked in the post phase, not in":  {Refund: true, Phase: "in", Amount: 1, Currency: "CNY"},
 		"payment.amount: a refund needs an amount above 0":              {Refund: true, AmountDecimal: "0.00", Currency: "CNY"},
 		"payment.currency: an ISO 4217 currency code is required":       {Refund: true, Amount: 1},
 		"payment.amount: -1 is negative; for a refund":                  {Refund: true, Amount: -1, Currency: "CNY"},

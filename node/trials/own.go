@@ -14,7 +14,7 @@ import (
 // A trial of an own set starts from the advice that the network gave at the time. All other trials
 // see only the network's part of each answer, because the hub may get their counts.
 
-var errOwnRulesOfOthers = rpcerror.Errorf(problem.Forbidden, "own: own rules are only for the institution that runs this node; ask a node of your own")
+var errOwnRulesOfOthers = rpcerror.Errorf(problem.Forbidden, "own: own rules are available only to the institution that runs this node; use one of your own nodes")
 
 // answeringSets names the rule sets that made an answer.
 type answeringSets struct {

@@ -106,7 +106,7 @@ func TestChineseTextIsTheLastDetail(t *testing.T) {
 }
 
 func TestFieldsCrossWithoutTheMessage(t *testing.T) {
-	amount, reason := problem.Errorf("amount: must be more than 0"), problem.Errorf("reason: is missing; choose one")
+	amount, reason := problem.Errorf("amount: must be more than 0"), problem.Errorf("reason: required; choose one")
 	for name, c := range map[string]struct {
 		sent error
 		more []string

@@ -117,10 +117,10 @@ func (h *Handlers) previewRequest(pc *web.Page) error {
 		plan.Lines = []string{line}
 	}
 	if approval.WasRemoved {
-		plan.Lines = append(plan.Lines, pc.Translate("warning: this node was removed from the network, and this registers it again"))
+		plan.Lines = append(plan.Lines, pc.Translate("warning: this node was removed from the network, and approving the request registers it again"))
 	}
 	if approval.IsRegistered {
-		plan.Lines = append(plan.Lines, pc.Translate("this request was approved before, and its node stays as it is"))
+		plan.Lines = append(plan.Lines, pc.Translate("this request was already approved, so its node will not be changed"))
 	}
 	plan.Lines = append(plan.Lines, pc.WarningLines(approval.Warnings)...)
 	return pc.ShowPlan(web.Confirmation{

@@ -34,7 +34,7 @@ func scoreSheet(pc *web.Page, card *scorecard.Card) *web.Table[scoreLine] {
 	sheet.AddColumn("{score}Good alone", ruleCell(func(r *scorecard.Row) string { return web.NumberCell(r.Alone.Good.Payments) }))
 	sheet.AddColumn("{score}Neither", func(l scoreLine) string { return web.NumberCell(l.Neither.Payments) })
 	sheet.AddColumn("Amount of frauds", func(l scoreLine) string { return amountsCell(l.Frauds) })
-	sheet.AddColumn("Amount of good payments", func(l scoreLine) string { return amountsCell(l.Good) })
+	sheet.AddColumn("Amount of legitimate payments", func(l scoreLine) string { return amountsCell(l.Good) })
 	return &sheet
 }
 

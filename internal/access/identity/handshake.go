@@ -103,11 +103,11 @@ func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) 
 	// AlertError.
 	switch opErr.Err.Error() {
 	case alertBadCertificate.Error():
-		return problem.Errorf("profile: certificate: %s refuses %s: the certificate was revoked or has reached the node's connection limit (limits.connections_each); if it was revoked, request a certificate for a new key (risknet ca request)", address, certificateName)
+		return problem.Errorf("profile: certificate: %s rejected %s: the certificate was revoked or has reached the node's connection limit (limits.connections_each); if it was revoked, request a certificate for a new key (risknet ca request)", address, certificateName)
 	case alertExpired.Error():
-		return problem.Errorf("profile: certificate: %s refuses %s as not valid at this time; the certificate is valid from %s to %s; check the clocks of both machines", address, certificateName, formatTime(leaf.NotBefore), formatTime(leaf.NotAfter))
+		return problem.Errorf("profile: certificate: %s rejected %s as not valid at this time; the certificate is valid from %s to %s; check the clocks of both machines", address, certificateName, formatTime(leaf.NotBefore), formatTime(leaf.NotAfter))
 	case alertUnknownCA.Error():
-		return problem.Errorf("profile: certificate: %s refuses %s: the node does not trust the issuing CA; %s", address, certificateName, remedy)
+		return problem.Errorf("profile: certificate: %s rejected %s: the node does not trust the issuing CA; %s", address, certificateName, remedy)
 	}
 	return opErr
 }

@@ -56,7 +56,7 @@ func (e *CertificateError) Chinese() string {
 	if hasExpired {
 		return CertificateEndedInChinese
 	}
-	return i18n.Textf("the profile's certificate ends on %s; ask the hub for a new certificate", endsAt.UTC().Format(time.DateOnly)).Chinese()
+	return i18n.Textf("the profile's certificate expires on %s; ask the hub for a new certificate", endsAt.UTC().Format(time.DateOnly)).Chinese()
 }
 
 // ClientTLSFiles holds a long-running client's own certificate, key and trusted CAs, and reloads them

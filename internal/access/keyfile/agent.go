@@ -37,7 +37,7 @@ func (k agentKey) call(use func(agent.Agent, ssh.PublicKey) error) error {
 	}
 	conn, err := net.Dial("unix", os.Getenv("SSH_AUTH_SOCK"))
 	if err != nil {
-		return problem.Errorf("no ssh-agent answers at SSH_AUTH_SOCK")
+		return problem.Errorf("no ssh-agent responds at SSH_AUTH_SOCK")
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(agentTimeout))
@@ -68,10 +68,10 @@ func (k agentKey) SignMessage(_ io.Reader, message []byte, _ crypto.SignerOpts) 
 		return public.Verify(message, signature)
 	})
 	if err != nil && len(message) > maxAgentMessage {
-		return nil, problem.Errorf("key: an ssh-agent signs at most 256 KiB, and this is longer; save a draft with --draft FILE and send that file to the second person, or unset SSH_AUTH_SOCK to use the key's passphrase")
+		return nil, problem.Errorf("key: the data exceeds the 256 KiB that an ssh-agent can sign; save a draft with --draft FILE and send that file to the second signer, or unset SSH_AUTH_SOCK to use the key's passphrase")
 	}
 	if err != nil {
-		return nil, problem.Errorf("key: the ssh-agent has not signed (%w); check with ssh-add -l that it has the key, and is not locked", err)
+		return nil, problem.Errorf("key: the ssh-agent failed to sign (%w); run ssh-add -l to check that it has the key and is not locked", err)
 	}
 	if _, isECDSA := k.public.(*ecdsa.PublicKey); !isECDSA {
 		return signature.Blob, nil

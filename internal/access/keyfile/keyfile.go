@@ -32,7 +32,7 @@ func Open(path string) (crypto.Signer, error) {
 	case f.encrypted != nil:
 		return unlock(path, f.encrypted)
 	}
-	return nil, problem.Errorf("%s has only a public key, and %w; add the key with ssh-add, or name the private key's file", path, err)
+	return nil, problem.Errorf("%s contains only a public key, and %w; add the key with ssh-add, or specify the private key file", path, err)
 }
 
 // IsLocked reports whether a file's key is neither plain nor in the agent.
@@ -54,7 +54,7 @@ type file struct {
 }
 
 // ErrNoKey means that a file cannot be read, or has none of the forms of this package.
-var ErrNoKey = problem.Errorf("no key was found; name a file of risknet key new or ssh-keygen")
+var ErrNoKey = problem.Errorf("no key was found; specify a file created by risknet key new or ssh-keygen")
 
 func read(path string) (file, error) {
 	text, err := os.ReadFile(path)
@@ -74,7 +74,7 @@ func parse(text []byte) (file, error) {
 	case block == nil:
 		public, _, _, rest, err := ssh.ParseAuthorizedKey(text)
 		if err == nil && len(bytes.TrimSpace(rest)) > 0 {
-			return file{}, problem.Errorf("has several public keys; keep only the line of the right one")
+			return file{}, problem.Errorf("contains several public keys; keep only the line with the right key")
 		}
 		return fileOfSSHKey(public, nil)
 	case block.Type == "PUBLIC KEY":
@@ -84,7 +84,7 @@ func parse(text []byte) (file, error) {
 		}
 		return file{public: public}, nil
 	case block.Type == "ENCRYPTED PRIVATE KEY":
-		return file{}, problem.Errorf("is encrypted in the format of OpenSSL; decrypt it with openssl pkey, and run risknet key protect")
+		return file{}, problem.Errorf("is encrypted in OpenSSL format; decrypt it with openssl pkey, then run risknet key protect")
 	}
 	key, err := ssh.ParseRawPrivateKey(text)
 	if locked, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
@@ -103,7 +103,7 @@ func fileOfSSHKey(key ssh.PublicKey, encrypted []byte) (file, error) {
 		return file{}, ErrNoKey
 	}
 	if strings.HasPrefix(key.Type(), "sk-") {
-		return file{}, problem.Errorf("is a FIDO key, whose signatures only SSH can verify; use a key of the type ed25519")
+		return file{}, problem.Errorf("is a FIDO key, whose signatures only SSH can verify; use an ed25519 key")
 	}
 	return file{public: public.CryptoPublicKey(), encrypted: encrypted}, nil
 }

@@ -27,7 +27,7 @@ var unlocked sync.Map
 
 func unlock(path string, encrypted []byte) (crypto.Signer, error) {
 	once, _ := unlocked.LoadOrStore(string(encrypted), sync.OnceValues(func() (crypto.Signer, error) {
-		passphrase, err := readPassphrase(path, i18n.Textf("passphrase of %s: ", path))
+		passphrase, err := readPassphrase(path, i18n.Textf("passphrase for %s: ", path))
 		if err != nil {
 			return nil, err
 		}
@@ -53,7 +53,7 @@ func readPassphrase(path string, prompt i18n.Text) ([]byte, error) {
 	}
 	passphrase, err := Ask(prompt)
 	if passphrase == nil && err == nil {
-		err = problem.Errorf("%s needs a passphrase; use a terminal or ssh-add, or name a file with it in %s", path, passphraseEnv)
+		err = problem.Errorf("%s needs a passphrase; use a terminal or ssh-add, or set %s to a file that contains the passphrase", path, passphraseEnv)
 	}
 	return passphrase, err
 }
@@ -65,18 +65,18 @@ func Protect(path string) error {
 		return err
 	}
 	if f.private == nil {
-		return problem.Errorf("%s has no plain private key; to change a passphrase, run ssh-keygen -p", path)
+		return problem.Errorf("%s contains no unencrypted private key; to change a passphrase, run ssh-keygen -p", path)
 	}
-	passphrase, err := readPassphrase(path, i18n.Textf("new passphrase of %s: ", path))
+	passphrase, err := readPassphrase(path, i18n.Textf("new passphrase for %s: ", path))
 	if err != nil {
 		return err
 	}
-	again, err := readPassphrase(path, i18n.Textf("the same again: "))
+	again, err := readPassphrase(path, i18n.Textf("repeat the passphrase: "))
 	if err != nil {
 		return err
 	}
 	if utf8.RuneCount(passphrase) < minPassphrase || !bytes.Equal(passphrase, again) {
-		return problem.Errorf("passphrase: type the same twice, with at least %d characters; the key is unchanged", minPassphrase)
+		return problem.Errorf("passphrase: both entries must match and be at least %d characters long; the key is unchanged", minPassphrase)
 	}
 	block, err := ssh.MarshalPrivateKeyWithPassphrase(f.private, "risknet", passphrase)
 	if err != nil {

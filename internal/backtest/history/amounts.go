@@ -50,7 +50,7 @@ func parseAmount(text, unit, currency string, decimals int) (amount, error) {
 	isRounded := math.Abs(number-rounded) > math.Abs(number)*1e-14
 	switch {
 	case math.Abs(rounded) > maxAmount:
-		return amount{}, problem.Errorf("amount: %.40q is too large; give the amounts in a larger unit", mask.Text(text))
+		return amount{}, problem.Errorf("amount: %.40q is too large; use a larger unit for the amounts", mask.Text(text))
 	case isRounded && unit == MinorUnits:
 		return amount{}, problem.Errorf("amount: %.40q is not a whole number of minor units; if the amounts are in major units, add --amounts yuan", mask.Text(text))
 	}
@@ -100,7 +100,7 @@ func (d *decimalPoints) add(row *listfile.Row, amount, amountDecimal []int) erro
 		d.hasComma = d.hasComma || strings.Contains(row.Text, whole[max(0, len(whole)-1):]+","+decimals)
 	}
 	if d.hasComma && d.hasThousands {
-		return problem.Errorf("amount: the table has decimal commas, and amounts such as 1.250, which may mean thousands; write all amounts with their decimals")
+		return problem.Errorf("amount: the table uses decimal commas, so amounts such as 1.250 may mean thousands; write all amounts with their decimals")
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func parseLabel(column listfile.Column, text string) (label, error) {
 	case name == "unpaid":
 		l.result = outcome.Declined
 	case l.result == outcome.None:
-		return label{}, problem.Errorf("fraud: %.40q is not known; write 1 or 0, or an outcome such as Chargeback, Settled or Refused", mask.Text(text))
+		return label{}, problem.Errorf("fraud: %.40q is not recognized; use 1 or 0, or an outcome such as Chargeback, Settled or Refused", mask.Text(text))
 	}
 	l.isChargeback = l.result == outcome.ChargedBack || l.result.IsFraud() && chargebackTitle.MatchString(column.Name)
 	return l, nil
@@ -135,7 +135,7 @@ func parseOldDecision(text string) (scorecard.OldDecision, error) {
 	case "declined", "unpaid":
 		return scorecard.Declined, nil
 	}
-	return 0, problem.Errorf("old_decision: %.40q is not known; write approved or declined", mask.Text(text))
+	return 0, problem.Errorf("old_decision: %.40q is not recognized; use approved or declined", mask.Text(text))
 }
 
 func parseScenario(text string) (uint8, error) {

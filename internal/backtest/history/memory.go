@@ -40,7 +40,7 @@ func (r *Reader) countRow() error {
 	if r.options.Memory == 0 || r.rowsRead%memoryCheckRows != 0 || r.estimateMemory() <= r.options.Memory {
 		return nil
 	}
-	return problem.TooMuch.Errorf("file: the history does not fit in the %d MiB of memory that are available, which hold about %d rows of these files; export a shorter period, or use a machine with more memory",
+	return problem.TooMuch.Errorf("file: the history does not fit in the available memory (%d MiB, enough for about %d rows of these files); export a shorter period, or use a machine with more memory",
 		r.options.Memory>>20, roundDown(r.rowsRead-memoryCheckRows/2))
 }
 

@@ -11,7 +11,7 @@ import (
 func ListKind(field string) (risk.Kind, error) {
 	column, isSubject := parseSubjectField(field)
 	if !isSubject || strings.Contains(field, ".") {
-		return 0, problem.Errorf("list: %.40q is no kind of identifier; use a kind such as merchant, or payer or payee", field)
+		return 0, problem.Errorf("list: %.40q is not an identifier kind; use a kind such as merchant, or payer or payee", field)
 	}
 	return column.kind, nil
 }

@@ -41,7 +41,7 @@ func (r *Reader) OpenOutcomes(in io.Reader, o listfile.RowOptions) (*listfile.Ro
 	return rows, err
 }
 
-var errNoIDColumn = problem.Errorf("column: outcomes are found by the transaction id, but no column has it; name it with --column TITLE=transaction_id")
+var errNoIDColumn = problem.Errorf("column: outcomes are matched by transaction id, but there is no such column; add --column TITLE=transaction_id")
 
 // outcomeTable reads the rows of one table of outcomes.
 type outcomeTable struct {
@@ -62,7 +62,7 @@ type unlabelledOutcome struct {
 // ReadOutcomes reads labels that replace those in the tables of payments. It may be called for several tables.
 func (r *Reader) ReadOutcomes(rows *listfile.RowReader) error {
 	if len(r.builder.history.Payments) > 0 && r.builder.transactionIDs.Len() == 0 {
-		return problem.Errorf("column: no payment has a transaction id, so no outcome can be found; name its column with --column TITLE=transaction_id")
+		return problem.Errorf("column: no payment has a transaction id, so outcomes cannot be matched; map the id column with --column TITLE=transaction_id")
 	}
 	rows.SetDefaultZone(r.zone)
 	t := &outcomeTable{Reader: r, rows: rows, indexes: indexColumns(rows.Columns), labels: newLabelReader(rows.Columns)}
@@ -127,7 +127,7 @@ func (r *Reader) outcomeOf(id string) *outcomeRow {
 	return o
 }
 
-var errConflictingOutcomes = problem.Errorf("result: one row marks a payment as fraud and another as good, and no time says which is later; add a column time, or remove one of the rows")
+var errConflictingOutcomes = problem.Errorf("result: one row marks a payment as fraud and another as legitimate, and no timestamp shows which is later; add a time column, or remove one of the rows")
 
 func (o *outcomeRow) add(result outcome.Result, at, reportedAt int64) error {
 	switch {

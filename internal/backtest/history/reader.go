@@ -88,7 +88,7 @@ func (r *Reader) OpenPayments(in io.Reader, o listfile.RowOptions) (*listfile.Ro
 		return nil, err
 	}
 	if !hasColumn(rows.Columns, fieldTime) {
-		return nil, problem.Errorf("column: no column has the time of the payment; name it with --column TITLE=time")
+		return nil, problem.Errorf("column: no payment time column was found; add --column TITLE=time")
 	}
 	if hasColumn(r.mapped, fieldTime) {
 		rows.SetDefaultZone(time.UTC)

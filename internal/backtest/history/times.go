@@ -27,9 +27,9 @@ func parsePaymentTime(text string, zone *time.Location) (at int64, isMidnight bo
 	case err != nil:
 		return 0, false, listfile.AddFieldName(fieldTime, err)
 	case span.First == 0:
-		return 0, false, problem.Errorf("time: is missing; fill in when the payment was made, or remove the row")
+		return 0, false, problem.Errorf("time: required; enter the payment time, or remove the row")
 	case !isPlausible(span):
-		return 0, false, problem.Errorf("time: %s looks like a database's default value; fill in when the payment was made, or remove the row",
+		return 0, false, problem.Errorf("time: %s looks like a database's default value; enter the actual payment time, or remove the row",
 			time.UnixMilli(span.First).In(zone).Format(time.DateOnly))
 	}
 	return span.First, span.IsDay || strings.Contains(text, "00:00:00"), nil

@@ -39,17 +39,17 @@ func (r *Reader) Warnings() (warnings []i18n.Text) {
 			field, rows(numbers[field])))
 	}
 	if r.lacksTimesOfDay() {
-		warnings = append(warnings, i18n.Textf("time: payments without a time of day count as made at midnight (%s), so rules on hours and bursts match too often; export the time of day, and map its column to time too",
+		warnings = append(warnings, i18n.Textf("time: payments without a time of day are treated as made at midnight (%s), so time-of-day and burst rules match too often; export the time of day, and also map that column to time",
 			rows(r.odd.atMidnight)))
 	}
 	warnings = append(warnings, r.odd.customWords.Describe(
-		i18n.Textf("these are custom words, so rules on standard words such as qr_static do not match them; a node needs them in its setting \"words\""))...)
+		i18n.Textf("these are custom values, so rules on standard values such as qr_static do not match them; to use them on a node, add them to its \"words\" setting"))...)
 	if r.odd.unlabelledOutcomes > 0 {
 		warnings = append(warnings, i18n.Textf("outcomes with an empty label are left out (%s)", rows(r.odd.unlabelledOutcomes)))
 	}
 	if files := r.odd.unlabelledFiles; len(files) < len(r.builder.history.Files) && r.outcomeRows == 0 {
 		for _, name := range files {
-			warnings = append(warnings, i18n.Textf("%s has no column of labels, unlike the other files, so all its payments count as good; add the column, or leave the file out", name))
+			warnings = append(warnings, i18n.Textf("%s has no label column, unlike the other files, so all its payments count as legitimate; add the column, or leave the file out", name))
 		}
 	}
 	return warnings

@@ -74,13 +74,13 @@ func sortByTime(payments []Payment) {
 func (w World) Check() error {
 	switch {
 	case w.Days < 1 || w.Customers < 1 || w.Terminals < 1:
-		return problem.Errorf("days, customers and terminals: give 1 or more of each")
+		return problem.Errorf("days, customers and terminals: each must be at least 1")
 	case w.Days > 3650 || w.Customers > 1_000_000 || w.Terminals > 1_000_000:
-		return problem.Errorf("days, customers and terminals: give at most 3,650 days and a million of the others")
+		return problem.Errorf("days, customers and terminals: the limits are 3,650 days, a million customers and a million terminals")
 	case !(w.Radius > 0):
-		return problem.Errorf("radius: give more than 0; nobody pays at a terminal otherwise")
+		return problem.Errorf("radius: must be greater than 0; otherwise nobody pays at a terminal")
 	case w.TerminalsPerDay < 0 || w.TerminalDays < 0 || w.CustomersPerDay < 0 || w.CustomerDays < 0:
-		return problem.Errorf("frauds a day, and their days: give 0 or more")
+		return problem.Errorf("frauds a day, and their days: must not be negative")
 	}
 	return nil
 }

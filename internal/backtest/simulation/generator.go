@@ -43,11 +43,11 @@ func (g Generator) Check() error {
 		value int
 	}{{"large-merchants", g.LargeMerchants}, {"bursts-per-day", g.BurstsPerDay}, {"cheating-merchants", g.CheatingMerchants}} {
 		if count.value < 0 || count.value > maxAdditions {
-			return problem.Errorf("%s: give a number from 0 to %d", count.flag, maxAdditions)
+			return problem.Errorf("%s: must be a number from 0 to %d", count.flag, maxAdditions)
 		}
 	}
 	if !(g.ComplaintShare >= 0 && g.ComplaintShare <= 1) {
-		return problem.Errorf("complaint-share: give a share from 0 to 1")
+		return problem.Errorf("complaint-share: must be from 0 to 1")
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func temporaryFolderError(err error) error {
 	} else if errors.Is(err, store.ErrDamaged) {
 		err = problem.Errorf("a write has failed")
 	}
-	return problem.Errorf("the temporary folder %s cannot hold the simulated network (%w); free some space there, or set TMPDIR", os.TempDir(), err)
+	return problem.Errorf("the temporary directory %s cannot hold the simulated network (%w); free some space there, or set TMPDIR", os.TempDir(), err)
 }
 
 // batchOf converts the changes of one store transaction into an update for the checkers.

@@ -75,13 +75,13 @@ func runWithSplit(ctx context.Context, h *history.History, o Options, at split) 
 func (r *Result) requireFrauds() error {
 	switch {
 	case r.Searched.DefraudedPayers < minSearchedPayers:
-		return problem.Errorf("file: too few frauds: the earlier payments have %d defrauded payers who were known by then, and %d are needed; export a longer time",
+		return problem.Errorf("file: too few frauds: the earlier payments include %d defrauded payers known at the time, but %d are needed; export a longer period",
 			r.Searched.DefraudedPayers, minSearchedPayers)
 	case r.Later.DefraudedPayers < minLaterPayers:
-		return problem.Errorf("file: too few frauds: the later payments have %d defrauded payers, and %d are needed to test a rule; export a longer time",
+		return problem.Errorf("file: too few frauds: the later payments include %d defrauded payers, but %d are needed to test a rule; export a longer period",
 			r.Later.DefraudedPayers, minLaterPayers)
 	case r.Searched.Good.Payments == 0 || r.Later.Good.Payments == 0:
-		return problem.Errorf("file: has no good payments among its earlier or its later ones; export all payments, not only the frauds")
+		return problem.Errorf("file: the earlier or the later part contains no legitimate payments; export all payments, not only the frauds")
 	}
 	return nil
 }
@@ -98,13 +98,13 @@ const (
 func (r *Result) Verify() error {
 	trial := r.Chosen()
 	if len(trial.Rules) == 0 {
-		return problem.Errorf("rules: no rule within the budget tells the earlier frauds from good payments; add more columns, or raise --may-stop")
+		return problem.Errorf("rules: no rule within the budget separates the earlier frauds from legitimate payments; add more columns, or raise --may-stop")
 	}
 	switch {
 	case trial.fraudShare < minLift*trial.goodShare || trial.chance > maxChance:
-		return problem.Errorf("rules: they do not hold on the later payments, where they stop too few frauds to rule out chance; add more columns, or export a longer time")
+		return problem.Errorf("rules: validation on the later payments failed: the rules stop too few frauds to rule out chance; add more columns, or export a longer period")
 	case trial.goodShare > maxOverrun*trial.Budget:
-		return problem.Errorf("rules: they do not hold on the later payments, where they stop more than twice the budget; export a time in which your business has not changed")
+		return problem.Errorf("rules: validation on the later payments failed: the rules stop more than twice the budget; export a period in which your business did not change")
 	}
 	return nil
 }

@@ -71,9 +71,9 @@ func (p Payers) Judge() Reason {
 
 // Text states the numbers.
 func (p Payers) Text() i18n.Text {
-	text := i18n.Textf("payers of 28 days with a fraud: %d of %d", p.Defrauded, p.All)
+	text := i18n.Textf("payers defrauded in 28 days: %d of %d", p.Defrauded, p.All)
 	if p.AreMore {
-		text = i18n.Textf("payers of 28 days with a fraud: %d of at least %d", p.Defrauded, p.All)
+		text = i18n.Textf("payers defrauded in 28 days: %d of at least %d", p.Defrauded, p.All)
 	}
 	if p.Elsewhere == 0 {
 		return text

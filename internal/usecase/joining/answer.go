@@ -37,7 +37,7 @@ func ReadAnswer(path string) (Answer, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != answerBlock {
-		return nil, problem.Errorf("answer: %s is no answer, or was damaged in the mail; ask for the hub's file as an attachment", path)
+		return nil, problem.Errorf("answer: %s is not a response from the hub, or was damaged in transit; ask the hub to send the file as an attachment", path)
 	}
 	return block.Bytes, nil
 }

@@ -53,7 +53,7 @@ func (a Applicant) Request(wish Wish, with Credentials) (*Request, error) {
 		return earlier, nil
 	}
 	if wish.Kind != Renewal && (earlier != nil || a.hasCertificate(wish.Kind)) {
-		return nil, problem.Errorf("dir: %s has another request, or a certificate; name a new directory", string(a))
+		return nil, problem.Errorf("dir: %s already contains another request or a certificate; specify a new directory", string(a))
 	}
 	body := requestBody{Wish: wish}
 	if err := a.makeKeys(&body, with.SigningKey); err != nil {

@@ -53,7 +53,7 @@ func (w *Welcome) apply(ctx context.Context) error {
 	case risk.StageApplied.String():
 		return send(ctx, hub, vetting)
 	case risk.StageSuspended.String(), risk.StageExited.String():
-		return problem.Errorf("institution: %s is in the stage %s, and gets no answer", opening.Name, stage)
+		return problem.Errorf("institution: %s is in stage %s, so its requests cannot be approved", opening.Name, stage)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (w *Welcome) verifyNodeRecorded(ctx context.Context, hub *client.Client) er
 	}
 	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Id == w.derive("node").String() })
 	if index < 0 {
-		return problem.Errorf("answer: the hub has removed the node %s since; ask the hub why", w.Terms().Node)
+		return problem.Errorf("answer: the hub has since removed node %s; ask the hub why", w.Terms().Node)
 	}
 	w.NetworkNodes, w.OwnNode = network.Nodes, network.Nodes[index]
 	return nil
@@ -121,14 +121,14 @@ func (w *Welcome) reachHub(ctx context.Context, dir string) (hub *client.Client,
 		}
 		hub.Close()
 	}
-	return nil, nil, problem.Errorf("hub: none of %s has let this machine in; check the connection, or ask the hub, and join again (%w)", strings.Join(w.answer.HubNodes, ", "), err)
+	return nil, nil, problem.Errorf("hub: none of %s accepted a connection from this machine; check the connection or ask the hub, then join again (%w)", strings.Join(w.answer.HubNodes, ", "), err)
 }
 
 func send(ctx context.Context, hub *client.Client, commands ...*risk.Signed) error {
 	sender := client.Author{To: hub, Patience: sendPatience}
 	for _, command := range commands {
 		if _, err := sender.Send(ctx, command); err != nil {
-			return problem.Errorf("answer: the network has not taken it; it ends after 24 hours or with its signer's key, so ask the hub to approve the same request again (%w)", err)
+			return problem.Errorf("answer: the network did not accept the response, which expires after 24 hours or when its signer's key is retired; ask the hub to approve the same request again (%w)", err)
 		}
 	}
 	return nil

@@ -59,7 +59,7 @@ func (a *Approval) verifyKeyInUse(ctx context.Context, author *client.Author) er
 	inUse, err := client.KeysInUse(keys, wallclock.Now())
 	for _, id := range author.KeyIDs() {
 		if !slices.Contains(inUse, id) {
-			return problem.Errorf("profile: the key %s is no current key of the hub; see risknet key list", id)
+			return problem.Errorf("profile: key %s is not a current hub key; see risknet key list", id)
 		}
 	}
 	return err

@@ -51,7 +51,7 @@ func (r *Request) validateTerms(terms Terms) error {
 	}[r.Kind]
 	for _, certificate := range []*x509.Certificate{r.signer, r.renewed} {
 		if name := HolderOf(certificate).Institution; certificate != nil && name != terms.Institution {
-			return problem.Errorf("institution: the request has a certificate of %q, so it gets none for %q", name, terms.Institution)
+			return problem.Errorf("institution: the request uses a certificate of %q, so no certificate can be issued for %q", name, terms.Institution)
 		}
 	}
 	switch {
@@ -60,7 +60,7 @@ func (r *Request) validateTerms(terms Terms) error {
 	case !r.Kind.HasNode():
 		return nil
 	case terms.Node == "":
-		return problem.Errorf("node: the request is for a node; choose its name with --node")
+		return problem.Errorf("node: the request is for a node; set the node's name with --node")
 	}
 	return cmp.Or(validateName("institution", terms.Institution), validateName("node", terms.Node))
 }
@@ -75,7 +75,7 @@ func (r *Request) VerifySigner(cas []byte) error {
 		err = verifyChain(r.renewed, cas, r.renewed.NotBefore) // it may have expired
 	}
 	if err != nil {
-		return problem.Errorf("request: is not signed with a current certificate of this network (%w); ask for a new request", err)
+		return problem.Errorf("request: not signed with a current certificate from this network (%w); ask for a new request", err)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (r *Request) Terms() Terms {
 // verifyCertificates verifies that the certificates are exactly those that Certify would add.
 func (r *Request) verifyCertificates(cas []byte) error {
 	if len(r.Certificates) != len(r.keys) {
-		return problem.Errorf("request: lacks its certificates; the keeper of the CA adds them with risknet ca sign")
+		return problem.Errorf("request: contains no certificates yet; ask the CA's operator to add them with risknet ca sign")
 	}
 	grants, err := r.Grants(HolderOf(r.Certificates[0]).Network, r.Terms())
 	if err != nil {
@@ -111,7 +111,7 @@ func (r *Request) verifyCertificates(cas []byte) error {
 	}
 	for i, certificate := range r.Certificates {
 		if err := verifyChain(certificate, cas, time.Now()); err != nil {
-			return problem.Errorf("certificate: is not valid in this network (%w); check the clocks, and have the network's CA sign the request", err)
+			return problem.Errorf("certificate: not valid in this network (%w); check the clocks, and have the network's CA sign the request", err)
 		}
 		if node.FingerprintOf(certificate) != r.keys[i].Fingerprint || !reflect.DeepEqual(GrantOf(certificate), grants[i]) {
 			return problem.Errorf("certificate: belongs to another request; have the CA sign this one")

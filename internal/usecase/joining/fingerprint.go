@@ -30,9 +30,9 @@ func (f Fingerprint) Verify(typed string) error {
 	got, want := digitsOf(typed), digitsOf(string(f))
 	switch {
 	case len(got) != len(want):
-		return problem.Errorf("fingerprint: has %d digits instead of %d; ask the sender to read it again", len(got), len(want))
+		return problem.Errorf("fingerprint: has %d digits instead of %d; ask the sender to read it out again", len(got), len(want))
 	case got != want:
-		return problem.Errorf("fingerprint: is not this file's, so nothing was done; if you have typed it correctly, the file is an older one or was changed")
+		return problem.Errorf("fingerprint: does not match this file, so nothing was done; if you typed it correctly, the file is outdated or was modified")
 	}
 	return nil
 }

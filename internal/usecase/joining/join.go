@@ -32,7 +32,7 @@ type Welcome struct {
 func (a Applicant) Open(answer Answer) (*Welcome, error) {
 	key, err := os.ReadFile(a.Path(answerKeyFile))
 	if err != nil {
-		return nil, problem.Errorf("dir: %w; name the directory in which the request was made", err)
+		return nil, problem.Errorf("dir: %w; specify the directory in which the request was created", err)
 	}
 	w := &Welcome{dir: a}
 	if w.Request, err = ReadRequest(a.RequestPath()); err != nil {
@@ -40,14 +40,14 @@ func (a Applicant) Open(answer Answer) (*Welcome, error) {
 	}
 	text, err := sealed.Open(answer, key)
 	if err != nil || json.Unmarshal(text, &w.answer) != nil || w.answer.Request != w.Fingerprint() {
-		return nil, problem.Errorf("answer: is not for the request in %s; name the directory in which its request was made", string(a))
+		return nil, problem.Errorf("answer: does not match the request in %s; specify the directory in which the matching request was created", string(a))
 	}
 	if w.Certificates, err = parseCertificates(w.answer.Certificates); err != nil {
 		return nil, err
 	}
 	for _, folder := range w.Kind.folders() {
 		if path := a.Path(folder, "tls.key"); !exists(path) {
-			return nil, problem.Errorf("dir: %s is missing; move the folders to their machines only after you have joined", path)
+			return nil, problem.Errorf("dir: %s is missing; move the directories to their machines only after you have joined", path)
 		}
 	}
 	return w, w.verifyCertificates(w.answer.CAs)

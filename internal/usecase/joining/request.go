@@ -104,7 +104,7 @@ const (
 	certificateBlock = "CERTIFICATE"
 )
 
-var errDamaged = problem.Errorf("is damaged, or was made by a later version; ask for the file again")
+var errDamaged = problem.Errorf("is damaged, or was created by a newer release; ask for the file again")
 
 // ReadRequest reads a request, with or without the CA's certificates.
 func ReadRequest(path string) (*Request, error) {
@@ -123,7 +123,7 @@ func ReadRequest(path string) (*Request, error) {
 func ParseRequest(text []byte) (*Request, error) {
 	block, rest := pem.Decode(text)
 	if block == nil || block.Type != requestBlock {
-		return nil, problem.Errorf("has no whole request; name the file of risknet institution request")
+		return nil, problem.Errorf("contains no complete request; specify the file created by risknet institution request")
 	}
 	r, signed := &Request{raw: block.Bytes}, signedRequest{}
 	if decode(r.raw, &signed) != nil || decode(signed.Body, &r.requestBody) != nil || !r.readKeys() || !r.readSigner(signed) {
@@ -214,7 +214,7 @@ func validateName(field, name string) error {
 	if identity.IsName(name) && unicode.In(first, unicode.Letter, unicode.Digit) && utf8.RuneCountInString(name) <= maxNameRunes {
 		return nil
 	}
-	return problem.Errorf("%s: %.80q is no name; use up to 63 letters of any script, digits, dots, dashes and brackets, without spaces", field, name)
+	return problem.Errorf("%s: %.80q is not a valid name; use up to 63 characters: letters of any script, digits, dots, dashes and brackets, but no spaces", field, name)
 }
 
 // Text returns the request's file.

@@ -41,7 +41,7 @@ func Review(ctx context.Context, hub *client.Client, openingsPath string, r *Req
 		return nil, err
 	}
 	if a.network.Hub != hub.Profile().Reporter {
-		return nil, problem.Errorf("profile: is not the hub's; only a holder of a hub key answers requests")
+		return nil, problem.Errorf("profile: not a hub profile; only a hub key holder can approve requests")
 	}
 	if a.cas, err = readCAs(hub.Profile().CA); err != nil {
 		return nil, err
@@ -98,21 +98,21 @@ func (a *Approval) reviewInstitution(ctx context.Context) error {
 		case institution.Reporter == own.Reporter.String():
 			return errOtherTerms
 		case strings.EqualFold(name, own.Name):
-			return problem.Errorf("institution: the name %s is taken by one in the stage %s; its requests are made without --name", name, institution.Stage)
+			return problem.Errorf("institution: the name %s is already used by an institution in stage %s; that institution must omit --name from its requests", name, institution.Stage)
 		case name == "" && institution.Stage != risk.StageExited.String():
-			return problem.Errorf("openings: %s lacks %s, which may have the same name; get its line from the colleague who has admitted it", a.openingsPath, institution.Reporter)
+			return problem.Errorf("openings: %s has no line for %s, which may have the same name; get the line from the colleague who onboarded that institution", a.openingsPath, institution.Reporter)
 		}
 	}
 	switch stage := a.institution.GetStage(); {
 	case stage == risk.StageSuspended.String(), stage == risk.StageExited.String():
-		return problem.Errorf("institution: %s is in the stage %s, and gets no answer", own.Name, stage)
+		return problem.Errorf("institution: %s is in stage %s, so its requests cannot be approved", own.Name, stage)
 	case a.institution == nil && a.Kind != NewInstitution:
-		return problem.Errorf("institution: %s has not joined, or is not in %s; get its line from the colleague who has admitted it", own.Name, a.openingsPath)
+		return problem.Errorf("institution: %s has not joined, or is not in %s; get its line from the colleague who onboarded it", own.Name, a.openingsPath)
 	}
 	return nil
 }
 
-var errOtherTerms = problem.Errorf("request: was already approved with another name or role; use the file that the CA has signed then")
+var errOtherTerms = problem.Errorf("request: already approved with a different name or role; use the file that the CA signed at that time")
 
 func (a *Approval) refuseRevokedKeys(ctx context.Context) error {
 	revocations, err := a.hub.Revocations(ctx)
@@ -123,7 +123,7 @@ func (a *Approval) refuseRevokedKeys(ctx context.Context) error {
 		key := node.FingerprintOf(certificate)
 		for _, revocation := range revocations {
 			if bytes.Equal(revocation.Fingerprint, key[:]) {
-				return problem.Errorf("request: the key of %s is revoked; ask for a request with other keys", HolderOf(certificate))
+				return problem.Errorf("request: the key of %s was revoked; ask for a request with new keys", HolderOf(certificate))
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (a *Approval) reviewNode(suffrage risk.Suffrage) (err error) {
 			a.IsRegistered = true
 			a.Node.Suffrage, err = risk.ParseSuffrage(n.Suffrage)
 		case n.Name == terms.Node, a.institution == nil && strings.EqualFold(n.Institution, terms.Institution):
-			return problem.Errorf("node: the network has %[1]s of %[2]s from another request; sign with other names, or if that node is lost, run risknet cluster remove --node %[1]s", n.Name, n.Institution)
+			return problem.Errorf("node: %[1]s of %[2]s is already registered from another request; sign with different names, or if that node is lost, run risknet cluster remove --node %[1]s", n.Name, n.Institution)
 		}
 	}
 	if a.IsRegistered {
@@ -157,7 +157,7 @@ func (a *Approval) reviewNode(suffrage risk.Suffrage) (err error) {
 func (a *Approval) reviewCertificate() error {
 	grant := GrantOf(a.Certificates[0])
 	if (grant.Role == identity.RoleHub || grant.Role == identity.RoleAuditor) && grant.Role != a.institution.Role {
-		return problem.Errorf("role: %s gets no certificate of the role %s; destroy the signed file, and sign with another role", grant.Institution, grant.Role)
+		return problem.Errorf("role: %s is not allowed a certificate with the role %s; destroy the signed file, and sign with another role", grant.Institution, grant.Role)
 	}
 	isRecorded := false
 	for _, n := range a.network.Nodes {

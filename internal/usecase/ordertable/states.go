@@ -86,7 +86,7 @@ func mentionsRefund(state string) bool {
 // Notes returns the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
 func (s *StateFilter) Notes(file any, remaining int) (notes []i18n.Text, err error) {
-	effect := i18n.Textf("orders with these unrecognised states are treated as paid")
+	effect := i18n.Textf("orders with these unrecognized states are treated as paid")
 	for _, warning := range s.unknown.Describe(effect) {
 		notes = append(notes, i18n.Textf("warning: %s", warning))
 	}

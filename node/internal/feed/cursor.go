@@ -27,8 +27,7 @@ func parseCursor(text, node string) (c cursor, err error) {
 	data, _ := base64.RawURLEncoding.DecodeString(text) // a wrong text fails the comparison below
 	_, _ = binary.Decode(data, binary.BigEndian, &c)
 	if c.encode(node) != text {
-		return cursor{}, problem.Errorf("cursor: this is not a whole cursor of node %s; send the one from this node's "+
-			"last response, or none to read from the oldest record", node)
+		return cursor{}, problem.Errorf("cursor: not a complete cursor from node %s; send the cursor from this node's last response, or omit it to read from the oldest record", node)
 	}
 	return c, nil
 }

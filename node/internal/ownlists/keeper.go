@@ -147,7 +147,7 @@ func decodePart(list *apiv1.OwnList, value []byte) (entries []check.ExceptionCha
 			return nil, err
 		}
 		if len(group.Tokens)%tokenBytes != 0 || !e.Scope.FitsKind(e.Kind) {
-			return nil, problem.Errorf("groups: one has a wrong scope, or tokens that are not 16 bytes long; use risknet list import")
+			return nil, problem.Errorf("groups: a group has an invalid scope, or tokens that are not 16 bytes long; use risknet list import")
 		}
 		for token := range slices.Chunk(group.Tokens, tokenBytes) {
 			e.Tokens = append(e.Tokens, risk.Token(token))

@@ -37,7 +37,7 @@ const versionTimeout = 2 * time.Second
 // institution may run v0.4.0. That release cannot read the import, so the nodes would disagree.
 func (k *Keeper) admitNamed(ctx context.Context, list *apiv1.OwnList) error {
 	if listname.InSource(list.Source) != nameOf(list) {
-		return rpcerror.Errorf(problem.Invalid, "source: does not name the list; begin it with %s", list.Advice)
+		return rpcerror.Errorf(problem.Invalid, "source: must start with the list name, %s", list.Advice)
 	}
 	siblings, err := k.Siblings()
 	if err != nil {
@@ -63,9 +63,9 @@ func (s stored) requireNamedLists(node string, answer *apiv1.OwnRulesStatus, err
 	isSilent := err != nil && status.Code(err) != codes.Unimplemented
 	switch {
 	case isSilent && !slices.ContainsFunc(s.lists, isNamed):
-		return rpcerror.Errorf(problem.WrongState, "only-here: your node %s does not answer, and may run a version without named lists; start it, and try again", node)
+		return rpcerror.Errorf(problem.WrongState, "only-here: your node %s is not responding, and its version may not support named lists; start it and try again", node)
 	case !isSilent && !answer.GetSupportsBrakeSettings():
-		return rpcerror.Errorf(problem.WrongState, "only-here: your node %s runs a version without named lists; upgrade it first", node)
+		return rpcerror.Errorf(problem.WrongState, "only-here: your node %s runs a version that does not support named lists; upgrade it first", node)
 	}
 	return nil
 }

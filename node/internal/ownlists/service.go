@@ -55,7 +55,7 @@ type upload struct {
 	bytes int
 }
 
-var errFull = rpcerror.Errorf(problem.TooMuch, "only-here: your own lists would have more than about four million entries; replace earlier imports with --sync, or undo some that risknet override list shows")
+var errFull = rpcerror.Errorf(problem.TooMuch, "only-here: your own lists would exceed the limit of about four million entries; replace earlier imports with --sync, or undo some (see risknet override list)")
 
 func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
 	if u.list == nil {
@@ -78,7 +78,7 @@ func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
 	}
 	switch {
 	case u.list.Advice == risk.Allow.String() || len(u.list.Source) > risk.MaxNameBytes:
-		return rpcerror.Errorf(problem.Invalid, "only-here: needs an advice stricter than allow, and a source of at most %d bytes", risk.MaxNameBytes)
+		return rpcerror.Errorf(problem.Invalid, "only-here: the advice must be stricter than allow, and the source must be at most %d bytes", risk.MaxNameBytes)
 	case u.list.ExpiresAtMs > now+risk.MaxListingMillis:
 		return rpcerror.Errorf(problem.Invalid, "expires: the expiry time is more than five years away; no listing may last that long")
 	case u.bytes > maxBytes:

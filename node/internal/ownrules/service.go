@@ -42,7 +42,7 @@ func (k *Keeper) status(set string) (*apiv1.OwnRulesStatus, error) {
 }
 
 func unknownSetError(set string) error {
-	return rpcerror.Errorf(problem.NotFound, "set: %.64q is none of your last own rule sets; see risknet rules history --here", set)
+	return rpcerror.Errorf(problem.NotFound, "set: %.64q is not one of your recent own rule sets; see risknet rules history --here", set)
 }
 
 func (k *Keeper) ChangeOwnRules(ctx context.Context, req *apiv1.ChangeOwnRulesRequest) (*apiv1.OwnRulesStatus, error) {
@@ -82,11 +82,11 @@ const allPayments = 1_000_000
 // validateNewSet returns the program that a call publishes, or nil for another change.
 func (k *Keeper) validateNewSet(ctx context.Context, call *apiv1.OwnRulesCall) (*rules.Program, error) {
 	if call.MayStop > allPayments || call.MayStop != 0 && call.GetSource() == nil {
-		return nil, rpcerror.Errorf(problem.Invalid, "may_stop: needs a source, and is at most %d millionths", allPayments)
+		return nil, rpcerror.Errorf(problem.Invalid, "may_stop: requires source, and must be at most %d (parts per million)", allPayments)
 	}
 	switch call.Change.(type) {
 	case nil:
-		return nil, rpcerror.Errorf(problem.Invalid, "call: has no change; set source, roll_back_to or brake_off")
+		return nil, rpcerror.Errorf(problem.Invalid, "call: no change was specified; set source, roll_back_to or brake_off")
 	case *apiv1.OwnRulesCall_Source:
 		program, err := rules.CompileOwn(call.GetSource())
 		if err != nil {
@@ -113,7 +113,7 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 	case set == newest.Set && !isNewLimit:
 		return nil, nil
 	case call.After != newest.Id:
-		return nil, rpcerror.Errorf(problem.WrongState, "rules: own rule set %s came into force meanwhile, so nothing was changed; see risknet rules history --here, and try again", newest.Set)
+		return nil, rpcerror.Errorf(problem.WrongState, "rules: own rule set %s was activated in the meantime, so nothing was changed; see risknet rules history --here, and try again", newest.Set)
 	case isAboutBrake && s.rules.Program == nil:
 		return nil, ErrNoSet
 	case isAboutBrake:
@@ -130,7 +130,7 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 }
 
 // ErrNoSet is returned by calls that need an own set in force.
-var ErrNoSet = rpcerror.Errorf(problem.WrongState, "rules: your institution has no own rule set in force; publish one with risknet rules publish --here")
+var ErrNoSet = rpcerror.Errorf(problem.WrongState, "rules: your institution has no active own rule set; publish one with risknet rules publish --here")
 
 func (s *state) newPublication(program *rules.Program, call *apiv1.OwnRulesCall) *apiv1.OwnPublication {
 	p := &apiv1.OwnPublication{

@@ -75,9 +75,9 @@ func (k *Keeper) requireCapableSiblings(ctx context.Context, newFeature string) 
 		}
 		switch {
 		case status.Code(err) == codes.Unimplemented:
-			return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs an earlier version, and would answer without own rules; upgrade it first", name)
+			return rpcerror.Errorf(problem.WrongState, "rules: your node %s runs an older version, and would serve checks without your own rules; upgrade it first", name)
 		case err != nil && len(s.history) == 0:
-			return rpcerror.Errorf(problem.WrongState, "rules: your node %s does not answer, and may run a version without own rules; start it, and try again", name)
+			return rpcerror.Errorf(problem.WrongState, "rules: your node %s is not responding, and its version may not support own rules; start it and try again", name)
 		}
 	}
 	return nil
@@ -88,9 +88,9 @@ func (s *state) requireUpgraded(name, feature string, answer *apiv1.OwnRulesStat
 	isSilent := err != nil && status.Code(err) != codes.Unimplemented
 	switch {
 	case isSilent && !s.hasUsedFeatureAfterV040():
-		return rpcerror.Errorf(problem.WrongState, "rules: the set uses %q, and your node %s does not answer, so it may run a version that lacks this; start the node, or use a set without it", feature, name)
+		return rpcerror.Errorf(problem.WrongState, "rules: the rule set uses %q, but your node %s is not responding, and its version may not support this feature; start the node, or remove the feature from the set", feature, name)
 	case !isSilent && !answer.GetSupportsBrakeSettings():
-		return rpcerror.Errorf(problem.WrongState, "rules: the set uses %q, but your node %s runs a version that lacks this; upgrade the node first, or use a set without it", feature, name)
+		return rpcerror.Errorf(problem.WrongState, "rules: the rule set uses %q, but your node %s runs a version that does not support this feature; upgrade the node first, or remove the feature from the set", feature, name)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ const (
 	maxResponseBytes = 64 << 20
 )
 
-var errNoIndex = rpcerror.Errorf(problem.WrongState, "a node of the institution has no index of tokens; upgrade it, or turn its journal on")
+var errNoIndex = rpcerror.Errorf(problem.WrongState, "one of the institution's nodes has no token index; upgrade that node, or enable its journal")
 
 // Service implements the API of the activity.
 type Service struct {

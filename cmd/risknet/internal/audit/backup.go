@@ -89,7 +89,7 @@ func readCheckpoint(path, logKey string) (*ledger.Checkpoint, error) {
 	}
 	checkpoint, _, err := ledger.OpenCheckpoint(note, verifier.Name(), verifier)
 	if errors.Is(err, ledger.ErrOtherKeys) {
-		return nil, problem.Errorf("checkpoint: not signed with the profile's log_key; use the profile with which the checkpoint was saved")
+		return nil, problem.Errorf("checkpoint: not signed with the profile's log_key; use the profile that saved the checkpoint")
 	}
 	if err != nil {
 		return nil, problem.Errorf("checkpoint: the file was changed or is not a checkpoint; specify a file written by `risknet audit verify --save`")

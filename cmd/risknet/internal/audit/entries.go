@@ -118,7 +118,7 @@ func (p *entryPrinter) toJSON(entry *audit.Line, sentence string) leafJSON {
 // sentence says everything.
 func resultSuffix(entry *audit.Line) string {
 	if entry.Refusal != "" {
-		return cli.Tr("{leaf}; refused: %s", entry.Refusal)
+		return cli.Tr("{leaf}; rejected: %s", entry.Refusal)
 	}
 	if entry.Kind == risk.KindPublishRules.String() { // its only item is the rule set
 		return ""

@@ -149,7 +149,7 @@ func (o *messagesOptions) filterMessages(
 	case selector != "":
 		return nil, problem.Errorf("messages: there is no hold or warning %s: %s", selector, hint)
 	case o.outFile != "":
-		return nil, problem.Errorf("messages: there is no hold or warning here: %s", hint)
+		return nil, problem.Errorf("messages: no holds or warnings were found: %s", hint)
 	}
 	return correspondences, nil
 }
@@ -425,7 +425,7 @@ func (c correspondenceJSON) messageNames() string {
 func (m *partnerMessageJSON) description(currency string) string {
 	text := auditedMessageTerm(m.What)
 	if m.Late {
-		text = cli.Tr("%s after the end of the hold", text)
+		text = cli.Tr("%s after the hold ended", text)
 	}
 	if m.Amount != 0 {
 		text += " " + partner.Amount(m.Amount, currency)

@@ -84,7 +84,7 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 			return cli.Usagef("every: %s is too short; use 10ms or more", &o.every)
 		}
 		if o.duration < 0 {
-			cli.Note(cmd, "warning: for: a negative time is ignored; use a time such as 1h")
+			cli.Note(cmd, "warning: for: a negative duration is ignored; use a duration such as 1h")
 		}
 		if err := validateDirectory("keep", o.stateDir); err != nil {
 			return err
@@ -259,7 +259,7 @@ func noteUncheckedChanges(cmd *cobra.Command, before, now []audit.UncheckedNode)
 	}
 	for _, n := range before {
 		if !contains(now, n.Name) {
-			cli.Note(cmd, "node %s of %s is no longer left out of the checks", n.Name, n.Institution)
+			cli.Note(cmd, "node %s of %s is being checked again", n.Name, n.Institution)
 		}
 	}
 }
@@ -364,7 +364,7 @@ func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, err
 	}
 	id, err := risk.ParseHash(text)
 	if err != nil {
-		return risk.Hash{}, cli.Usagef("network: %v; use the network's whole id, as in \"network\" in a profile", err)
+		return risk.Hash{}, cli.Usagef("network: %v; use the full network id, as shown under \"network\" in a profile", err)
 	}
 	return id, nil
 }

@@ -114,7 +114,7 @@ shows the decision without that listing.`,
 		}
 		for _, name := range []string{"kind", "token-keys"} {
 			if flags.Changed(name) && o.check.File == "" {
-				cli.Note(cmd, "warning: %s: is ignored without --check FILE", name)
+				cli.Note(cmd, "warning: %s: ignored without --check FILE", name)
 			}
 		}
 		o.check.SetKind(*kind)
@@ -330,7 +330,7 @@ func (w *replayedAnswerWriter) failedChecksError(answered int) error {
 		return err
 	}
 	return errors.Join(err,
-		problem.Errorf("file: %s of %s answers can no longer be determined; see the \"error\" field of each answer",
+		problem.Errorf("file: %s of %s decisions can no longer be reproduced; see the \"error\" field of each decision",
 			cli.FormatCount(w.notKnownCount), cli.FormatCount(answered)))
 }
 

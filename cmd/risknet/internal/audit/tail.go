@@ -68,7 +68,7 @@ func (o *tailOptions) run(cmd *cobra.Command) error {
 		return cli.Usagef("until: cannot be combined with --follow; use only one of the two flags")
 	}
 	if o.from > 0 && o.last > 0 {
-		cli.Note(cmd, "warning: from: is ignored because of --last; use only one of the two flags")
+		cli.Note(cmd, "warning: from: ignored because --last is set; use only one of the two flags")
 	}
 	a, err := openAudit(cmd)
 	if err != nil {

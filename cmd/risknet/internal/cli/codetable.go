@@ -29,7 +29,7 @@ func ReadCodeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
 	}
 	table, err := risk.ParseCodeTable(name)
 	if err != nil {
-		return 0, Usagef("code-table: %q is neither merchant nor person", name)
+		return 0, Usagef("code-table: must be merchant or person, not %q", name)
 	}
 	return table, nil
 }

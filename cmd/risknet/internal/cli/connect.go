@@ -83,7 +83,7 @@ func EnableRetries(cmd *cobra.Command, a *client.Author) {
 		now := time.Now().UnixNano()
 		previous := lastNote.Load()
 		if now-previous > int64(retryNoteInterval) && lastNote.CompareAndSwap(previous, now) {
-			Note(cmd, "%s; trying again for up to %s (it is safe to press Ctrl-C)", withoutAPIRetryHint(err), a.Patience)
+			Note(cmd, "%s; retrying for up to %s (it is safe to press Ctrl-C)", withoutAPIRetryHint(err), a.Patience)
 		}
 	}
 }

@@ -51,7 +51,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]InputID, er
 		return nil, problem.Errorf("file: %s has no ids; nothing was sent", f.name)
 	}
 	if f.skippedCount > 0 {
-		Note(cmd, "records skipped (%s): %s has no %s value for them", FormatCount(f.skippedCount), f.name, fields[0])
+		Note(cmd, "records skipped (%s): in %s, they have no %s value", FormatCount(f.skippedCount), f.name, fields[0])
 	}
 	f.isTable = f.isTable || strings.HasSuffix(strings.ToLower(path), ".csv")
 	return f.ids, f.verifyTrailingZeros(cmd)

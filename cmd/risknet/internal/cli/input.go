@@ -153,7 +153,7 @@ func OpenSeekableUpTo(cmd *cobra.Command, path string, limit int64) (io.ReadSeek
 		return nil, err
 	}
 	if len(text) > MaxPipedBytes {
-		return nil, problem.Errorf("file: more than %d MiB came from a pipe, which is too much to buffer, and this command must read its input twice; pass a file name instead", MaxPipedBytes>>20)
+		return nil, problem.Errorf("file: piped input is larger than %d MiB, which is too much to buffer, and this command must read its input twice; pass a file name instead", MaxPipedBytes>>20)
 	}
 	return memoryInput{bytes.NewReader(text)}, nil
 }

@@ -49,10 +49,10 @@ func AddFingerprintFlag(cmd *cobra.Command) {
 func VerifyFingerprint(cmd *cobra.Command, verify func(typed string) error) (err error) {
 	typed, _ := cmd.Flags().GetString("fingerprint")
 	if typed == "" && !IsTerminal(os.Stdin) {
-		return Usagef("fingerprint: required; call the sender at a number that you know, and pass the digits with --fingerprint")
+		return Usagef("fingerprint: required; call the sender at a phone number that you already know, and pass the digits with --fingerprint")
 	}
 	if typed == "" {
-		if typed, err = askLine(cmd, "%s", Tr("Call the sender at a number that you know, and type the fingerprint: ")); err != nil {
+		if typed, err = askLine(cmd, "%s", Tr("Call the sender at a phone number that you already know, then enter the fingerprint: ")); err != nil {
 			return err
 		}
 	}

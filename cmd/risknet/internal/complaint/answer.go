@@ -79,7 +79,7 @@ func findByReceipt(cmd *cobra.Command, c *client.Client, receipt string) ([]risk
 func (j answeredComplaintsJSON) print(w io.Writer) {
 	for _, answer := range j.Complaints {
 		if answer.Refusal != "" {
-			cli.Printf(w, "%s: refused: %s\n", answer.ID, usecase.ComplaintStepRefusal(answer.Refusal).ForCommandLine())
+			cli.Printf(w, "%s: rejected: %s\n", answer.ID, usecase.ComplaintStepRefusal(answer.Refusal).ForCommandLine())
 			continue
 		}
 		fmt.Fprintf(w, "%s: %s\n", answer.ID,

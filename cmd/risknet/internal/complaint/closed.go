@@ -101,13 +101,13 @@ func fetchHolidays(cmd *cobra.Command, c *client.Client) ([]string, error) {
 func parsePeriod(text string) (risk.Holiday, error) {
 	from, to, ok := strings.Cut(text, "..")
 	if !ok {
-		return risk.Holiday{}, cli.Usagef("period: %q is not FROM..TO; use a form such as 2027-02-05..2027-02-12", text)
+		return risk.Holiday{}, cli.Usagef("period: %q is not in the format FROM..TO; use a range such as 2027-02-05..2027-02-12", text)
 	}
 	var days [2]time.Time
 	for i, day := range []string{from, to} {
 		var err error
 		if days[i], err = time.ParseInLocation(time.DateOnly, day, time.Local); err != nil {
-			return risk.Holiday{}, cli.Usagef("period: %q is not a valid date; use a form such as 2027-02-05", day)
+			return risk.Holiday{}, cli.Usagef("period: %q is not a valid date; use a date such as 2027-02-05", day)
 		}
 	}
 	if days[1].Before(days[0]) {

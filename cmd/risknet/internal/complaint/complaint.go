@@ -245,11 +245,11 @@ func (j receiptJSON) print(w io.Writer) {
 }
 
 func (j *complaintJSON) print(w io.Writer) {
-	cli.Printf(w, "complaint %s about listing %s of %s\n", j.ID, j.Listing, cmp.Or(j.Name, j.Reporter))
+	cli.Printf(w, "complaint %s about listing %s, reported by %s\n", j.ID, j.Listing, cmp.Or(j.Name, j.Reporter))
 	cli.Printf(w, "ground:  %s\nstate:   %s\n", cli.TermFromTable(complaintGroundTerms, j.Ground), j.stateText())
 	printComplaintDeadline(w, j.WaitsFor, j.Due, j.IsLate)
 	if j.Ends != "" {
-		cli.Printf(w, "listing: ends at %s if its reporter does not answer\n", j.Ends)
+		cli.Printf(w, "listing: ends at %s unless the reporter responds\n", j.Ends)
 	}
 	for _, s := range j.Steps {
 		fmt.Fprintf(w, "%s  %s", s.At, complaintStepText(s.Act))
@@ -299,7 +299,7 @@ func printComplaintDeadline(w io.Writer, waitsFor, due string, isLate bool) {
 	switch party := cli.TermFromTable(complaintPartyTerms, waitsFor); {
 	case waitsFor == "":
 	case isLate:
-		cli.Printf(w, "next:    %s, by %s, late\n", party, due)
+		cli.Printf(w, "next:    %s, by %s (overdue)\n", party, due)
 	default:
 		cli.Printf(w, "next:    %s, by %s\n", party, due)
 	}

@@ -84,7 +84,7 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		if len(out.Refused) > 0 {
-			return problem.Errorf("%s not erased: only listings that have ended can be erased",
+			return problem.Errorf("%s not erased: only listings that are no longer current can be erased",
 				i18n.Count(len(out.Refused), "record"))
 		}
 		return nil

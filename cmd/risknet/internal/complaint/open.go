@@ -216,7 +216,7 @@ func (o *complaintOpenOptions) writeRequest(
 	out.Request = o.request
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		out.print(w)
-		cli.Printf(w, "give %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
+		cli.Printf(w, "send %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
 	})
 }
 

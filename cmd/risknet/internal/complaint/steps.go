@@ -25,7 +25,7 @@ func applyComplaintSteps(cmd *cobra.Command, signer *client.Author, plan *usecas
 	}
 	if result.HubNode != "" {
 		return cli.Emit(cmd, answerSentToHubJSON{plan.Steps[0].Complaint.Id, result.HubNode}, func(w io.Writer) {
-			cli.Printf(w, "hub node %s received the answer; the hub will forward it\n", result.HubNode)
+			cli.Printf(w, "hub node %s received the response; the hub will forward it\n", result.HubNode)
 		})
 	}
 	out := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: result.LedgerSize}
@@ -52,12 +52,12 @@ func applyComplaintSteps(cmd *cobra.Command, signer *client.Author, plan *usecas
 func refusedStepsError(steps []usecase.ComplaintStep, refusedCount int) error {
 	for _, step := range steps {
 		if step.WrongParty != nil {
-			return problem.Errorf("%d of %d were refused; the step for complaint %s was not sent: %w",
+			return problem.Errorf("%d of %d were rejected; the step for complaint %s was not sent: %w",
 				refusedCount, len(steps), step.Complaint.Id, step.WrongParty)
 		}
 	}
 	if refusedCount > 0 {
-		return problem.Errorf("%d of %d were refused", refusedCount, len(steps))
+		return problem.Errorf("%d of %d were rejected", refusedCount, len(steps))
 	}
 	return nil
 }

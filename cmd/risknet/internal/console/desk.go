@@ -87,7 +87,7 @@ JSON: {"file","lines","last_hash"}.`,
 			return err
 		}
 		return cli.Emit(cmd, deskBackupJSON{*out, chain.Lines, chain.LastHash}, func(w io.Writer) {
-			cli.Printf(w, "saved %s; the trail is chained up to line %d, whose hash is %s\n", *out, chain.Lines, chain.LastHash)
+			cli.Printf(w, "saved %s; the audit log's hash chain is intact up to line %d, whose hash is %s\n", *out, chain.Lines, chain.LastHash)
 		})
 	}
 	return cmd

@@ -169,7 +169,7 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 // alertCauseTexts explains why a listing no longer affects a payment. Users must not
 // mistake a suspension for the end of a listing.
 var alertCauseTexts = map[string]i18n.Text{
-	"suspended":    i18n.Textf("{alert cause}the listing is suspended while the hub examines the case, and may be restored; do not release any money yet"),
+	"suspended":    i18n.Textf("{alert cause}the listing is suspended while the hub reviews the case, and may be restored; do not release any funds yet"),
 	"withdrawn":    i18n.Textf("{alert cause}the listing was withdrawn"),
 	"lifted_error": i18n.Textf("{alert cause}the listing was made in error"),
 	"undone":       i18n.Textf("{alert cause}the report was undone"),
@@ -183,7 +183,7 @@ var alertsInChinese = map[string]string{"listed": "已列入名单", "risen": "�
 // rules allow.
 func printReleasedPayment(cmd *cobra.Command, alert *apiv1.Alert) {
 	reason := explain.ReleasedPayment(alert)
-	cli.Printf(cmd.OutOrStdout(), "%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n",
+	cli.Printf(cmd.OutOrStdout(), "%d  %s  can proceed  %s (checked %s, advice then: %s): advice now: %s; %s\n",
 		alert.Cursor, cli.TimeText(alert.AtMs),
 		cli.OneLine(alert.TransactionId), cli.TimeText(alert.CheckedAtMs),
 		cli.AdviceText(alert.AdviceThen), cli.AdviceText(alert.AdviceNow), cli.OneLine(cli.Tr("%s", reason)))

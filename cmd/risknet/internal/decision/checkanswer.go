@@ -24,7 +24,7 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
 		cli.Tr("rules"), answer.RulesVersion, cli.Tr("size"), answer.Size, cli.Tr("root"), answer.Root,
 		cli.Tr("age"), cli.AgeText(answer.AgeMS))
 	if answer.LimitAmount != nil {
-		cli.Printf(w, "at most %s may go on\n", strings.TrimSpace(client.AmountText(*answer.LimitAmount, currency)))
+		cli.Printf(w, "maximum amount allowed: %s\n", strings.TrimSpace(client.AmountText(*answer.LimitAmount, currency)))
 	}
 	printSettlement(w, answer.AnswerSettlement)
 	if answer.Enforced != nil { // the field is either absent or false
@@ -35,7 +35,7 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
 		fmt.Fprintln(w, cli.Tr("this node has lost contact with the other nodes; its data may be out of date"))
 	}
 	if answer.OtherInstitution != "" {
-		cli.Printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n",
+		cli.Printf(w, "this decision comes from a node run by %s, so your institution's exceptions were not applied\n",
 			answer.OtherInstitution)
 	}
 	printOwnRules(w, answer)
@@ -54,14 +54,14 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
 
 func printOwnRules(w io.Writer, answer apiv1.Answer) {
 	if answer.WithoutOwnRules {
-		cli.Printf(w, "made without your own rules: a node of another institution does not have them, and gets no facts\n")
+		cli.Printf(w, "your own rules were not applied: another institution's node does not have them, and does not receive your facts\n")
 	}
 	if answer.OwnRules == "" {
 		return
 	}
 	cli.Printf(w, "own rule set %s; without it, the advice is %s\n", answer.OwnRules, cli.AdviceText(answer.NetworkAdvice))
 	if len(answer.Shadow) > 0 {
-		cli.Printf(w, "matched in shadow: %s\n", strings.Join(answer.Shadow, ", "))
+		cli.Printf(w, "matched in shadow mode: %s\n", strings.Join(answer.Shadow, ", "))
 	}
 }
 
@@ -153,7 +153,7 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 		} else {
 			cli.Printf(w, "how to appeal listings %s: %s\n", strings.Join(listings, ", "), appeal.How)
 		}
-		cli.Printf(w, "  documents: %s\n  contact: %s\n  answered within %s\n",
+		cli.Printf(w, "  documents: %s\n  contact: %s\n  response within %s\n",
 			appeal.Papers, appeal.Whom, i18n.Count(int(appeal.Days), "day"))
 	}
 }

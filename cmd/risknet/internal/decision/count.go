@@ -71,7 +71,7 @@ With -o ndjson, each hour is printed on its own line.`,
 func noteOwnRules(cmd *cobra.Command, c *client.Client) {
 	status, err := c.OwnRules(cmd.Context(), "")
 	if err == nil && len(status.History) > 0 {
-		cli.Note(cmd, "these counts leave out your own rules; for the final advice, run: risknet decision compare")
+		cli.Note(cmd, "these counts exclude your own rules; for the final advice, run: risknet decision compare")
 	}
 }
 

@@ -23,6 +23,6 @@ func noteCountedRows(cmd *cobra.Command, flags *apiv1.Payment, columns []client.
 	hasAmountOrID := flags.GetAmount() != 0 || flags.GetAmountDecimal() != "" || flags.GetTransactionId() != "" ||
 		hasColumn("amount", "amount_decimal", "transaction_id")
 	if hasColumn("phase") || counted.IsPaymentByName(flags.GetPhase(), flags.GetPurpose(), hasAmountOrID) {
-		cli.Note(cmd, "the rows count as payments; to try rules on history and change nothing, use risknet replay FILE")
+		cli.Note(cmd, "the rows count as payments; to backtest rules without changing any data, use risknet replay FILE")
 	}
 }

@@ -352,7 +352,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	}
 	shared.NoteMissingDecisions(cmd, lastPage, len(decisions) == 0)
 	if len(decisions) == 0 {
-		return nil, nil, problem.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
+		return nil, nil, problem.Errorf("transaction: no decision was found for %q; search by time with risknet decision list", transaction)
 	}
 	isPayment := func(d *apiv1.Decision) bool { return !d.Payment.GetRefund() }
 	first := max(0, slices.IndexFunc(decisions, isPayment))

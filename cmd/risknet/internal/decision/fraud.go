@@ -232,7 +232,7 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 		cli.Printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, cli.MaxShownErrors)], ", "))
 	}
 	if ids := out.WithdrawnNotInFile; len(ids) > 0 {
-		cli.Printf(w, "confirmed as good since, but not in the file: %s; add their rows to lower any reports, or use risknet list lift\n",
+		cli.Printf(w, "since confirmed as legitimate, but not in the file: %s; add their rows to downgrade any reports, or use risknet list lift\n",
 			strings.Join(ids[:min(len(ids), cli.MaxShownErrors)], ", "))
 	}
 }
@@ -316,7 +316,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 		return err
 	}
 	if policy.RestThreshold == 0 {
-		return problem.Errorf("rest: this setting is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
+		return problem.Errorf("rest: this setting is 0 in the network's policy, so reporting a terminal or store as fraud-free has no effect; the hub can set it with risknet policy set")
 	}
 	reporter, err := risk.ParseID(c.Profile().Reporter)
 	if err != nil {
@@ -352,5 +352,5 @@ func (j *cleanPlacesJSON) print(w io.Writer) {
 		}
 		fmt.Fprintf(w, "%s: %s\n", id, status)
 	}
-	cli.Printf(w, "terminals and shops that appear free of fraud again: %s\n", i18n.Count(len(j.Listings), "listing"))
+	cli.Printf(w, "terminals and stores that now appear fraud-free: %s\n", i18n.Count(len(j.Listings), "listing"))
 }

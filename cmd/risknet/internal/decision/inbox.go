@@ -204,13 +204,13 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = append(parts, cli.Tr("{inbox}rule set %d", j.RulesVersion))
 	}
 	if j.Due != "" && (j.What == "complaint_waits" || j.What == "hold_asked") {
-		parts = append(parts, cli.Tr("{inbox}answer by %s", j.Due))
+		parts = append(parts, cli.Tr("{inbox}response due by %s", j.Due))
 	}
 	if j.Due != "" && j.What == "complaint_late" {
-		parts = append(parts, cli.Tr("the listing ends at %s", j.Due))
+		parts = append(parts, cli.Tr("the listing will be lifted at %s", j.Due))
 	}
 	if j.Due != "" && j.What == "hold_ending" {
-		parts = append(parts, cli.Tr("{hold}ends at %s", j.Due))
+		parts = append(parts, cli.Tr("{hold}expires at %s", j.Due))
 	}
 	for _, text := range j.texts {
 		parts = append(parts, cli.Tr("%s", text))
@@ -335,7 +335,7 @@ func tailInbox(
 		return out.Finish(err)
 	}
 	if err == nil && printedCount == 0 {
-		fmt.Fprintln(cmd.OutOrStdout(), cli.Tr("nothing waits for you"))
+		fmt.Fprintln(cmd.OutOrStdout(), cli.Tr("nothing needs your attention"))
 	}
 	return err
 }
@@ -520,7 +520,7 @@ func (j inboxJSON) nextHoldCommand() string {
 	switch {
 	case j.State == "done":
 	case j.Group != "" && j.What == "hold_asked":
-		return cli.Tr("answer with risknet hold allow|refuse --group %s", j.Group)
+		return cli.Tr("respond with risknet hold allow|refuse --group %s", j.Group)
 	case j.Group != "":
 		return cli.Tr("see risknet hold list --group %s", j.Group)
 	case j.Complaint != "" && strings.HasPrefix(j.What, "holds_"):

@@ -52,7 +52,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 
 func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
 	if o.since != "" && o.from != "" {
-		return nil, cli.Usagef("since: --since and --from mean the same; use only one of them")
+		return nil, cli.Usagef("since: --since and --from are equivalent; use only one of them")
 	}
 	var err error
 	if o.request.FromMs, o.request.ToMs, err = cli.ParsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {

@@ -57,7 +57,7 @@ JSON: [{"line","kind","epoch","token"}].`,
 			rows := tokenRows(cmd, kind, customers.Lines)
 			err = cli.Emit(cmd, rows, func(w io.Writer) { printTokens(w, rows) })
 			if err == nil && customers.ErrorCount > 0 {
-				return problem.Errorf("file: the output lacks %s: %s", i18n.Count(customers.ErrorCount, "line"), customers.ErrorSummary())
+				return problem.Errorf("file: the output omits %s: %s", i18n.Count(customers.ErrorCount, "line"), customers.ErrorSummary())
 			}
 			return err
 		})
@@ -80,11 +80,11 @@ func tokenRows(cmd *cobra.Command, kind risk.Kind, lines []client.LineTokens) (r
 	}
 	for epoch := uint32(1); epoch < slices.Max(epochs); epoch++ {
 		if !slices.Contains(epochs, epoch) {
-			cli.Note(cmd, "warning: your node has not made the tokens of key %d, so a search does not find the rows of that epoch", epoch)
+			cli.Note(cmd, "warning: your node did not generate tokens for key %d, so a search will miss the rows from that epoch", epoch)
 		}
 	}
 	if hasWider {
-		cli.Note(cmd, "some tokens stand for an IP range or a parent domain, because checks record no more than that; they also find other identifiers in it")
+		cli.Note(cmd, "some tokens represent an IP range or a parent domain, because checks record nothing more specific; they also match other identifiers in that range or domain")
 	}
 	return rows
 }

@@ -297,14 +297,14 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				cli.Note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s",
+				cli.Note(cmd, "order %s remains on hold, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s",
 					cli.OneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
 			return problem.Errorf("group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		err := cli.Confirm(cmd, yes, "withdraw your request that %s hold %s?",
+		err := cli.Confirm(cmd, yes, "withdraw your request for %s to hold %s?",
 			withdrawable[0].Partner, orderCountAndTotalText(withdrawable))
 		if err != nil {
 			return err
@@ -337,7 +337,7 @@ func groupsText(holds []*apiv1.Hold) string {
 	}
 	var text strings.Builder
 	for _, id := range ids {
-		fmt.Fprintln(&text, cli.Tr("one request to %s for %s: group %s",
+		fmt.Fprintln(&text, cli.Tr("sent one request to %s for %s: group %s",
 			groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
 	}
 	return text.String()
@@ -350,5 +350,5 @@ func confirmGroupAnswer(cmd *cobra.Command, yes bool, answer string, holds []*ap
 	if answer == partner.Refused {
 		return cli.Confirm(cmd, yes, "refuse the request from %s to hold %s for %s?", asker, total, hours)
 	}
-	return cli.Confirm(cmd, yes, "allow the request from %s to hold %s for %s?", asker, total, hours)
+	return cli.Confirm(cmd, yes, "approve the request from %s to hold %s for %s?", asker, total, hours)
 }

@@ -371,7 +371,7 @@ func undeliveredHoldsText(undelivered []*apiv1.Hold) i18n.Text {
 	if reason == "" {
 		reason = cli.Tr("%s has not received the request", undelivered[0].Partner)
 	}
-	return i18n.Textf("%s not delivered yet, and your node keeps trying: %s", cli.FormatCount(len(undelivered)), cli.OneLine(reason))
+	return i18n.Textf("%s not delivered yet; your node will keep retrying: %s", cli.FormatCount(len(undelivered)), cli.OneLine(reason))
 }
 
 // addFormFlags adds a flag for each form field whose FlagUsage is set. If names is not empty, it

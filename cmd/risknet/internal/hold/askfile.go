@@ -66,7 +66,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *HoldDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		cli.Note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead",
+		cli.Note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored decisions instead",
 			i18n.Count(defaults.invalidMerchantCount, "line"))
 	}
 	return cli.WithNode(cmd, func(c *client.Client) error {
@@ -184,7 +184,7 @@ func (defaults *HoldDefaults) readRequest(columns []client.Column, row *client.R
 		}
 	}
 	if texts["amount"] == "" && defaults.amount == (amountFlags{}) {
-		return nil, problem.Errorf("amount: no amount was given; enter an amount")
+		return nil, problem.Errorf("amount: required; enter an amount")
 	}
 	request, err := defaults.buildRequest(texts)
 	if err != nil {
@@ -279,13 +279,13 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	case field == "":
 		line.coveredBy = previous
 	case previous.State == partner.Asked:
-		return problem.Errorf("%s: %s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
+		return problem.Errorf("%s: %s, and has not responded; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
 			field, request, previous.Id)
 	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
-		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s",
+		return problem.Errorf("reference: %s is already holding funds for order %s until %s; remove the line, and extend that hold: risknet hold extend %s",
 			previous.Partner, previous.Order, cli.LocalTime(previous.HeldUntilMs), previous.Id)
 	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
-		return problem.Errorf("reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty",
+		return problem.Errorf("reference: %s is already holding funds for order %s; to request a larger amount, leave reference and until empty",
 			previous.Partner, previous.Order)
 	case (fields.IsHeld(previous) || previous.State == partner.Returned) &&
 		(field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
@@ -309,7 +309,7 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, request i18n
 	case reference != h.Reference && h.Reference == "":
 		return "reference", i18n.Textf("%s was asked to hold %s of order %s without a reference", h.Partner, amount, h.Order)
 	case reference != h.Reference:
-		return "reference", i18n.Textf("%s was asked to hold %s of order %s with %s", h.Partner, amount, h.Order, cli.OneLine(h.Reference))
+		return "reference", i18n.Textf("%s was asked to hold %s of order %s with reference %s", h.Partner, amount, h.Order, cli.OneLine(h.Reference))
 	case line.request.UntilMs != h.WantedUntilMs:
 		return "until", i18n.Textf("%s was asked to hold %s of order %s until %s", h.Partner, amount, h.Order, cli.LocalTime(h.WantedUntilMs))
 	case cmp.Or(line.request.Hours, partner.MaxHoldHours) != h.Hours && reference == "":
@@ -434,7 +434,7 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
 		if line.ignoredChangedField != "" {
-			cli.Note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s",
+			cli.Note(cmd, "line %d: the %s differs from the request that %s has already responded to, so the change was not sent; the hold on order %s is %s",
 				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner,
 				line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
 		}

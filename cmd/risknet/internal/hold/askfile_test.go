@@ -329,7 +329,7 @@ func TestCompareWithRequests(t *testing.T) {
 		"fewer hours":                                       {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Hours = 24 }, wantErr: "hours: member-2 was asked"},
 		"a court order for an unanswered request":           {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, wantErr: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without a reference, and has not answered"},
 		"another date":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs, h.Hours = "court 7", 3000, 0 })}, change: addCourtOrder, wantErr: "until: member-2 was asked"},
-		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, wantErr: "reference: member-2 is already holding money for order T-1 until"},
+		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, wantErr: "reference: member-2 is already holding funds for order T-1 until"},
 		"the same reference":                                {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}, change: addCourtOrder},
 		"extended by a court order":                         {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}},
 	} {

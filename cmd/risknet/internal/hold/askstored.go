@@ -106,16 +106,16 @@ func (o *storedOrdersFlags) findOrders(
 			continue
 		}
 		if id == "" {
-			leftOut["%s left out, each because it has no transaction id"] += len(payments)
+			leftOut["%s skipped: no transaction id"] += len(payments)
 			continue
 		}
 		order := paidOrderOf(payments, leftOut)
 		switch number, err := client.OrderNumber(id); {
 		case order.minor == 0:
 		case template.Currency != "" && order.Currency != template.Currency:
-			leftOut["%s left out, each because it is in a different currency"]++
+			leftOut["%s skipped: different currency"]++
 		case err != nil || fields.ValidHoldRequest(order.request(template, number)) != nil:
-			leftOut["%s left out, each because its transaction id is not a valid order number"]++
+			leftOut["%s skipped: the transaction id is not a valid order number"]++
 		default:
 			order.Order = number
 			orders = append(orders, order)
@@ -131,7 +131,7 @@ func (o *storedOrdersFlags) findOrders(
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
 	})
 	if len(orders) == 0 {
-		return nil, problem.Errorf("merchant: your stored answers contain no eligible order from this merchant since %s; check --merchant and --since, or pass the orders with --file", o.since)
+		return nil, problem.Errorf("merchant: your stored decisions contain no eligible order from this merchant since %s; check --merchant and --since, or pass the orders with --file", o.since)
 	}
 	return orders, nil
 }
@@ -213,7 +213,7 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *HoldDefau
 			}
 		}
 		if covered := len(orders) - len(newOrders); covered > 0 && (o.dryRun || len(newOrders) > 0) {
-			cli.Note(cmd, "%s left out, because of your earlier hold requests", i18n.Count(covered, "order"))
+			cli.Note(cmd, "%s skipped: covered by your earlier hold requests", i18n.Count(covered, "order"))
 		}
 		if o.dryRun {
 			return cli.Emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
@@ -221,7 +221,7 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *HoldDefau
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
 			hours := i18n.Count(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")
-			err := cli.Confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?",
+			err := cli.Confirm(cmd, o.yes, "ask %s to hold the funds from %s for %s?",
 				template.Partner, i18n.Count(len(newOrders), "order"), hours)
 			if err != nil {
 				return err
@@ -264,7 +264,7 @@ func (o *storedOrdersFlags) refuseUnusedFlags(hasOrderOrFile bool) error {
 	case o.since == "" && o.dryRun:
 		return cli.Usagef("dry-run: this flag works only with --since; omit --dry-run to send the request")
 	case o.since != "" && hasOrderOrFile:
-		return cli.Usagef("since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
+		return cli.Usagef("since: this flag finds the orders in your stored decisions, so it cannot be used with an order number or --file")
 	}
 	return nil
 }

@@ -105,7 +105,7 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 	}
 	cli.Printf(w, "  why: %s; clause: %s\n", shared.ReasonText(v.Code, ""), cli.OneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money goes to the merchant 72 hours later\n",
+		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld funds go to the merchant 72 hours later\n",
 			cli.LocalTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
@@ -365,9 +365,9 @@ func confirmEscrowDecision(cmd *cobra.Command, decision string, orderCount int) 
 	orders := i18n.Count(orderCount, "withheld order")
 	switch decision {
 	case escrow.End:
-		return cli.Confirm(cmd, false, "The money for %s will go to the merchant. End the escrow?", orders)
+		return cli.Confirm(cmd, false, "The funds for %s will go to the merchant. End the escrow?", orders)
 	case escrow.Pay:
-		return cli.Confirm(cmd, false, "The money for %s will go to the merchant. Continue?", orders)
+		return cli.Confirm(cmd, false, "The funds for %s will go to the merchant. Continue?", orders)
 	}
-	return cli.Confirm(cmd, false, "The money for %s will go to the buyers. Continue?", orders)
+	return cli.Confirm(cmd, false, "The funds for %s will be returned to the payers. Continue?", orders)
 }

@@ -80,7 +80,7 @@ orders are not affected.`,
 			if err != nil || len(refused) == 0 {
 				return err
 			}
-			return problem.Errorf("order: %s has refused %d of the confirmations; to list the orders in its escrows, run risknet escrow customers",
+			return problem.Errorf("order: %s rejected %d of the confirmations; to list the orders in its escrows, run risknet escrow customers",
 				refused[0].Partner, len(refused))
 		})
 	}

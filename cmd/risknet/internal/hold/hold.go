@@ -56,7 +56,7 @@ func printHold(w io.Writer, h *apiv1.Hold) {
 	if h.Received {
 		cli.Printf(w, "%s  %s asks you to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	} else {
-		cli.Printf(w, "%s  you ask %s to hold %s of order %s\n", h.Id, h.Partner, amount, order)
+		cli.Printf(w, "%s  you asked %s to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	}
 	fmt.Fprintf(w, "  %s\n", holdText(h))
 	cli.Printf(w, "{hold}  why: %s\n", shared.ReasonText(h.Code, h.Words))
@@ -101,17 +101,17 @@ func holdStateText(h *apiv1.Hold) string {
 	state := holdStateName(h)
 	switch {
 	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHoldHours:
-		return cli.Tr("asked for %s, answer due by %s", i18n.Count(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
+		return cli.Tr("requested for %s, response due by %s", i18n.Count(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Asked:
-		return cli.Tr("asked, answer due by %s", localTimeIfSet(h.AnswerByMs))
+		return cli.Tr("requested, response due by %s", localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
 		return cli.Tr("{hold}%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
 	case h.ReturnedAtMs != 0 && h.EndedAs == partner.Expired:
-		return cli.Tr("money returned at %s, after the hold had expired at %s",
+		return cli.Tr("funds returned at %s, after the hold had expired at %s",
 			localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
 	case h.ReturnedAtMs != 0:
 		endedAs := i18n.Pair(h.EndedAs, fields.HoldStates.Text(h.EndedAs).Chinese())
-		return cli.Tr("money returned at %s, after the hold was %s at %s",
+		return cli.Tr("funds returned at %s, after the hold was %s at %s",
 			localTimeIfSet(h.ReturnedAtMs), endedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:
 		return cli.Tr("{hold}withdrawn at %s", localTimeIfSet(h.EndedAtMs))
@@ -124,20 +124,20 @@ func holdStateText(h *apiv1.Hold) string {
 func nextStepText(h *apiv1.Hold) string {
 	switch {
 	case h.ToDo == partner.ToLookUpOrder:
-		return cli.Tr("allow or refuse it")
+		return cli.Tr("approve or refuse it")
 	case h.ToDo == partner.ToHold:
-		return cli.Tr("allowed by %s: hold the money, then confirm with risknet hold place", cli.OneLine(h.AllowedBy))
+		return cli.Tr("approved by %s: hold the funds, then confirm with risknet hold place", cli.OneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
-		return cli.Tr("allowed by %s until %s: keep holding the money, then confirm with risknet hold place",
+		return cli.Tr("approved by %s until %s: keep holding the funds, then confirm with risknet hold place",
 			cli.OneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
-		return cli.Tr("%s no longer needs the hold: release the money, then confirm with risknet hold release", h.Partner)
+		return cli.Tr("%s no longer needs the hold: release the funds, then confirm with risknet hold release", h.Partner)
 	case h.EndedAtMs != 0:
 		return ""
 	case h.Withdrawn:
-		return cli.Tr("withdrawn: %s must release the money", h.Partner)
+		return cli.Tr("withdrawn: %s must release the funds", h.Partner)
 	case h.Longer == partner.Asked && h.Received: // h.Longer is the state of the extension request
-		return cli.Tr("%s asks to extend the hold until %s: allow or refuse the extension",
+		return cli.Tr("%s asks to extend the hold until %s: approve or refuse the extension",
 			h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
 		return cli.Tr("you asked to extend the hold until %s: waiting for %s to decide",
@@ -262,7 +262,7 @@ To see all details, pass the id of a hold or an order number.`,
 				case len(args) == 0:
 					printHolds(w, holds, req.ToDo)
 				case len(holds) == 0 && req.ToDo:
-					cli.Printf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
+					cli.Printf(w, "your settlement system has nothing to do for %s; see risknet hold list %s\n", args[0], args[0])
 				case len(holds) == 0:
 					cli.Printf(w, "no hold for %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
 				default:

@@ -47,9 +47,9 @@ func paidOrderOf(payments []*stored.Payment, leftOut map[holdSkipReason]int) (or
 	switch {
 	case included == 0:
 	case hasSeveralCurrencies:
-		leftOut["%s left out, each because its order was paid in several currencies"] += included
+		leftOut["%s skipped: the order was paid in several currencies"] += included
 	case order.minor <= 0:
-		leftOut["%s left out, each because it was refunded"] += included
+		leftOut["%s skipped: refunded"] += included
 	default:
 		order.Amount = strings.ReplaceAll(figures.Money(order.minor, order.Currency), ",", "")
 		return order
@@ -60,17 +60,17 @@ func paidOrderOf(payments []*stored.Payment, leftOut map[holdSkipReason]int) (or
 func skipReasonOf(p *stored.Payment, isCharged bool) holdSkipReason {
 	switch {
 	case !hasAmount(p):
-		return "%s left out, each because it has no amount"
+		return "%s skipped: no amount"
 	case p.Authorization() == outcome.Declined:
-		return "%s left out, each because it was declined"
+		return "%s skipped: declined"
 	case p.Finding().Result == outcome.ConfirmedGood:
-		return "%s left out, each because it was confirmed as good"
+		return "%s skipped: confirmed as legitimate"
 	case p.WasChargedBack():
-		return "%s left out, each because it was charged back"
+		return "%s skipped: charged back"
 	case !p.IsPaid():
-		return "%s left out, each because it was denied"
+		return "%s skipped: denied"
 	case !isCharged:
-		return "%s left out, each because another attempt on its order seems to have replaced it"
+		return "%s skipped: apparently replaced by another attempt on the same order"
 	}
 	return ""
 }

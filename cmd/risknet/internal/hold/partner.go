@@ -146,7 +146,7 @@ func printPartners(w io.Writer, list []partnerJSON) {
 		}
 		cli.Printf(w, "%s\n  received: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {
-			cli.Printf(w, "  holds allowed automatically: %s\n", text)
+			cli.Printf(w, "  holds approved automatically: %s\n", text)
 		}
 		cli.Printf(w, "  sent:     %s\n", p.Sent)
 	}
@@ -225,10 +225,10 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 			out := newPartnerJSON(p)
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				if len(out.Accepted) == 0 {
-					cli.Printf(w, "each hold from %s now needs a person's approval\n", out.Institution)
+					cli.Printf(w, "each hold from %s now requires manual approval\n", out.Institution)
 					return
 				}
-				cli.Printf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())
+				cli.Printf(w, "holds from %s are approved automatically %s\n", out.Institution, out.acceptanceText())
 			})
 		})
 	}
@@ -309,10 +309,10 @@ func (n *partnerNames) warnIfPartnerLeft(cmd *cobra.Command, institution string)
 func (n *partnerNames) unknownError(text string) error {
 	const maxNames = 20
 	if len(n.institutions) == 0 {
-		return problem.Errorf("partner: no other institution here is called %q; institutions with a node: none", text)
+		return problem.Errorf("partner: no other institution is named %q; institutions with a node: none", text)
 	}
 	names := strings.Join(n.institutions[:min(len(n.institutions), maxNames)], ", ")
-	return problem.Errorf("partner: no other institution here is called %q; institutions with a node: %s", text, names)
+	return problem.Errorf("partner: no other institution is named %q; institutions with a node: %s", text, names)
 }
 
 // foldInstitutionName normalizes letter case, character width and surrounding spaces.

@@ -48,9 +48,9 @@ func warningEndText(w *apiv1.OrderWarning) string {
 	case w.EndedAtMs == 0:
 		return warningStateText(w)
 	case w.State == partner.Confirmed || w.State == partner.NotConfirmed:
-		return cli.Tr("%s, settled at %s", warningStateText(w), localTimeIfSet(w.EndedAtMs))
+		return cli.Tr("%s, closed at %s", warningStateText(w), localTimeIfSet(w.EndedAtMs))
 	}
-	return cli.Tr("%s, the deadline to answer was %s", warningStateText(w), localTimeIfSet(w.EndedAtMs))
+	return cli.Tr("%s, response was due by %s", warningStateText(w), localTimeIfSet(w.EndedAtMs))
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {

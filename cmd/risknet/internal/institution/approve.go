@@ -60,7 +60,7 @@ func (o *approveOptions) approve(cmd *cobra.Command, c *client.Client, author *c
 	}
 	noteApproval(cmd, plan.Approval)
 	shared.NoteWarnings(cmd, plan.Warnings)
-	if err := cli.Confirm(cmd, o.yes, "Hand this out?"); err != nil {
+	if err := cli.Confirm(cmd, o.yes, "Grant this access?"); err != nil {
 		return err
 	}
 	if plan, err = request.Plan(cmd.Context(), c); err != nil { // the question may have waited for long
@@ -78,9 +78,9 @@ func (o *approveOptions) approve(cmd *cobra.Command, c *client.Client, author *c
 	}
 	return cli.Emit(cmd, sentFileJSON{o.out, answer.Fingerprint()}, func(w io.Writer) {
 		cli.Printf(w, "send %s to %s; nobody else can open it\n", o.out, r.Terms().Institution)
-		cli.Printf(w, "fingerprint, to be read on the phone: %s\n", answer.Fingerprint())
+		cli.Printf(w, "fingerprint (confirm it by phone): %s\n", answer.Fingerprint())
 		if r.Kind == joining.NewInstitution {
-			cli.Printf(w, "it must join within 24 hours; risknet status shows your next step\n")
+			cli.Printf(w, "the institution must join within 24 hours; risknet status shows your next step\n")
 		}
 	})
 }
@@ -94,16 +94,16 @@ func noteApproval(cmd *cobra.Command, a *joining.Approval) {
 	if a.Node == nil {
 		return
 	}
-	cli.Note(cmd, "  the token key, and every listing, at the node %s (%s, %s, %s)", a.Node.Name, a.Raft, a.API, a.HTTP)
+	cli.Note(cmd, "  the token key and every listing, on node %s (%s, %s, %s)", a.Node.Name, a.Raft, a.API, a.HTTP)
 	if a.Node.Suffrage == risk.Voter {
-		cli.Note(cmd, "  a vote for that node")
+		cli.Note(cmd, "  voting rights for that node")
 	} else {
-		cli.Note(cmd, "  no vote")
+		cli.Note(cmd, "  no voting rights")
 	}
 	if a.WasRemoved {
-		cli.Note(cmd, "warning: this node was removed from the network, and this registers it again")
+		cli.Note(cmd, "warning: this node was removed from the network, and approving the request registers it again")
 	}
 	if a.IsRegistered {
-		cli.Note(cmd, "this request was approved before, and its node stays as it is")
+		cli.Note(cmd, "this request was already approved, so its node will not be changed")
 	}
 }

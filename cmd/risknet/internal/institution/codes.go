@@ -86,7 +86,7 @@ func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 		case out.Version == 0:
 			printNoInstitutionCodes(w)
 		case out.Closed:
-			fmt.Fprintln(w, cli.Tr("the directory is closed: imports refuse unknown codes"))
+			fmt.Fprintln(w, cli.Tr("the directory is closed: imports reject unknown codes"))
 		default:
 			fmt.Fprintln(w, cli.Tr("the directory is open: imports warn about unknown codes"))
 		}
@@ -326,7 +326,7 @@ with unknown codes are still processed. To reopen the directory, pass --undo.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*undo {
 			err := cli.Confirm(cmd, *yes,
-				"Every institution's imports will refuse records with unknown codes. Close the directory?")
+				"Every institution's imports will reject records with unknown codes. Close the directory?")
 			if err != nil {
 				return err
 			}

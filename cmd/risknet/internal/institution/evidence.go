@@ -73,7 +73,7 @@ func testNode(cmd *cobra.Command, c *client.Client, candidate *usecase.Admission
 	}
 	cli.Printf(cmd.ErrOrStderr(), "%d probes, %d failed; the report is in %s\n", report.Probes, len(report.Failures), candidate.ReportPath())
 	if len(report.Failures) > 0 {
-		return problem.Errorf("node: %s has failed the test; if the test listings are over 30 days old, run risknet institution conformance --publish", node.Name)
+		return problem.Errorf("node: %s failed the test; if the test listings are over 30 days old, run risknet institution conformance --publish", node.Name)
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool
 	}
 	terms := welcome.Terms()
 	if welcome.Kind == joining.NewInstitution && (terms.Institution != welcome.Institution || terms.Role != node.RoleMember) {
-		err := cli.Confirm(cmd, yes, "You have asked as %s. The hub gives you the name %s and the role %s. Join?", welcome.Institution, terms.Institution, terms.Role)
+		err := cli.Confirm(cmd, yes, "You applied as %s. The hub assigned you the name %s and the role %s. Join?", welcome.Institution, terms.Institution, terms.Role)
 		if err != nil {
 			return err
 		}
@@ -80,10 +80,10 @@ func (j joinedJSON) print(w io.Writer, applicant joining.Applicant, welcome *joi
 		cli.Printf(w, "issued %s to %s, valid until %s\n", applicant.Path("tls.pem"), joining.HolderOf(certificate), certificate.NotAfter.Format(time.DateOnly))
 		return
 	}
-	cli.Printf(w, "%s has joined %s with the node %s\n", j.Institution, j.Network, welcome.Terms().Node)
-	cli.Printf(w, "%s is for the node's machine; start it there: risknet node run --config %s\n", filepath.Dir(j.Config), j.Config)
+	cli.Printf(w, "%s has joined %s with node %s\n", j.Institution, j.Network, welcome.Terms().Node)
+	cli.Printf(w, "%s belongs on the node's machine; start the node there: risknet node run --config %s\n", filepath.Dir(j.Config), j.Config)
 	if j.Profile != "" {
-		cli.Printf(w, "%s is for you; then see what is missing: risknet --profile %s status\n", filepath.Dir(j.Profile), j.Profile)
-		cli.Printf(w, "%s is for your payment system, which asks %s\n", applicant.Path(joining.PaymentsFolder), welcome.HTTP)
+		cli.Printf(w, "%s is for your own use; to see the remaining steps, run: risknet --profile %s status\n", filepath.Dir(j.Profile), j.Profile)
+		cli.Printf(w, "%s is for your payment system, which sends checks to %s\n", applicant.Path(joining.PaymentsFolder), welcome.HTTP)
 	}
 }

@@ -64,7 +64,7 @@ keys offline.`,
 			return cli.Emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile, created.Payments}, func(w io.Writer) {
 				cli.Printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n",
 					o.Name, created.Config, created.Profile)
-				cli.Printf(w, "%s is for your payment system, which asks %s\n", created.Payments, o.HTTP)
+				cli.Printf(w, "%s is for your payment system, which sends checks to %s\n", created.Payments, o.HTTP)
 			})
 		},
 	}

@@ -181,7 +181,7 @@ func (out *permitsJSON) print(w io.Writer) {
 			cli.Printf(w, "waiting: unreadable request from %s: %s\n", cli.OneLine(item.From), item.Error)
 			continue
 		}
-		cli.Printf(w, "waiting: %s asks for %s for acquirer %s (%s)\n",
+		cli.Printf(w, "waiting: %s requested %s for acquirer %s (%s)\n",
 			cli.OneLine(item.From), item.Product, item.Acquirer, item.At)
 	}
 }
@@ -331,7 +331,7 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 				cli.Printf(w, "granted %s to acquirer %s until %s\n",
 					item.Product, item.Acquirer, client.LastDay(changes[i].Until))
 			case risk.RefusePermit:
-				cli.Printf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n",
+				cli.Printf(w, "declined the %s permit for acquirer %s; message to the acquirer: %s\n",
 					item.Product, item.Acquirer, nextStep)
 			default:
 				cli.Printf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n",
@@ -528,7 +528,7 @@ revoked, expired or listed (the merchant has been reported).`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		kind, value, _ := strings.Cut(*subject, "=")
 		if strings.TrimPrefix(kind, "payee.") != risk.KindMerchant.String() || value == "" {
-			return cli.Usagef("subject: %q is not a merchant; write merchant=0102/4711, where 0102 is the acquirer's code", *subject)
+			return cli.Usagef("subject: %q is not a merchant; use the format merchant=0102/4711, where 0102 is the acquirer's code", *subject)
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			answer, err := c.CheckPermit(cmd.Context(), *product, value, *minSize)
@@ -582,7 +582,7 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case len(products) == 0:
 			return nil
 		case isShared:
-			cli.Note(cmd, "the permits of code %s stay, because another institution also uses that code, as after a merger; if they should end, run risknet permit revoke --acquirer %s", code, code)
+			cli.Note(cmd, "the permits for code %s remain valid, because another institution also uses that code (for example, after a merger); to revoke them, run risknet permit revoke --acquirer %s", code, code)
 			return nil
 		case isCodeUnknown && revoke:
 			return problem.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke",

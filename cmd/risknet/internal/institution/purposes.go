@@ -102,7 +102,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	shared.NoteWarnings(cmd, plan.Warnings)
 	if plan.NeedsConfirmation {
 		err := cli.Confirm(cmd, o.yes || cli.WritesDraft(cmd),
-			"The nodes of %s will immediately refuse checks for %s. Continue?", institution, plan.Removed)
+			"The nodes of %s will immediately reject checks for %s. Continue?", institution, plan.Removed)
 		if err != nil {
 			return err
 		}

@@ -81,8 +81,8 @@ func (o *requestOptions) run(cmd *cobra.Command) (err error) {
 		if r.Kind == joining.NewInstitution {
 			cli.Printf(w, "only the hub may see the request, because it ties your name to your future reports\n")
 		}
-		cli.Printf(w, "fingerprint, to be read on the phone: %s\n", out.Fingerprint)
-		cli.Printf(w, "with the hub's answer, run: risknet institution join answer.txt --dir %s\n", o.dir)
+		cli.Printf(w, "fingerprint (confirm it by phone): %s\n", out.Fingerprint)
+		cli.Printf(w, "when you receive the hub's response, run: risknet institution join answer.txt --dir %s\n", o.dir)
 	})
 }
 
@@ -101,7 +101,7 @@ func (o *requestOptions) chooseKind(cmd *cobra.Command) error {
 	}
 	for _, name := range append([]string{"name", "signing-key", "program", "host"}, addresses...) {
 		if cmd.Flags().Changed(name) && !slices.Contains(allowed, name) {
-			return cli.Usagef("%s: does not belong to a request with --%s; see the examples in --help", name, allowed[0])
+			return cli.Usagef("%s: cannot be used in a request with --%s; see the examples in --help", name, allowed[0])
 		}
 	}
 	if o.wish.Kind.HasNode() {

@@ -110,7 +110,7 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 		}
 		out := stageJSON{o.reporter, request.To.String(), receipt.Leaf + 1}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "{institution}%s is %s now\n", cmp.Or(o.name, out.Reporter), cli.GlossedStages.Text(out.Stage))
+			cli.Printf(w, "{institution}%s is now %s\n", cmp.Or(o.name, out.Reporter), cli.GlossedStages.Text(out.Stage))
 		})
 	})
 }
@@ -255,7 +255,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	cli.Printf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n",
+	cli.Printf(cmd.ErrOrStderr(), "%s is applying as a %s of network %s\n",
 		o.name, cli.GlossedInstitutionRoles.Text(role.String()), network)
 	return o.writeDraft(cmd, o.cosign, app, "signed")
 }

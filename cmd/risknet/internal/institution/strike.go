@@ -51,7 +51,7 @@ JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors th
 }
 
 func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
-	err := cli.RequireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's errors as they are")
+	err := cli.RequireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's error count unchanged")
 	if err != nil {
 		return err
 	}
@@ -76,6 +76,6 @@ func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *cli
 	}
 	out := strikeJSON{Reporter: reporter, Struck: o.errors, Errors: institution.Errors - o.errors, Size: receipt.Leaf + 1}
 	return cli.Emit(cmd, out, func(w io.Writer) {
-		cli.Printf(w, "struck out %d of the %d errors of %s\n", out.Struck, institution.Errors, institution)
+		cli.Printf(w, "struck %d of %d errors from the record of %s\n", out.Struck, institution.Errors, institution)
 	})
 }

@@ -225,7 +225,7 @@ func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
 		return createdCAJSON{}, fmt.Errorf("ca: %w", err)
 	}
 	if !cert.IsCA {
-		return createdCAJSON{}, problem.Errorf("ca: %s is not the certificate of a CA; specify the network's CA certificate", oldFile)
+		return createdCAJSON{}, problem.Errorf("ca: %s is not a CA certificate; specify the network's CA certificate", oldFile)
 	}
 	out := createdCAJSON{Network: strings.Join(cert.Subject.Organization, " "), Certificate: filepath.Join(dir, "ca.pem"),
 		Key: filepath.Join(dir, "ca.key"), Until: now.AddDate(10, 0, 0).UTC().Format(time.DateOnly)}

@@ -65,7 +65,7 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 				return err
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n",
+				cli.Printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nkey fingerprint: %s\n",
 					out.Request, out.Key, out.Fingerprint)
 			})
 		},
@@ -241,7 +241,7 @@ func (o *IssueOptions) verifyNotRevoked(cmd *cobra.Command, key node.Fingerprint
 		}
 		for _, r := range revoked {
 			if bytes.Equal(r.Fingerprint, key[:]) {
-				return problem.Errorf("request: the key in %s was revoked, so every node would refuse its certificate; ask for a request with a new key", o.request)
+				return problem.Errorf("request: the key in %s was revoked, so every node would reject its certificate; ask for a request with a new key", o.request)
 			}
 		}
 		return nil

@@ -90,7 +90,7 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		}
 		issued = slices.DeleteFunc(issued, func(i shared.IssuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
-			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate",
+			return problem.Errorf("institution: the directory %s contains no certificate for %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate",
 				identity.IssuedDir(c.Profile().CA), institution)
 		}
 		valid, err := shared.FilterValidCertificates(cmd, c, issued)

@@ -80,6 +80,6 @@ func (o *caSignOptions) run(cmd *cobra.Command, path string) error {
 	}
 	return cli.Emit(cmd, map[string]any{"file": o.out, "fingerprint": r.Fingerprint()}, func(w io.Writer) {
 		cli.Printf(w, "wrote %s; give it only to a holder of a hub key, who runs risknet institution approve\n", o.out)
-		cli.Printf(w, "fingerprint, to be read on the phone: %s\n", r.Fingerprint())
+		cli.Printf(w, "fingerprint (confirm it by phone): %s\n", r.Fingerprint())
 	})
 }

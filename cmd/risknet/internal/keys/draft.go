@@ -57,7 +57,7 @@ func findDraft(cmd *cobra.Command, nodeDrafts *client.DraftStore, name string) (
 		return prefix == "" || !strings.HasPrefix(d.ID, prefix)
 	})
 	if len(drafts) != 1 {
-		return client.StoredDraft{}, problem.Errorf("draft: the node has %s with the name %s; see risknet draft list",
+		return client.StoredDraft{}, problem.Errorf("draft: found %s matching %s on the node; see risknet draft list",
 			i18n.Count(len(drafts), "draft"), name)
 	}
 	return drafts[0], nil

@@ -154,7 +154,7 @@ start the node again after you have given it the right key.`,
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
 			return err
 		}
-		cli.Note(cmd, "when an import moves a listing to the new key, payers who have passed an identity check for it get step_up once more")
+		cli.Note(cmd, "when an import moves a listing to the new key, payers who already passed an identity check for that listing get step_up once more")
 		err = cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch)
 		if err != nil {
 			return err
@@ -204,7 +204,7 @@ The next import then reports suspended, disputed and capped subjects again, with
 		if err != nil {
 			return err
 		}
-		question := cli.Tr("Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.", epoch)
+		question := cli.Tr("Close epoch %d? Checks will no longer find listings that were hashed only with this epoch's key.", epoch)
 		if loss := lostExceptionsText(*anyway, *ignoredNodes); loss != "" {
 			question = cli.Tr("{sentences}%s %s", question, loss)
 		}
@@ -346,7 +346,7 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 	}
 	for _, name := range ignoredNodes {
 		if err == nil && !slices.Contains(answeringNodes, name) {
-			cli.Note(cmd, "could not ask %s about its institution's exceptions. Any exceptions that were hashed only with the old key end now. When the node is back, find them with risknet override list and enter them again", name)
+			cli.Note(cmd, "could not query %s for its institution's exceptions. Any exceptions that were hashed only with the old key stop applying now. When the node is back, find them with risknet override list and enter them again", name)
 		}
 	}
 	return err
@@ -357,9 +357,9 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
-		return cli.Tr("This also ends exceptions that were hashed only with this epoch's key.")
+		return cli.Tr("Exceptions that were hashed only with this epoch's key will also stop applying.")
 	case len(ignoredNodes) > 0:
-		return cli.Tr("At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.",
+		return cli.Tr("At the institution that runs %s, exceptions that were hashed only with this epoch's key will also stop applying.",
 			strings.Join(ignoredNodes, ", "))
 	}
 	return ""

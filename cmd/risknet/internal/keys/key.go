@@ -64,7 +64,7 @@ the file to the hub.`,
 		}
 		out := keyFileJSON{*file, *file + ".pub", fmt.Sprintf("%x", public.Bytes), public.ID().String()}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "made %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
+			cli.Printf(w, "created %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
 		})
 	}
 	return cmd

@@ -21,13 +21,13 @@ specified by RISKNET_PASSPHRASE_FILE.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if name := filepath.Base(args[0]); name == "tls.key" || name == "log.key" {
-				return cli.Usagef("FILE: nodes and programs read %s only as a plain file; specify a signing key or the CA's key", name)
+				return cli.Usagef("FILE: nodes and programs can read %s only if it is unencrypted; specify a signing key or the CA's key", name)
 			}
 			if err := keyfile.Protect(args[0]); err != nil {
 				return err
 			}
 			return cli.Emit(cmd, map[string]string{"file": args[0]}, func(w io.Writer) {
-				cli.Printf(w, "encrypted %s; earlier copies and backups still have the plain key\n", args[0])
+				cli.Printf(w, "encrypted %s; earlier copies and backups still contain the unencrypted key\n", args[0])
 			})
 		},
 	}

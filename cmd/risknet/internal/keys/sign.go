@@ -257,7 +257,7 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 	}
 	if !canSign {
 		if next := opened.nextStep(); !o.send || len(opened.out.ToSign) > 0 {
-			return problem.Errorf("draft: %s is signed with this key already; %s", file, next)
+			return problem.Errorf("draft: %s is already signed with this key; %s", file, next)
 		}
 	}
 	question := cli.Tr("Sign it?")
@@ -329,7 +329,7 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 		}
 	})
 	if refusedCount > 0 {
-		return errors.Join(err, problem.Errorf("draft: the network refused %d of %s; the reasons are above",
+		return errors.Join(err, problem.Errorf("draft: the network rejected %d of %s; the reasons are above",
 			refusedCount, i18n.Count(len(d.out.Outcomes), "item")))
 	}
 	return err

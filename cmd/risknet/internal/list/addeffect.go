@@ -45,7 +45,7 @@ func printAddEffect(cmd *cobra.Command, c *client.Client, request *usecase.Impor
 	cli.Printf(w, "a check at your node now advises %s\n", cli.AdviceText(effect.answer.Advice))
 	advice, err := risk.ParseAdvice(effect.answer.Advice)
 	if wanted := effect.wantedAdvice(); err == nil && advice < wanted && effect.listing != nil {
-		cli.Printf(w, "this is less than %s, because %s\n", cli.AdviceText(wanted.String()), effect.explainMilderAdvice())
+		cli.Printf(w, "this is less strict than %s, because %s\n", cli.AdviceText(wanted.String()), effect.explainMilderAdvice())
 	}
 }
 

@@ -175,7 +175,7 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 			case answer.Changed:
 				fmt.Fprintln(w, cli.Tr("the earlier identity check is no longer valid: this payer needs a new one"))
 			case o.transaction != "":
-				fmt.Fprintln(w, cli.Tr("recorded: if this payment was waiting for the identity check, it uses up no limit"))
+				fmt.Fprintln(w, cli.Tr("recorded: if this payment was waiting for the identity check, it does not count toward any limit"))
 			default:
 				fmt.Fprintln(w, cli.Tr("nothing has changed: this payer had no valid identity check for this device or payment"))
 			}

@@ -226,9 +226,9 @@ func (o *importOptions) emit(
 		}
 		printOwnList(w, own.OwnList)
 		for _, replaced := range own.Replaces {
-			cli.Printf(w, "it replaces the import %s\n", replaced)
+			cli.Printf(w, "it replaces import %s\n", replaced)
 		}
-		cli.Printf(w, "nothing was sent to the network; to take this back: risknet list undo %s\n", own.Id)
+		cli.Printf(w, "nothing was sent to the network; to undo this: risknet list undo %s\n", own.Id)
 	})
 }
 
@@ -264,7 +264,7 @@ func parseOwnAdvice(name string) (*risk.Advice, error) {
 	}
 	advice, err := risk.ParseAdvice(name)
 	if err != nil {
-		return nil, cli.Usagef("here: %q is not known; use one of %s",
+		return nil, cli.Usagef("here: unknown value %q; use one of %s",
 			name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
 	}
 	return &advice, nil
@@ -277,11 +277,11 @@ func (o *importOptions) readOnlyHere(cmd *cobra.Command) error {
 	namedList := listname.InAdvice(o.onlyHere)
 	isValid := namedList != "" || advice != nil && *advice != risk.Allow
 	if !isValid || o.here != "" || cli.WritesDraft(cmd) {
-		return cli.Usagef("only-here: takes one of observe, step_up, limit, delay_settlement, hold_funds, deny and list:NAME, and neither --here nor --draft")
+		return cli.Usagef("only-here: must be observe, step_up, limit, delay_settlement, hold_funds, deny or list:NAME, and cannot be used with --here or --draft")
 	}
 	for _, name := range []string{"effective", "purposes", "phases", "role"} {
 		if cmd.Flags().Changed(name) {
-			return cli.Usagef("%s: an own list applies at once and to every check; leave this flag out", name)
+			return cli.Usagef("%s: own lists take effect immediately and apply to every check; omit this flag", name)
 		}
 	}
 	o.request.Here, o.request.NamedList, o.request.OnlyHere = advice, namedList, true
@@ -292,7 +292,7 @@ func (o *importOptions) readOnlyHere(cmd *cobra.Command) error {
 // list (OFAC). It also rejects an --expires value that lacks a unit.
 func validateImportArgs(cmd *cobra.Command, args []string) error {
 	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && cli.LacksUnit(expiry) { // longer numbers are parsed as times
-		return cli.Usagef("expires: %q has no unit; write %sd", expiry, expiry)
+		return cli.Usagef("expires: %q has no unit; use %sd", expiry, expiry)
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {

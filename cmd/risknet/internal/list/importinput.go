@@ -93,10 +93,10 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		return &readCloser{buffered, file}, nil
 	}
 	if format, _ := cmd.Flags().GetString("format"); client.Format(format).Source() != "" {
-		return file, cli.Usagef("file: the input has only the rejected lines of a list, but this format needs the whole list; import the original file again")
+		return file, cli.Usagef("file: the input contains only a list's rejected lines, but this format requires the whole list; import the original file again")
 	}
 	if o.request.Sync {
-		cli.Note(cmd, "%s has only the rejected lines of a list, so --sync lifts nothing", paths[0])
+		cli.Note(cmd, "%s contains only a list's rejected lines, so --sync lifts nothing", paths[0])
 		o.request.Sync = false
 	}
 	if start[0] == 0xEF {

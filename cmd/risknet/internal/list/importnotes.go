@@ -35,7 +35,7 @@ func noteEarlierRuns(cmd *cobra.Command, c *client.Client, reporter risk.ID, res
 		flag = " --as-errors"
 	}
 	for _, run := range runs[:min(len(runs), maxEarlierRuns)] {
-		cli.Note(cmd, "the import of %s reported %s of them; if that was an interrupted run of this file, a full undo also needs: %s",
+		cli.Note(cmd, "the import at %s reported %s of them; if that was an interrupted run of this file, a full undo also requires: %s",
 			cli.TimeWithZone(run.At), cli.FormatCount(run.ChangedReports), client.UndoCommand(run.From, run.To)+flag)
 	}
 	if len(runs) == 0 || len(runs) > maxEarlierRuns {
@@ -50,6 +50,6 @@ func noteListedBefore(cmd *cobra.Command, result client.ImportResult) bool {
 	if n == 0 || result.UndoCommand() == "" || result.CoversInterruptedRuns {
 		return false
 	}
-	cli.Note(cmd, "an undo of this run does not end %s of this file that existed before", i18n.Count(n, "listing"))
+	cli.Note(cmd, "undoing this run does not remove %s in this file that already existed", i18n.Count(n, "listing"))
 	return true
 }

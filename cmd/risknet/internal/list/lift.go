@@ -123,7 +123,7 @@ func emitLift(cmd *cobra.Command, plan *usecase.LiftPlan, result changedListings
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		cli.Printf(w, "{ids}lifted %s\n", abbreviateIDList(out.Lifted))
 		if plan.CanUndo {
-			cli.Printf(w, "to take this back: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
+			cli.Printf(w, "to undo this: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
 		}
 	})
 }
@@ -140,9 +140,9 @@ func (o *liftOptions) confirm(cmd *cobra.Command, plan *usecase.LiftPlan) error 
 	}
 	count := cli.FormatCount(len(plan.IDs))
 	if plan.Reason == risk.LiftWrongReport {
-		return cli.Confirm(cmd, false, "End all %s as false reports? This cannot be undone.", count)
+		return cli.Confirm(cmd, false, "Lift all %s as reported in error? This cannot be undone.", count)
 	}
-	return cli.Confirm(cmd, false, "End all %s?", count)
+	return cli.Confirm(cmd, false, "Lift all %s?", count)
 }
 
 func listingIDTexts(ids []risk.ListingID) (texts []string) {
@@ -173,7 +173,7 @@ func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
 			time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
 	}
 	if newest := listings[len(listings)-1]; len(listings) > 1 {
-		cli.Printf(w, "to end only the newest: %s\n", "risknet list lift "+newest.Id)
+		cli.Printf(w, "to lift only the newest: %s\n", "risknet list lift "+newest.Id)
 	}
 }
 

@@ -76,7 +76,7 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 		}
 	}
 	if unneeded > 0 {
-		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove",
+		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was withdrawn; to remove an exception, use risknet override remove",
 			i18n.Count(unneeded, "exception"))
 	}
 	return nil
@@ -142,7 +142,7 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 		case o.EpochClosed:
 			advice = cli.Tr("no effect (was %s)", cli.GlossedAction(o.Advice))
 		case o.ListingWithdrawnAt != "":
-			advice = cli.Tr("%s (listing taken back)", advice)
+			advice = cli.Tr("%s (listing withdrawn)", advice)
 		}
 		lines = append(lines, table.Row{
 			cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment, o.author, o.ChangedAt,
@@ -245,7 +245,7 @@ you still need one of these exceptions, add it again with "risknet override put"
 			if !ended {
 				return problem.Errorf("%s: your institution has no exception in force for this value; see risknet override list, and enter the identifier or range exactly as it was added", kind)
 			}
-			return emitOverrides(cmd, c, list, cli.Tr("the exception has ended"))
+			return emitOverrides(cmd, c, list, cli.Tr("the exception was removed"))
 		})
 	}
 	return cmd

@@ -16,7 +16,7 @@ import (
 
 func noteLaggingNodes(cmd *cobra.Command, response *apiv1.OwnListsResponse) {
 	for _, name := range response.LaggingNodes {
-		cli.Note(cmd, "warning: your node %s has not confirmed the change; it answers without it while it is cut off, or runs an earlier version", name)
+		cli.Note(cmd, "warning: your node %s has not confirmed the change; its decisions ignore the change while it is disconnected or runs an earlier version", name)
 	}
 }
 
@@ -41,7 +41,7 @@ type ownListUndoJSON struct {
 
 func undoOwnList(cmd *cobra.Command, c *client.Client, o *undoOptions, id string) error {
 	if *o != (undoOptions{dryRun: o.dryRun, yes: o.yes}) || cli.WritesDraft(cmd) {
-		return cli.Usagef("import: the undo of an own list takes only --dry-run and --yes")
+		return cli.Usagef("import: only --dry-run and --yes can be used when undoing an own list")
 	}
 	lists, err := c.OwnLists(cmd.Context())
 	if err != nil {
@@ -64,7 +64,7 @@ func undoOwnList(cmd *cobra.Command, c *client.Client, o *undoOptions, id string
 		return cli.Emit(cmd, out, func(w io.Writer) { printOwnList(w, lists[i]) })
 	}
 	printOwnList(cmd.ErrOrStderr(), lists[i])
-	if err := cli.Confirm(cmd, o.yes, "Take this import back at your nodes?"); err != nil {
+	if err := cli.Confirm(cmd, o.yes, "Undo this import on your nodes?"); err != nil {
 		return err
 	}
 	response, err := c.UndoOwnList(cmd.Context(), id)
@@ -78,7 +78,7 @@ func undoOwnList(cmd *cobra.Command, c *client.Client, o *undoOptions, id string
 		}
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) {
-		cli.Printf(w, "import %s was taken back\n", id)
+		cli.Printf(w, "import %s was undone\n", id)
 		for _, returned := range out.Returned {
 			cli.Printf(w, "import %s is in force again\n", returned)
 		}

@@ -60,7 +60,7 @@ with a minimum of two. A protection expires after a year at most.`,
 		}
 		if subject, err := token.Normalise(kind, args[0]); err == nil && subject.Scope.Broad() {
 			err := cli.Confirm(cmd, *yes,
-				"%s is very broad, and reports could no longer block anybody within it. Protect all of it?", args[0])
+				"%s is very broad, and reports could no longer block any subject within it. Protect all of it?", args[0])
 			if err != nil {
 				return err
 			}
@@ -78,7 +78,7 @@ with a minimum of two. A protection expires after a year at most.`,
 			}
 			out := addedProtectionJSON{id, cli.TimeText(until.UnixMilli()), receipt.Leaf + 1}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt)
+				cli.Printf(w, "protection %s is valid until %s\n", out.ID, out.ExpiresAt)
 			})
 		})
 	}

@@ -127,7 +127,7 @@ new limit. Existing listings keep their expiry dates, and other risk types keep 
 				return err
 			}
 			err = cli.Confirm(cmd, *yes,
-				"Every node will refuse reports that would last longer than the new limit. Set the limit?")
+				"Every node will reject reports that would last longer than the new limit. Set the limit?")
 			if err != nil {
 				return err
 			}

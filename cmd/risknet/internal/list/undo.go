@@ -151,7 +151,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		if plan.Obstacle != nil {
 			return plan.Obstacle
 		}
-		if err := cli.Confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
+		if err := cli.Confirm(cmd, o.yes, "Apply this to all nodes in the network?"); err != nil {
 			return err
 		}
 		return o.send(cmd, signer, plan, out)
@@ -160,7 +160,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 
 func (o *undoOptions) printDryRun(cmd *cobra.Command, plan *usecase.UndoPlan, out *undoJSON) error {
 	if plan.Obstacle != nil {
-		cli.Note(cmd, "without --dry-run, this command would be refused: %v", plan.Obstacle)
+		cli.Note(cmd, "without --dry-run, this command would be rejected: %v", plan.Obstacle)
 	}
 	if plan.Action.IsSuspension() {
 		out.applyResult(client.UndoResult{Ended: plan.Count})
@@ -312,7 +312,7 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 			cli.FormatCount(plan.RepeatedReports), cli.TimeWithZone(plan.LastRepeatedAt))
 	}
 	if o.shouldEndAsErrors || o.isAbuse {
-		fmt.Fprintln(w, cli.Tr("counts each of the new listings as an error of its reporter"))
+		fmt.Fprintln(w, cli.Tr("counts each new listing as an error by its reporter"))
 	}
 	if o.shouldEndAsErrors || o.isAbuse && plan.IsEstimate { // an estimate knows only the cost of a plain undo
 		return
@@ -322,7 +322,7 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 			plan.Precision, plan.PrecisionAfter)
 	}
 	if plan.PrecisionAfter < plan.Precision && !plan.IsEstimate {
-		cli.Printf(w, "%s of the reporter's listings would then stop no payment any more\n", cli.FormatCount(plan.Silenced))
+		cli.Printf(w, "%s of the reporter's listings would then no longer stop any payments\n", cli.FormatCount(plan.Silenced))
 	}
 }
 

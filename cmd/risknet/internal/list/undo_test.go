@@ -15,7 +15,7 @@ func TestInterruptedImportOffersAWorkingUndo(t *testing.T) {
 		result client.ImportResult
 		want   string // end of the output
 	}{
-		{client.ImportResult{Accepted: 2}, "the next run will not cover this run\nto take this back: risknet list undo 51-57\n"},
+		{client.ImportResult{Accepted: 2}, "the next run will not cover this run\nto undo this: risknet list undo 51-57\n"},
 		{client.ImportResult{Accepted: 2, LacksUndo: true}, "each as a false report: risknet list undo 51-57 --as-errors\n"},
 		{client.ImportResult{Revised: 2, LacksUndo: true}, "to correct it, import the right data\n"},
 	} {

@@ -109,17 +109,17 @@ func printSuspensionPlan(w io.Writer, plan *client.UndoPlan) {
 		cli.Printf(w, "{undo}suspends %s\n", i18n.Count(n, "listing"))
 	}
 	if n := plan.RevisedListings.Total(); n > 0 {
-		cli.Printf(w, "the import has revised %s: a suspension takes all their effect until the import is undone\n",
+		cli.Printf(w, "the import revised %s: once suspended, they have no effect at all until the import is undone\n",
 			i18n.Count(n, "older listing"))
 	}
 	if n := plan.LiftedListings.Total(); n > 0 {
-		cli.Printf(w, "the import has lifted %s: only an undo puts them back\n", i18n.Count(n, "listing"))
+		cli.Printf(w, "the import lifted %s: only an undo can restore them\n", i18n.Count(n, "listing"))
 	}
 }
 
 func (o *undoOptions) printPlannedReversals(w io.Writer, plan *client.UndoPlan) {
 	if n := plan.NewListings.Total(); n > 0 {
-		cli.Printf(w, "{undo}ends %s%s\n", i18n.Count(n, "new listing"), codesText(plan.NewListings))
+		cli.Printf(w, "{undo}removes %s%s\n", i18n.Count(n, "new listing"), codesText(plan.NewListings))
 	}
 	if o.shouldEndAsErrors {
 		return
@@ -223,5 +223,5 @@ func incompleteUndoError(predicted, all []client.UndoRefusal) error {
 	if n <= 0 {
 		return nil
 	}
-	return problem.Errorf("range: %s of its listings stay as they are; the output says why, and what to do", cli.FormatCount(n))
+	return problem.Errorf("range: %s of its listings could not be changed; see the output for the reasons and next steps", cli.FormatCount(n))
 }

@@ -50,9 +50,9 @@ only a backup that was made with --shared-only.`,
 		isFolder := statErr == nil && info.IsDir() || path != "" && os.IsPathSeparator(path[len(path)-1])
 		switch {
 		case path == "-" || path == "":
-			return cli.Usagef("FILE: a backup cannot go to standard output, because it must be read back for verification; specify a file")
+			return cli.Usagef("FILE: a backup cannot be written to standard output, because it must be read back for verification; specify a file")
 		case isFolder && *sharedOnly:
-			return cli.Usagef("shared-only: such a backup is one file, but %s is a folder; specify a file", path)
+			return cli.Usagef("shared-only: this type of backup is a single file, but %s is a directory; specify a file", path)
 		case !isFolder && statErr == nil:
 			return problem.Errorf("FILE: %s already exists; choose another file name", path)
 		}
@@ -96,7 +96,7 @@ func backupSource(ctx context.Context, c *client.Client) backup.Source {
 }
 
 var errOlderNode = problem.Errorf(
-	"FILE: the node runs v0.3.0 or before, and cannot send its own data; upgrade the node, or back it up to a file instead of a folder")
+	"FILE: the node runs v0.3.0 or earlier, and cannot send its own data; upgrade the node, or back it up to a file instead of a directory")
 
 func backUpToFolder(cmd *cobra.Command, c *client.Client, dir string) (out backupJSON, err error) {
 	folder, err := backup.LockFolder(dir)
@@ -135,7 +135,7 @@ func backUpToFile(cmd *cobra.Command, c *client.Client, file string, sharedOnly 
 		err = backup.WriteFile(f, source)
 	}
 	if errors.Is(err, errOlderNode) { // nothing is written yet
-		cli.Note(cmd, "the node runs v0.3.0 or before, and cannot send its own data; back it up again after its upgrade")
+		cli.Note(cmd, "the node runs v0.3.0 or earlier, and cannot send its own data; back it up again after you upgrade it")
 		sharedOnly = true
 	}
 	if sharedOnly {
@@ -265,7 +265,7 @@ const recentLoss = 7 * 24 * time.Hour
 // setOwnData describes a backup's own data. m is nil if it has none.
 func (b *backupJSON) setOwnData(m *backup.Manifest) {
 	if m == nil {
-		b.setLacks(i18n.Textf("all own data, such as exceptions, escrows, holds and warnings, the inbox, watched merchants, drafts, closed days, stored answers, alerts and habits"))
+		b.setLacks(i18n.Textf("all own data, such as exceptions, escrows, holds and warnings, the inbox, watched merchants, drafts, closed days, decisions, alerts and habits"))
 		return
 	}
 	own := &ownDataJSON{Institution: m.Institution, Node: m.Node, MadeAt: apiv1.FormatMillis(m.MadeAtMs)}
@@ -283,7 +283,7 @@ func (b *backupJSON) setOwnData(m *backup.Manifest) {
 	slices.SortFunc(own.Kinds, func(a, b ownKindJSON) int { return cmp.Compare(a.Kind, b.Kind) })
 	b.OwnData, b.Lacks = own, ""
 	if m.LostAtMs != 0 && (m.IsLossOpen || m.MadeAtMs-m.LostAtMs < recentLoss.Milliseconds()) {
-		b.setLacks(i18n.Textf("what the node had lost at %s; an older backup may have it", apiv1.FormatMillis(m.LostAtMs)))
+		b.setLacks(i18n.Textf("the data that the node lost at %s; an older backup may contain it", apiv1.FormatMillis(m.LostAtMs)))
 	}
 }
 
@@ -291,7 +291,7 @@ func (b *backupJSON) setOwnData(m *backup.Manifest) {
 func (b backupJSON) emit(cmd *cobra.Command, verb string) error {
 	return cli.Emit(cmd, b, func(w io.Writer) {
 		if b.Root == "" {
-			cli.Printf(w, "%s: only the own data\n", b.heading(verb))
+			cli.Printf(w, "%s: own data only\n", b.heading(verb))
 		} else {
 			cli.Printf(w, "%s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
 				b.heading(verb), cli.FormatCount(b.Listings), b.Size, b.Root[:16], b.LedgerFrom, cli.FormatCount(b.Bytes))
@@ -300,10 +300,10 @@ func (b backupJSON) emit(cmd *cobra.Command, verb string) error {
 			b.OwnData.print(w)
 		}
 		if b.Lacks != "" {
-			cli.Printf(w, "it lacks %s\n", b.lacks)
+			cli.Printf(w, "not included: %s\n", b.lacks)
 		}
 		if len(b.LockAway) > 0 {
-			cli.Printf(w, "keys are not in it; lock away %s\n", b.lockAwayList())
+			cli.Printf(w, "the backup contains no keys; store these securely: %s\n", b.lockAwayList())
 		}
 	})
 }

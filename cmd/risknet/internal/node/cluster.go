@@ -133,7 +133,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	shared.PrintAlarms(cmd, rows)
 	for _, r := range rows {
 		if r.ExceptionsAlone {
-			cli.Note(cmd, "warning: %s has no recent copy from another node of %s, so its own data may be old; start that node, or check the connection to it",
+			cli.Note(cmd, "warning: %s has not synced recently with another node of %s, so its own data may be out of date; start that node, or check the connection to it",
 				r.Name, r.Institution)
 		}
 	}

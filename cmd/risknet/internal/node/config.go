@@ -55,5 +55,5 @@ func validateConfig(cmd *cobra.Command, path string) error {
 	out := struct {
 		Node string `json:"node"`
 	}{cfg.Name}
-	return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "the settings of %s are valid\n", cfg.Name) })
+	return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "the settings in %s are valid\n", cfg.Name) })
 }

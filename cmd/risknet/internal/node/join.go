@@ -57,7 +57,7 @@ must be able to reach these addresses.`,
 				return err
 			}
 			if e.Reporter.IsZero() {
-				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live",
+				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node responds to checks as if your institution were already live",
 					e.Institution, e.Config)
 			}
 			out := joinResultJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}

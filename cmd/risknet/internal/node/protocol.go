@@ -43,7 +43,7 @@ to --raise. See docs/operate/upgrade.md.`,
 		if *raise == 0 {
 			return showProtocol(cmd)
 		}
-		err := cli.Confirm(cmd, *yes, "Raise the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise)
+		err := cli.Confirm(cmd, *yes, "Upgrade the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise)
 		if err != nil {
 			return err
 		}

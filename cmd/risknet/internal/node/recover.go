@@ -112,7 +112,7 @@ second network. While this node is up, run this command on each of them before s
 The command moves the "state" and "raft" directories aside. Other files, such as your exceptions, stay in place.`
 
 func (out *recoverJSON) print(w io.Writer, name string, done bool) {
-	position := cli.Tr("entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)",
+	position := cli.Tr("entry %d of term %d (log: up to entry %d of term %d; state: up to entry %d of term %d)",
 		out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)
 	next := cli.Tr("Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes.")
 	if done {
@@ -151,7 +151,7 @@ func (out *recoverJSON) otherNodesText() string {
 	if out.IsNetworkRunning {
 		result = cli.Tr("a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again.")
 	}
-	return cli.Tr("Of %d other known nodes, %d answered; %s", out.NodesAsked, out.NodesAnswered, result)
+	return cli.Tr("Of %d other known nodes, %d responded; %s", out.NodesAsked, out.NodesAnswered, result)
 }
 
 // missingRecoverFlagError explains which flag is still needed after a run without --yes.

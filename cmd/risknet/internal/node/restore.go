@@ -47,11 +47,11 @@ and the history, use "risknet audit verify BACKUP".`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case verifyOnly && options.OwnOnly:
-				return cli.Usagef("own-only: --verify always verifies the whole backup; leave out one of the two flags")
+				return cli.Usagef("own-only: --verify always verifies the whole backup; omit one of the two flags")
 			case verifyOnly && options != node.RestoreOptions{}:
-				return cli.Usagef("verify: it always verifies the whole backup; leave out the flag about answers")
+				return cli.Usagef("verify: this flag always verifies the whole backup; omit --answers-only and --without-answers")
 			case options.WithoutAnswers && options.AnswersOnly:
-				return cli.Usagef("answers-only: it is the opposite of --without-answers; leave out one of the two flags")
+				return cli.Usagef("answers-only: cannot be combined with --without-answers; omit one of the two flags")
 			case verifyOnly:
 				out, err := verifyBackup(cmd, args[0], scratchDir)
 				if err != nil {
@@ -100,7 +100,7 @@ func verifyBackup(cmd *cobra.Command, path, scratchDir string) (backupJSON, erro
 // noteNewerBackups says so if the command has passed over the newest backups of a folder.
 func noteNewerBackups(cmd *cobra.Command, folder, chosen string) {
 	if newer := backup.ListNewer(folder, chosen); len(newer) > 0 {
-		cli.Note(cmd, "passed over %s made after the node had lost its data; for the changes since that loss, also restore %s with --own-only",
+		cli.Note(cmd, "skipped %s made after the node lost its data; to recover the changes made since then, also restore %s with --own-only",
 			i18n.Count(len(newer), "newer backup"), newer[len(newer)-1])
 	}
 }
@@ -140,28 +140,28 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 	case manifest == nil:
 		out.setOwnData(nil)
 	case len(result.Kinds) == 0:
-		out.setLacks(i18n.Textf("own data: those in the backup are of %s, and were not restored", manifest.Institution))
+		out.setLacks(i18n.Textf("own data: the backup's data belongs to %s, and was not restored", manifest.Institution))
 	default:
 		manifest.Kinds = slices.DeleteFunc(manifest.Kinds, func(kind backup.Kind) bool {
 			return !slices.Contains(result.Kinds, kind.Name)
 		})
 		out.setOwnData(manifest)
 		if manifest.Node != cfg.Name {
-			out.setLacks(i18n.Textf("stored answers, alerts, habits and payers: only a node named %s takes them", manifest.Node))
+			out.setLacks(i18n.Textf("decisions, alerts, habits and payers: only a node named %s can restore them", manifest.Node))
 		}
 	}
 	if err := out.emit(cmd, "restored"); err != nil {
 		return err
 	}
 	if result.LeftOutBytes > 0 {
-		cli.Note(cmd, "left out %s bytes of stored answers and outcomes; to add them at a later stop, before this backup is deleted, run: risknet node restore --config %s --answers-only %s",
+		cli.Note(cmd, "skipped %s bytes of stored decisions and outcomes; to restore them later, before this backup is deleted, stop the node and run: risknet node restore --config %s --answers-only %s",
 			cli.FormatCount(result.LeftOutBytes), configFile, result.Path)
 	}
 	switch {
 	case options.AnswersOnly:
-		cli.Note(cmd, "start the node: it merges the stored answers")
+		cli.Note(cmd, "start the node: it will merge the stored decisions")
 	case out.OwnData != nil:
-		cli.Note(cmd, "start the node: it merges the own data, and makes an inbox entry that you must close")
+		cli.Note(cmd, "start the node: it will merge your own data, and create an inbox entry that you must close")
 	}
 	return nil
 }

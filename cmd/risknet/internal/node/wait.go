@@ -71,7 +71,7 @@ func unmetWaitConditions(list []*apiv1.StatusRow, names []string, voters int) i1
 	var unmet i18n.List
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(r *apiv1.StatusRow) bool { return r.Name == name }) {
-			unmet = append(unmet, i18n.Textf("no node is called %s", name))
+			unmet = append(unmet, i18n.Textf("no node is named %s", name))
 		}
 	}
 	size := sizeToReach(list, names)

@@ -153,7 +153,7 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 func (j *earlierTotalsJSON) print(w io.Writer) {
 	describe := func(launched, until string, list []figures.Figure) string {
 		sums := figures.Day{Figures: list}
-		return cli.Tr("%s of %s, from %s to %s",
+		return cli.Tr("%s totaling %s, from %s to %s",
 			i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
 	}
 	state := versionedState(j.State, j.Version)

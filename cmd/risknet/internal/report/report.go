@@ -218,13 +218,13 @@ func (j *closedDaysJSON) print(w io.Writer) {
 	}
 	counts := i18n.List{i18n.Textf("{day totals}%s read", i18n.Count(j.Read, "row"))}
 	if j.Duplicates > 0 {
-		counts = append(counts, i18n.Textf("{day totals}%s left out", i18n.Count(j.Duplicates, "duplicate")))
+		counts = append(counts, i18n.Textf("{day totals}%s excluded", i18n.Count(j.Duplicates, "duplicate")))
 	}
 	if j.Declined > 0 {
 		counts = append(counts, i18n.Textf("{day totals}%s declined", cli.FormatCount(j.Declined)))
 	}
 	if j.Refunds > 0 {
-		counts = append(counts, i18n.Textf("{day totals}%s left out", i18n.Count(j.Refunds, "refund")))
+		counts = append(counts, i18n.Textf("{day totals}%s excluded", i18n.Count(j.Refunds, "refund")))
 	}
 	fmt.Fprintln(w, cli.Tr("%s", counts))
 }

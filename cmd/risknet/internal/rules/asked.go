@@ -66,7 +66,7 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 				return err
 			}
 			if len(result.Unreachable) > 0 {
-				cli.Note(cmd, "%s cannot be reached, so the questions recorded there are not shown",
+				cli.Note(cmd, "%s cannot be reached, so the queries recorded there are not shown",
 					strings.Join(result.Unreachable, ", "))
 			}
 			out := []hubQuestionJSON{}
@@ -126,9 +126,9 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 // the hub, the text explains that only members receive queries.
 func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 	if network, err := c.Network(cmd.Context()); err == nil && network.Hub != "" && c.Profile().Reporter == network.Hub {
-		return cli.Tr("only members receive the hub's questions; to see them, a member must run this command with its own profile")
+		return cli.Tr("only members receive the hub's queries; to see them, a member must run this command with its own profile")
 	}
-	return cli.Tr("the hub has asked no questions")
+	return cli.Tr("the hub has sent no queries")
 }
 
 // questionText describes the query. For a trial of a rule set, it also lists the rules that were
@@ -136,7 +136,7 @@ func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	if q.Trial == nil {
 		if q.Refusals != nil {
-			return cli.Tr("daily question about the outcomes of refused payments")
+			return cli.Tr("daily query for the outcomes of stopped payments")
 		}
 		return cli.Tr("how often rules matched, since %s", q.From)
 	}

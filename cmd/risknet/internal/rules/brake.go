@@ -141,24 +141,26 @@ func (brake *brakeJSON) print(w io.Writer) {
 	}
 	switch brake.State {
 	case "watching":
-		cli.Printf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n",
+		cli.Printf(w, "rule set %d is monitored until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n",
 			brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
 	case "off":
 		cli.Printf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
 	case "over":
-		cli.Printf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
+		cli.Printf(w, "rule set %d is no longer monitored, because its first day is over\n", brake.RulesVersion)
 	default:
-		cli.Printf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
+		cli.Printf(w, "rule set %d is not monitored. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
 		return
 	}
 	if brake.NoKnownPayers {
-		fmt.Fprintln(w, cli.Tr("this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment"))
+		fmt.Fprintln(w, cli.Tr("this node has no known payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment"))
 	}
-	cli.Printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n",
+	cli.Printf(w, "this node has counted %s from known payers; payers stopped only by rule set %d: %s\n",
 		i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, cli.FormatCount(brake.Stopped))
-	brake.printRules(w, func(since string) string { return cli.Tr("as in rule set %d since %s", brake.FormerVersion, since) })
+	brake.printRules(w, func(since string) string {
+		return cli.Tr("rolled back to rule set %d at %s", brake.FormerVersion, since)
+	})
 	for _, n := range brake.OtherNodes {
-		cli.Printf(w, "%s reverted these rules to rule set %d at %s: %s\n",
+		cli.Printf(w, "%s rolled back these rules to rule set %d at %s: %s\n",
 			n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
 	}
 }

@@ -98,7 +98,7 @@ For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules
 			}
 			out := newRuleMatchesJSON(result)
 			if req.Own {
-				defer cli.Note(cmd, "for each rule's share of frauds and good payments, with each payment counted once, run: risknet decision compare")
+				defer cli.Note(cmd, "for each rule's share of frauds and legitimate payments, with each payment counted once, run: risknet decision compare")
 			} else {
 				out.countRefusals(cmd, c)
 			}
@@ -154,7 +154,7 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 		cli.PrintTable(w, append(tallyHeader(cli.Tr("{column}rule")), cli.Columns("advised")...), rows)
 	}
 	if len(rulesWithFewHits) > 0 {
-		cli.Printf(w, "matches unknown, may be zero or large: %s\n", strings.Join(rulesWithFewHits, ", "))
+		cli.Printf(w, "number of matches unknown (could be zero or many): %s\n", strings.Join(rulesWithFewHits, ", "))
 	}
 	if len(rulesWithoutHits) > 0 {
 		cli.Printf(w, "matched no payments: %s\n", strings.Join(rulesWithoutHits, ", "))
@@ -190,7 +190,7 @@ func (h *ruleMatchesJSON) printStaged(w io.Writer) {
 			}
 			rows = append(rows, tallyRow(cli.Tr("%s, rule set %d", id, h.InForce), activeTally))
 		}
-		rows = append(rows, tallyRow(cli.Tr("%s, rule set %s in shadow", id, version), &r.Shadow))
+		rows = append(rows, tallyRow(cli.Tr("%s, rule set %s in shadow mode", id, version), &r.Shadow))
 		if r.Live.Payments+uint64(r.Live.Few) > 0 {
 			rows = append(rows, tallyRow(cli.Tr("%s, rule set %s in force", id, version), &r.Live))
 		}
@@ -215,7 +215,7 @@ func adviceCountsText(tallies []tallyJSON) string {
 func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 	result, err := c.CountRefusals(cmd.Context(), &apiv1.CountRefusalsRequest{})
 	if err != nil {
-		cli.Note(cmd, "cannot count the outcomes of refused payments: %v", err)
+		cli.Note(cmd, "cannot count the outcomes of stopped payments: %v", err)
 		return
 	}
 	h.Refusals = shared.NewRefusalsList(result.Refusals)
@@ -224,7 +224,7 @@ func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 
 func (h *ruleMatchesJSON) printRefusals(w io.Writer) {
 	if len(h.Refusals) > 0 {
-		fmt.Fprintln(w, cli.Tr("\nrefused payments, in all stored checks:"))
+		fmt.Fprintln(w, cli.Tr("\nstopped payments, in all stored decisions:"))
 	}
 	for _, r := range h.Refusals {
 		cli.Printf(w, "{refusals}  %s: %s\n", explain.RefusalGroup(r.Row), explain.Refusals(r.Row))

@@ -52,7 +52,7 @@ func withOwnVariant(cmd *cobra.Command, run func(*ownCommand) error) *cobra.Comm
 		}
 		for _, flag := range []string{"draft", "hours", "from"} {
 			if cmd.Flags().Changed(flag) {
-				return cli.Usagef("%s: is only for the hub's rule sets; omit it with --here", flag)
+				return cli.Usagef("%s: applies only to the hub's rule sets; omit it with --here", flag)
 			}
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -176,17 +176,17 @@ func (o *ownCommand) brake() error {
 func (b ownBrakeJSON) print(w io.Writer) {
 	switch b.State {
 	case "watching":
-		cli.Printf(w, "own rule set %s is watched until %s: it may stop an extra %v%% of all payments, compared with %s\n",
+		cli.Printf(w, "own rule set %s is monitored until %s: it may stop an extra %v%% of all payments, compared with %s\n",
 			b.Set, b.Until, b.MayStop, b.Baseline)
-		cli.Printf(w, "this node has counted %s by known payers; payers that only this set stops: %s\n",
+		cli.Printf(w, "this node has counted %s from known payers; payers stopped only by this set: %s\n",
 			i18n.Count(int(b.Payments), "payment"), cli.FormatCount(b.Stopped))
 	case "off":
 		cli.Printf(w, "the brake is off for own rule set %s: all its rules apply as published\n", b.Set)
 	default:
-		cli.Printf(w, "own rule set %s is not watched, because its first day is over or a rollback has restored it\n", b.Set)
+		cli.Printf(w, "own rule set %s is not monitored, because its first day is over or it was restored by a rollback\n", b.Set)
 	}
 	if b.NoKnownPayers {
-		cli.Printf(w, "this node knew no payers when the set came into force, so the brake has nothing to count\n")
+		cli.Printf(w, "this node had no known payers when the set was activated, so the brake has nothing to count\n")
 	}
-	b.printRules(w, func(since string) string { return cli.Tr("reverted since %s", since) })
+	b.printRules(w, func(since string) string { return cli.Tr("rolled back at %s", since) })
 }

@@ -46,7 +46,7 @@ func (o *ownCommand) putInForce(plan *usecase.OwnRulesPlan, question string) err
 	}
 	for _, rule := range o.status.Brake.GetRules() {
 		if rule.BrakedAtMs != 0 {
-			cli.Note(o.cmd, "warning: the brake keeps rule %s reverted; change the rule, or run risknet rules brake off --here", rule.Rule)
+			cli.Note(o.cmd, "warning: rule %s remains rolled back by the brake; change the rule, or run risknet rules brake off --here", rule.Rule)
 		}
 	}
 	out := newOwnPublicationJSON(o.status.InForce(), "active")
@@ -88,7 +88,7 @@ func (o *ownCommand) publish() error {
 	program := plan.Program
 	plan.AddTrial(runTrialOnLastDay(o.cmd, program.Hash(), &apiv1.TryRulesRequest{Source: source, Own: true}))
 	set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(len(program.Rules()), "rule"))
-	return o.putInForce(plan, cli.Tr("Put %s in force on all your institution's nodes?", set))
+	return o.putInForce(plan, cli.Tr("Activate %s on all your institution's nodes?", set))
 }
 
 // switchRule publishes the set again, with one rule in shadow or out of it.
@@ -104,7 +104,7 @@ func (o *ownCommand) switchRule() error {
 	if err := o.putInForce(plan, cli.Tr("Publish your own rule set again with this change?")); err != nil {
 		return err
 	}
-	cli.Note(o.cmd, "your own file does not have this change; to update it, run risknet rules show --here")
+	cli.Note(o.cmd, "your local file does not include this change; to update it, run risknet rules show --here")
 	return nil
 }
 

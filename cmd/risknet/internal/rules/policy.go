@@ -216,7 +216,7 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case hasFromFlag && from != active.Version:
 		return problem.Errorf("from: policy %d is in force, not %d; nothing was done", active.Version, from)
 	case active.Version == 0:
-		return problem.Errorf("policy: the built-in policy 0 is in force, so there is no earlier policy to go back to")
+		return problem.Errorf("policy: the built-in policy 0 is in force, so there is no earlier policy to roll back to")
 	case previous == nil:
 		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set",
 			active.Version, active.Version)

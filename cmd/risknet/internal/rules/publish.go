@@ -120,7 +120,7 @@ func activateRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author
 func keepActiveSet(cmd *cobra.Command, state *usecase.RulesState, out *publicationJSON, stopLimitPPM uint32, yes bool) error {
 	out.Version, out.State = state.Active, "active"
 	if stopLimitPPM == 0 || stopLimitPPM == state.MayStop {
-		cli.Note(cmd, "this text is already active, so nothing was published")
+		cli.Note(cmd, "an identical rule set is already active, so nothing was published")
 		return cli.Emit(cmd, out, out.print)
 	}
 	if err := cli.Confirm(cmd, yes, "Let rule set %d stop an extra %s of all payments?", state.Active, explain.FormatMillionths(stopLimitPPM)); err != nil {
@@ -149,9 +149,9 @@ func confirmRulesPublication(cmd *cobra.Command, yes, activate bool, set i18n.Te
 	case !activate:
 		return cli.Confirm(cmd, yes, "Publish %s to the whole network?", set)
 	case cli.WritesDraft(cmd):
-		return cli.Confirm(cmd, yes, "Publish %s to the whole network, and draft the command that puts it in force?", set)
+		return cli.Confirm(cmd, yes, "Publish %s to the whole network, and draft the command that activates it?", set)
 	}
-	return cli.Confirm(cmd, yes, "Publish %s to the whole network, and put it in force at once?", set)
+	return cli.Confirm(cmd, yes, "Publish %s to the whole network, and activate it immediately?", set)
 }
 
 // publishRuleSet publishes a set immediately, even with --draft. Only the activation goes into the
@@ -241,7 +241,7 @@ of the last 24 hours.`,
 		if len(out.Added)+len(out.Replaced) == 0 {
 			out.Version, out.State = out.Before, "active"
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "rule set %d has these rules already\n", out.Before)
+				cli.Printf(w, "rule set %d already contains these rules\n", out.Before)
 			})
 		}
 		trial := tryRulesOnLastDay(cmd, source)

@@ -63,7 +63,7 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 		}
 		request.StopLimitPPM = uint32(*stopLimit)
 		if cmd.Flags().Changed("may-stop") && request.Stage <= risk.RulesInShadow {
-			return cli.Usagef("may-stop: this flag applies only to stages that put the set in force; omit it for the stage %s", args[1])
+			return cli.Usagef("may-stop: this flag applies only to stages that activate the set; omit it for the stage %s", args[1])
 		}
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sets, err := c.RuleSets(cmd.Context())
@@ -150,15 +150,15 @@ func stageQuestion(plan *usecase.RulesPlan, params *risk.SetRulesStage) i18n.Tex
 	case params.Stage == risk.RulesNotStaged:
 		return i18n.Textf("Stop running rule set %d, on every node?", params.Version)
 	case params.Stage == risk.RulesInShadow:
-		return i18n.Textf("Run rule set %d in shadow beside %d, on every node?", params.Version, before.Active)
+		return i18n.Textf("Run rule set %d in shadow mode alongside %d, on every node?", params.Version, before.Active)
 	case params.Stage == risk.RulesAtSomeInstitutions:
 		institutions := strings.Join(params.Institutions, ", ")
-		return i18n.Textf("Put rule set %d in force at %s, in place of %d?", params.Version, institutions, before.Active)
+		return i18n.Textf("Activate rule set %d at %s, replacing %d?", params.Version, institutions, before.Active)
 	case plan.Source == nil:
 		return i18n.Textf("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.",
 			params.Version, explain.FormatMillionths(params.StopLimitPPM), explain.FormatMillionths(before.MayStop))
 	}
-	return i18n.Textf("Put rule set %d in force on every node, in place of %d?", params.Version, before.Active)
+	return i18n.Textf("Activate rule set %d on every node, replacing %d?", params.Version, before.Active)
 }
 
 func (s ruleStageJSON) print(w io.Writer) {
@@ -166,9 +166,9 @@ func (s ruleStageJSON) print(w io.Writer) {
 	case risk.RulesNotStaged.String():
 		cli.Printf(w, "rule set %d is not running on any node; %d is in force\n", s.Version, s.InForce)
 	case risk.RulesInShadow.String():
-		cli.Printf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
+		cli.Printf(w, "rule set %d runs in shadow mode alongside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
 	case risk.RulesAtSomeInstitutions.String():
-		cli.Printf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n",
+		cli.Printf(w, "rule set %d is in force at %s, and in shadow mode at all other institutions; to compare it with %d: risknet rules hits\n",
 			s.Version, strings.Join(s.Institutions, ", "), s.InForce)
 	default:
 		cli.Printf(w, "rule set %d is in force\n", s.Version)

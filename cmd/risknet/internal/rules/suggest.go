@@ -67,7 +67,7 @@ if the rules do not hold up on the later payments, it writes nothing and fails.`
 
 func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 	if o.mayStop == 0 {
-		return cli.Usagef("may-stop: give more than 0%%, such as 1%%")
+		return cli.Usagef("may-stop: must be more than 0%%; use a value such as 1%%")
 	}
 	if _, err := os.Lstat(o.out); err == nil {
 		return cli.Usagef("out: %s already exists; specify a new file", o.out)
@@ -77,7 +77,7 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 		return err
 	}
 	if h.LacksZone {
-		cli.Note(cmd, "rules on the hour are left out, because the time zone is not known; add --zone, such as --zone Asia/Shanghai")
+		cli.Note(cmd, "time-of-day rules are skipped, because the time zone is unknown; add --zone, such as --zone Asia/Shanghai")
 	}
 	meter := cli.NewMeter(cmd, "check", int64(len(h.Payments)))
 	options := suggest.Options{Budget: float64(o.mayStop) / million, Delay: o.input.Delay(), Progress: meter.Update}
@@ -98,7 +98,7 @@ func (o *suggestOptions) run(cmd *cobra.Command, paths []string) error {
 	if err := durable.ReplaceFile(o.out, result.Chosen().Source); err != nil {
 		return problem.Errorf("out: %w; specify a writable file", err)
 	}
-	cli.Note(cmd, "wrote the rules to %[1]s, in shadow; risknet replay gives the same figures with --own-rules %[1]s --since %[2]s", o.out, out.LaterFrom)
+	cli.Note(cmd, "wrote the rules to %[1]s, in shadow mode; risknet replay reproduces these figures with --own-rules %[1]s --since %[2]s", o.out, out.LaterFrom)
 	return nil
 }
 
@@ -110,17 +110,17 @@ func (out *suggestionJSON) print(w io.Writer) {
 		out.printConclusion(w, chosen)
 	}
 	if chosen.IsOverBudget {
-		cli.Printf(w, "warning: the rules stop %s of the later good payments, which exceeds --may-stop %s\n",
+		cli.Printf(w, "warning: the rules stop %s of the later legitimate payments, which exceeds --may-stop %s\n",
 			scorecard.Share(chosen.Together.Good.Payments, out.Later.Good.Payments), budgetText(chosen))
 	}
 	if out.Hold || chosen.IsOverBudget {
 		fmt.Fprintln(w)
 	}
 	cli.Printf(w, "searched %s and %s, from the first fraud at %s until %s\n",
-		i18n.Count(out.Searched.Frauds.Payments, "fraud"), i18n.Count(out.Searched.Good.Payments, "good payment"), out.LabelledFrom, out.LaterFrom)
+		i18n.Count(out.Searched.Frauds.Payments, "fraud"), i18n.Count(out.Searched.Good.Payments, "legitimate payment"), out.LabelledFrom, out.LaterFrom)
 	shared.PrintHistoryRemarks(w, &out.Input)
 	for _, name := range out.UnusedFacts {
-		cli.Printf(w, "facts.%s: not searched, because rules read only whole numbers and up to 256 words\n", name)
+		cli.Printf(w, "facts.%s: not searched, because rules can read only integers and enums with up to 256 values\n", name)
 	}
 	if len(chosen.Rules) > 0 {
 		fmt.Fprintln(w)
@@ -135,7 +135,7 @@ func (out *suggestionJSON) print(w io.Writer) {
 	}
 	lines = append(lines, out.line(cli.Tr("all later payments"), &out.Later))
 	fmt.Fprintln(w)
-	header := cli.Columns("on the later payments", "frauds", "defrauded payers", "fraud amount", "good payments")
+	header := cli.Columns("on the later payments", "frauds", "defrauded payers", "fraud amount", "legitimate payments")
 	cli.PrintColumns(w, 1, header, lines)
 }
 
@@ -145,7 +145,7 @@ func (out *suggestionJSON) printConclusion(w io.Writer, trial *suggest.Trial) {
 	cli.Printf(w, "On the later payments, the suggested rules would have stopped %s of %s (%s), with %s (%s).\n",
 		cli.FormatCount(frauds), i18n.Count(allFrauds, "fraud"), scorecard.Share(frauds, allFrauds),
 		i18n.Count(good, "false positive"), scorecard.Share(good, allGood))
-	cli.Printf(w, "The share of frauds is uncertain: %.0f%% to %.0f%% (95%% confidence interval, from resampling the %s defrauded payers).\n",
+	cli.Printf(w, "The share of frauds stopped is uncertain: %.0f%% to %.0f%% (95%% confidence interval, from resampling the %s defrauded payers).\n",
 		100*trial.FraudShareInterval.Low, 100*trial.FraudShareInterval.High, cli.FormatCount(out.Later.DefraudedPayers))
 }
 

@@ -124,7 +124,7 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 }
 
 func (t *trialJSON) describeBeforeFacts() i18n.Text {
-	return i18n.Textf("left out: %s from before a fact was declared or a rule read a named list; to collect both, publish the set with its rules in shadow",
+	return i18n.Textf("skipped: %s from before a fact was declared or a rule read a named list; to collect both, publish the set with its rules in shadow mode",
 		i18n.Count(int(t.BeforeFacts), "payment"))
 }
 

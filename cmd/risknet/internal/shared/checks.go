@@ -211,7 +211,7 @@ func (w *AnswerWriter) WriteAnswer(a client.Answer) error {
 
 func (w *AnswerWriter) FailedChecksError(answered int) error {
 	if w.failedCount > 0 {
-		return problem.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer",
+		return problem.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each response",
 			cli.FormatCount(w.failedCount), cli.FormatCount(answered))
 	}
 	return nil

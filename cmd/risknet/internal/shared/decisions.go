@@ -13,14 +13,14 @@ import (
 // NoteMissingDecisions explains why a list of decisions may be incomplete.
 func NoteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
-		cli.Note(cmd, "%s cannot be reached, so its answers are not included", strings.Join(page.Unreachable, ", "))
+		cli.Note(cmd, "%s cannot be reached, so its decisions are not included", strings.Join(page.Unreachable, ", "))
 	}
 	if page.LeftOut > 0 {
 		cli.Note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
 			i18n.Count(int(page.LeftOut), "answer"))
 	}
 	if page.SearchedFromMs > 0 {
-		cli.Note(cmd, "the search is complete only from %s on, because your node lacks the token key of earlier answers; add the hub's line for that epoch to its token.keys, and restart it",
+		cli.Note(cmd, "the search is complete only from %s on, because your node lacks the token key for earlier decisions; add the hub's line for that epoch to the node's token.keys, and restart the node",
 			cli.LocalTime(page.SearchedFromMs))
 	}
 	if retentionText := decisionRetentionText(page); showRetention && retentionText != "" {
@@ -35,13 +35,13 @@ func decisionRetentionText(page *apiv1.ListDecisionsResponse) string {
 	advisedFrom := cli.LocalTime(page.AdvisedFromMs)
 	switch {
 	case page.AllowedFromMs > 0 && page.AdvisedFromMs > 0:
-		return cli.Tr("stored allow answers go back to %s, and all other answers to %s", allowedFrom, advisedFrom)
+		return cli.Tr("stored allow decisions go back to %s, and all other decisions to %s", allowedFrom, advisedFrom)
 	case page.AllowedFromMs > 0:
-		return cli.Tr("stored allow answers go back to %s; no other answers have been removed", allowedFrom)
+		return cli.Tr("stored allow decisions go back to %s; no other decisions have been removed", allowedFrom)
 	case page.AdvisedFromMs > 0:
-		return cli.Tr("stored answers other than allow go back to %s", advisedFrom)
+		return cli.Tr("stored decisions other than allow go back to %s", advisedFrom)
 	case page.KeptFromMs > 0:
-		return cli.Tr("stored answers go back to %s", cli.LocalTime(page.KeptFromMs))
+		return cli.Tr("stored decisions go back to %s", cli.LocalTime(page.KeptFromMs))
 	}
 	return ""
 }

@@ -20,42 +20,42 @@ func PrintHistoryRemarks(w io.Writer, input *history.Remarks) {
 		cli.Printf(w, "amounts: in minor units, such as fen\n")
 	}
 	if len(input.Zones) == 0 {
-		cli.Printf(w, "times: in the zone that the file gives, or in UTC as Unix time\n")
+		cli.Printf(w, "times: in the time zone specified in the file, or in UTC for Unix timestamps\n")
 	} else {
-		cli.Printf(w, "times: in %s, unless they name their zone\n", strings.Join(input.Zones, ", "))
+		cli.Printf(w, "times: in %s, unless they include a time zone\n", strings.Join(input.Zones, ", "))
 	}
 	rows := func(count int) i18n.Counted { return i18n.Count(count, "row") }
 	if input.AssumedCurrency != "" {
-		cli.Printf(w, "payments without a currency count as %s; name theirs with --currency\n", input.AssumedCurrency)
+		cli.Printf(w, "payments without a currency are assumed to be in %s; set their currency with --currency\n", input.AssumedCurrency)
 	}
 	if input.Rounded > 0 {
-		cli.Printf(w, "rounded to the decimals of the currency: %s\n", rows(input.Rounded))
+		cli.Printf(w, "rounded to the currency's decimal places: %s\n", rows(input.Rounded))
 	}
 	if input.Refunds > 0 {
 		cli.Printf(w, "counted as refunds, not as payments: %s\n", rows(input.Refunds))
 	}
 	if input.RefundsLeftOut > 0 {
-		cli.Printf(w, "warning: left out as refunds without an amount or a readable time: %s\n", rows(input.RefundsLeftOut))
+		cli.Printf(w, "warning: skipped refunds without an amount or a valid time: %s\n", rows(input.RefundsLeftOut))
 	}
 	if input.Repetitions > 0 {
 		cli.Printf(w, "merged with another row of the same payment: %s\n", rows(input.Repetitions))
 	}
 	if input.ReportedTooEarly > 0 {
-		cli.Printf(w, "warning: reported before their payment, so known at once, which flatters the figures: %s\n", rows(input.ReportedTooEarly))
+		cli.Printf(w, "warning: report time is before payment time, so the fraud counts as known immediately, which inflates the results: %s\n", rows(input.ReportedTooEarly))
 	}
 	if input.WithoutAmount > 0 {
 		cli.Printf(w, "without an amount, so rules read 0: %s\n", rows(input.WithoutAmount))
 	}
 	for _, field := range slices.Sorted(maps.Keys(input.NotOfKind)) {
-		cli.Printf(w, "%s: not of this kind, and taken as any text: %s\n", field, rows(input.NotOfKind[field]))
+		cli.Printf(w, "%s: not a valid identifier of this kind, so treated as plain text: %s\n", field, rows(input.NotOfKind[field]))
 	}
 	for _, field := range slices.Sorted(maps.Keys(input.Unreadable)) {
-		cli.Printf(w, "%s: not a valid code, and taken as empty: %s\n", field, rows(input.Unreadable[field]))
+		cli.Printf(w, "%s: not a valid code, so treated as empty: %s\n", field, rows(input.Unreadable[field]))
 	}
 	if input.UnmatchedOutcomes > 0 {
 		cli.Printf(w, "warning: outcomes that belong to a refund, or to no payment: %s\n", cli.FormatCount(input.UnmatchedOutcomes))
 	}
 	if input.SharedOutcomes > 0 {
-		cli.Printf(w, "warning: outcomes that label several payments, which share a transaction id: %s\n", cli.FormatCount(input.SharedOutcomes))
+		cli.Printf(w, "warning: outcomes that label several payments with the same transaction id: %s\n", cli.FormatCount(input.SharedOutcomes))
 	}
 }

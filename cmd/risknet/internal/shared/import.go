@@ -203,7 +203,7 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 	} else {
 		cli.Printf(w, "%s read: %s accepted, %s unchanged, %s revised, %s extended, %s rejected\n", counts...)
 	}
-	switch lifted := i18n.Count(r.Lifted, "standing listing"); {
+	switch lifted := i18n.Count(r.Lifted, "existing listing"); {
 	case r.Ended+r.Lifted == 0:
 	case dry:
 		cli.Printf(w, "%s had ended at the source; %s would be lifted\n", cli.FormatCount(r.Ended), lifted)
@@ -211,7 +211,7 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 		cli.Printf(w, "%s had ended at the source; %s lifted\n", cli.FormatCount(r.Ended), lifted)
 	}
 	if r.Own > 0 {
-		cli.Printf(w, "your nodes keep %s for as long as the listings are in force; the first one ends at %s\n",
+		cli.Printf(w, "your nodes keep %s for as long as the listings are in force; the first one expires at %s\n",
 			i18n.Count(r.Own, "exception"), cli.LocalTime(r.OwnEndsAt))
 	}
 	if r.Masked > 0 {
@@ -219,7 +219,7 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 			i18n.Count(r.Masked, "record"))
 	}
 	if r.Moved > 0 {
-		cli.Printf(w, "ended %s and reported the identifiers again, with the current token key and institution codes\n",
+		cli.Printf(w, "lifted %s and reported the identifiers again, with the current token key and institution codes\n",
 			i18n.Count(r.Moved, "listing"))
 	}
 	rejects.Print(w)
@@ -260,11 +260,11 @@ func PrintUndoCommand(w io.Writer, result client.ImportResult) {
 	switch {
 	case !result.CanUndo:
 	case !result.LacksUndo:
-		cli.Printf(w, "to take this back: %s\n", command)
+		cli.Printf(w, "to undo this: %s\n", command)
 	case command == "":
 		cli.Printf(w, "this cannot be undone, because the network's protocol is below %d; to correct it, import the right data\n", client.UndoProtocol)
 	default:
-		cli.Printf(w, "this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n",
+		cli.Printf(w, "this cannot be undone, because the network's protocol is below %d; to lift only the new listings, each as reported in error: %s\n",
 			client.UndoProtocol, command)
 	}
 }

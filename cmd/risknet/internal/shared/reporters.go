@@ -82,7 +82,7 @@ func ReporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
 func MissingReporterWarnings(nodes []*apiv1.StatusRow) (warnings []string) {
 	for _, r := range nodes {
 		if r.ReporterMissing {
-			warnings = append(warnings, cli.Tr("warning: %s (%s) does not know its institution's reporting id: its answers are marked as binding, even if the institution is not live yet or is suspended; set `reporter` in node.yaml and restart the node",
+			warnings = append(warnings, cli.Tr("warning: %s (%s) does not know its institution's reporting id: its decisions are marked as binding, even if the institution is not live yet or is suspended; set `reporter` in node.yaml and restart the node",
 				r.Name, r.Institution))
 		}
 	}

@@ -27,12 +27,12 @@ func ReadRequest(cmd *cobra.Command, path string) (*joining.Request, error) {
 // NoteRequest says who asks, and which certificates it gets.
 func NoteRequest(cmd *cobra.Command, r *joining.Request, grants []joining.Grant) {
 	if r.Kind == joining.NewInstitution {
-		cli.Note(cmd, "a new institution, which calls itself %s, gets:", r.Institution)
+		cli.Note(cmd, "a new institution that identifies itself as %s will receive:", r.Institution)
 	} else {
-		cli.Note(cmd, "%s has signed with the certificate %q, and gets:", r.Signer().Institution, r.Signer().Name)
+		cli.Note(cmd, "%s signed the request with the certificate %q, and will receive:", r.Signer().Institution, r.Signer().Name)
 	}
 	if r.Kind == joining.Renewal {
-		cli.Note(cmd, "  another year for")
+		cli.Note(cmd, "  a one-year renewal of")
 	}
 	for _, grant := range grants {
 		cli.Note(cmd, "  the certificate %s", strings.Join(append([]string{grant.String()}, grant.Hosts...), " "))
@@ -48,7 +48,7 @@ func VerifyReplaceable[T any](path string, read func(string) (T, error)) error {
 		return nil
 	}
 	if _, err := read(path); err != nil {
-		return problem.Errorf("out: %s is a file of another kind; choose another name", path)
+		return problem.Errorf("out: %s already exists and is a different type of file; choose another name", path)
 	}
 	return nil
 }
@@ -61,15 +61,15 @@ func NextStage(name, stage string) (command string, missing i18n.Text) {
 	command = "risknet institution advance --reporter " + name + " --to "
 	switch stage {
 	case risk.StageApplied.String():
-		return command + "vetted", i18n.Textf("the hub's vetting")
+		return command + "vetted", i18n.Textf("the hub to vet it")
 	case risk.StageVetted.String():
-		return command + "sandbox", i18n.Textf("the hub's start of the integration test")
+		return command + "sandbox", i18n.Textf("the hub to start the integration test")
 	case risk.StageSandbox.String():
-		return command + "shadow", i18n.Textf("the hub's test of its running node")
+		return command + "shadow", i18n.Textf("the hub to test its running node")
 	case risk.StageShadow.String():
-		return command + "signed --purposes transaction_screening", i18n.Textf("its trial in shadow, and then the contract")
+		return command + "signed --purposes transaction_screening", i18n.Textf("its trial in shadow mode, and then the contract")
 	case risk.StageSigned.String():
-		return command + "live", i18n.Textf("the hub's decision to let it go live")
+		return command + "live", i18n.Textf("the hub to approve go-live")
 	}
 	return "", missing
 }

@@ -34,20 +34,20 @@ func printStopped(w io.Writer, card *scorecard.Card) {
 	stopped := card.NetStopped()
 	lines := slices.Concat(
 		stoppedLines(cli.Tr("{label}frauds"), stopped.Frauds, card.All.Frauds),
-		stoppedLines(cli.Tr("{label}good payments"), stopped.Good, card.All.Good),
+		stoppedLines(cli.Tr("{label}legitimate payments"), stopped.Good, card.All.Good),
 	)
 	if card.All.Neither.Payments > 0 {
 		lines = append(lines, stoppedLines(cli.Tr("{label}neither"), stopped.Neither, card.All.Neither)...)
 	}
-	header := cli.Columns("stopped by risknet", "payments", "of all", "share", "amount", "of all", "share")
+	header := cli.Columns("stopped by risknet", "payments", "total", "share", "amount", "total", "share")
 	cli.PrintColumns(w, 1, header, lines)
 }
 
 func printPassed(w io.Writer, card *scorecard.Card) {
-	header := cli.Columns("passed after verification", "payments", "of all", "share", "amount", "of all", "share")
+	header := cli.Columns("passed after verification", "payments", "total", "share", "amount", "total", "share")
 	cli.PrintColumns(w, 1, header, slices.Concat(
 		stoppedLines(cli.Tr("{label}frauds"), card.Passed.Frauds, card.All.Frauds),
-		stoppedLines(cli.Tr("{label}good payments"), card.Passed.Good, card.All.Good),
+		stoppedLines(cli.Tr("{label}legitimate payments"), card.Passed.Good, card.All.Good),
 	))
 	fmt.Fprintln(w, cli.Tr("These payments count as stopped, but the stopped amounts above exclude them."))
 }
@@ -70,7 +70,7 @@ func stoppedLines(label string, stopped, all scorecard.Sum) (lines []table.Row) 
 
 func printRows(w io.Writer, card *scorecard.Card) {
 	hasNeither := card.All.Neither.Payments > 0
-	header := cli.Columns("rule", "mode", "frauds", "good payments", "frauds alone", "good alone")
+	header := cli.Columns("rule", "mode", "frauds", "legitimate payments", "frauds alone", "legitimate alone")
 	if hasNeither {
 		header = append(header, cli.Columns("neither")...)
 	}
@@ -85,7 +85,7 @@ func printRows(w io.Writer, card *scorecard.Card) {
 		lines = append(lines, line)
 	}
 	cli.PrintColumns(w, 2, header, lines)
-	cli.Printf(w, "alone: nothing else stops the payment\n")
+	cli.Printf(w, "alone: no other rule or listing stops the payment\n")
 }
 
 func modeText(mode scorecard.Mode) string {
@@ -103,7 +103,7 @@ func printOldSystem(w io.Writer, card *scorecard.Card) {
 		counts := countsWithShares(split, &card.All)
 		return slices.Concat(table.Row{who}, counts, table.Row{cli.FormatCount(split.Neither.Payments)})
 	}
-	cli.PrintColumns(w, 1, cli.Columns("stopped by", "frauds", "good payments", "neither"), []table.Row{
+	cli.PrintColumns(w, 1, cli.Columns("stopped by", "frauds", "legitimate payments", "neither"), []table.Row{
 		line(cli.Tr("{stopped by}both"), &card.Old.Both),
 		line(cli.Tr("{stopped by}only the old system"), &card.Old.OnlyOld),
 		line(cli.Tr("{stopped by}only risknet"), &card.Old.OnlyRisknet),

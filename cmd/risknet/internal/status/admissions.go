@@ -65,13 +65,13 @@ func (s *statusJSON) addAdmission(a admissionJSON, nodes []*apiv1.StatusRow) {
 }
 
 func (a *admissionJSON) print(w io.Writer) {
-	cli.Printf(w, "%s is not live yet, and waits for %s\n", cli.OneLine(a.Institution), a.missing)
+	cli.Printf(w, "%s is not live yet, and is waiting for %s\n", cli.OneLine(a.Institution), a.missing)
 	if _, err := risk.ParseID(a.Institution); err == nil {
-		cli.Printf(w, "  your openings.txt lacks its name; ask the colleague who has approved it\n")
+		cli.Printf(w, "  its name is not in your openings.txt; ask the colleague who approved it\n")
 		return
 	}
 	if a.Stage != "" && !a.HasNodeUp {
-		cli.Printf(w, "  none of its nodes answers\n")
+		cli.Printf(w, "  none of its nodes is responding\n")
 	}
 	if a.Command != "" {
 		cli.Printf(w, "  next: %s\n", cli.OneLine(a.Command))

@@ -32,16 +32,16 @@ func (c *countersJSON) print(w io.Writer, node string) {
 		return
 	}
 	if c.TooSmall && c.NeededBytes > c.Bytes {
-		cli.Printf(w, "%s: at the current rate, the counts of %s need dynamics.bytes: %d instead of %d\n", node, daysText(c.WindowDays), c.NeededBytes, c.Bytes)
+		cli.Printf(w, "%s: at the current rate, keeping velocity counters for %s requires dynamics.bytes: %d instead of %d\n", node, daysText(c.WindowDays), c.NeededBytes, c.Bytes)
 	}
 	switch {
 	case c.DeduplicationDays < 1:
-		cli.Printf(w, "%s: a payment that is checked again counts once for only %s instead of a day; raise dynamics.bytes, or dynamics.payments if you have set it\n",
+		cli.Printf(w, "%s: repeated checks of a payment are deduplicated for only %s instead of a day; raise dynamics.bytes, or dynamics.payments if you have set it\n",
 			node, daysText(c.DeduplicationDays))
 	case c.WindowDays > 0:
-		cli.Printf(w, "%s: a payment that is checked again counts once for %s\n", node, daysText(c.DeduplicationDays))
+		cli.Printf(w, "%s: repeated checks of a payment are deduplicated for %s\n", node, daysText(c.DeduplicationDays))
 	}
 	if c.HabitDays > 0 {
-		cli.Printf(w, "%s: habits of idle customers are kept for about %s; to keep them longer, raise dynamics.habits\n", node, daysText(c.HabitDays))
+		cli.Printf(w, "%s: habits of inactive customers are kept for about %s; to keep them longer, raise dynamics.habits\n", node, daysText(c.HabitDays))
 	}
 }

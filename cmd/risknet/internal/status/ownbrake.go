@@ -19,7 +19,7 @@ func (s *statusJSON) readBrakedOwnRules(cmd *cobra.Command, c *client.Client) {
 	}
 	own, err := c.OwnRules(cmd.Context(), "")
 	if err != nil { // only a warning, because an older node has no own rules
-		cli.Note(cmd, "warning: cannot tell whether own rules are braked: %s", err)
+		cli.Note(cmd, "warning: cannot determine whether the brake has rolled back any own rules: %s", err)
 		return
 	}
 	for _, rule := range own.GetBrake().GetRules() {
@@ -31,7 +31,7 @@ func (s *statusJSON) readBrakedOwnRules(cmd *cobra.Command, c *client.Client) {
 
 func (s *statusJSON) printBrakedOwnRules(w io.Writer) {
 	if len(s.BrakedOwnRules) > 0 {
-		cli.Printf(w, "the brake has reverted these own rules, so they do not act as published: %s; see risknet rules brake --here\n",
+		cli.Printf(w, "the brake has rolled back these own rules, so they do not apply as published: %s; see risknet rules brake --here\n",
 			cli.OneLine(strings.Join(s.BrakedOwnRules, ", ")))
 	}
 }

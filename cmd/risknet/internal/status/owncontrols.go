@@ -45,14 +45,11 @@ func (s *statusJSON) warnOfOwnControls(cmd *cobra.Command) {
 		switch c := n.OwnControls; {
 		case c == nil:
 		case c.Missing:
-			cli.Note(cmd, "warning: %s lacks your own rules, lists or exceptions, so it is not ready and its answers are stale; "+
-				"start another of your nodes, restore a backup, or close its inbox entry", n.Name)
+			cli.Note(cmd, "warning: %s is missing your own rules, lists or exceptions, so it is not ready and its decisions are marked as stale; start another of your nodes, restore a backup, or close its inbox entry", n.Name)
 		case len(c.SilentNodes) > 0:
-			cli.Note(cmd, "warning: %s has no recent copy from %s, so it may lack own rules, lists, exceptions and payments, "+
-				"and its answers say so; start that node, or check the connection to it", n.Name, strings.Join(c.SilentNodes, ", "))
+			cli.Note(cmd, "warning: %s has not recently synced with %s, so it may be missing own rules, lists, exceptions and payments, and its responses say so; start that node, or check the connection to it", n.Name, strings.Join(c.SilentNodes, ", "))
 		case c.Old:
-			cli.Note(cmd, "warning: %s may lack the last changes to your own rules, lists and exceptions, and its answers say so; "+
-				"repeat these changes, then close its inbox entry", n.Name)
+			cli.Note(cmd, "warning: %s may be missing the latest changes to your own rules, lists and exceptions, and its responses say so; repeat these changes, then close its inbox entry", n.Name)
 		}
 	}
 }
@@ -71,7 +68,7 @@ func (s *statusJSON) warnOfDifferentSettings(cmd *cobra.Command) {
 		}
 		keys := slices.DeleteFunc(slices.Sorted(maps.Keys(first)), func(key string) bool { return first[key] == own[key] })
 		if len(keys) > 0 {
-			cli.Note(cmd, "warning: %s and %s differ in these settings, so the same call can get two results: %s; make their node.yaml alike",
+			cli.Note(cmd, "warning: %s and %s differ in these settings, so the same request can get different results: %s; use the same values in both node.yaml files",
 				firstName, n.Name, strings.Join(keys, ", "))
 		}
 	}
@@ -83,10 +80,10 @@ func (s *statusJSON) printMissingSettings(w io.Writer) {
 		return
 	}
 	if names := s.namesOf(func(c *ownControlsJSON) bool { return c.NoBackups }); names != "" {
-		cli.Printf(w, "%s: backup.dir is not set, so a lost disk can take your own data with it\n", names)
+		cli.Printf(w, "%s: backup.dir is not set, so you could lose your own data if a disk fails\n", names)
 	}
 	if names := s.namesOf(func(c *ownControlsJSON) bool { return c.NoEditors }); names != "" {
-		cli.Printf(w, "%s: editors is not set, so any certificate of yours can change exceptions and own lists\n", names)
+		cli.Printf(w, "%s: editors is not set, so any of your certificates can change exceptions and own lists\n", names)
 	}
 }
 

@@ -40,13 +40,13 @@ func (r *recordingJSON) print(w io.Writer, node string) {
 	switch {
 	case r.Days == 0:
 	case r.Days >= r.WantedDays:
-		cli.Printf(w, "%s: at the present rate, the disk holds the checks of %s\n", node, daysText(r.Days))
+		cli.Printf(w, "%s: at the current rate, the disk holds %s of checks\n", node, daysText(r.Days))
 	default:
-		cli.Printf(w, "%s: at the present rate, the disk holds the checks of %s instead of %s, which need %s GB; %s\n",
+		cli.Printf(w, "%s: at the current rate, the disk holds %s of checks instead of %s, which would need %s GB; %s\n",
 			node, daysText(r.Days), daysText(r.WantedDays), cli.FormatCount(r.NeededBytes/1e9+1), r.remedy())
 	}
 	if r.Unrecorded > 0 {
-		cli.Printf(w, "%s: checks not recorded since its start, because the disk was slow or full: %s; they get no look-back alerts\n",
+		cli.Printf(w, "%s: checks not recorded since the node started, because the disk was slow or full: %s; they get no look-back alerts\n",
 			node, cli.FormatCount(int64(r.Unrecorded)))
 	}
 }

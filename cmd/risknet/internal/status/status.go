@@ -230,7 +230,7 @@ func (s *statusJSON) readDrafts(ctx context.Context, c *client.Client) error {
 
 func (s *statusJSON) print(w io.Writer) {
 	role := cli.GlossedInstitutionRoles.InLocale(s.Role)
-	cli.Printf(w, "you are %s, with the role %s, in the network %s\n", cli.OneLine(s.Institution), role, cli.OneLine(s.Network))
+	cli.Printf(w, "you are %s (role: %s) in the network %s\n", cli.OneLine(s.Institution), role, cli.OneLine(s.Network))
 	if s.Stage != "" {
 		cli.Printf(w, "your institution's stage is %s\n", cli.GlossedStages.InLocale(s.Stage))
 	}
@@ -283,7 +283,7 @@ func (s *statusJSON) printWaiting(w io.Writer) {
 	fmt.Fprintln(w)
 	hasDrafts := s.Drafts != nil && *s.Drafts > 0
 	if len(s.Inbox) == 0 && !hasDrafts && len(s.Admissions) == 0 {
-		fmt.Fprintln(w, cli.Tr("nothing waits for you"))
+		fmt.Fprintln(w, cli.Tr("nothing needs your attention"))
 	}
 	if len(s.Inbox) > 0 {
 		s.printInbox(w)

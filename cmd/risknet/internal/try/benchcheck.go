@@ -246,7 +246,7 @@ const restoreRulesTimeout = 30 * time.Second
 func (o *benchCheckOptions) prepareNetwork(cmd *cobra.Command, c *client.Client) (undo func(), err error) {
 	undo = func() {}
 	if o.Customers > 0 && c.Profile().Role() != risk.RoleHub.String() {
-		return undo, cli.Usagef("customers: the realistic load activates its own rules; use the hub's profile of a test network")
+		return undo, cli.Usagef("customers: the realistic load activates its own rules; use the hub's profile on a test network")
 	}
 	devices, rules := o.listedDevices(), o.ruleSource()
 	if devices == nil && rules == nil {

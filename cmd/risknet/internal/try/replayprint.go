@@ -68,11 +68,11 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	}
 	switch out.FraudsWithReportTime {
 	case 0:
-		cli.Printf(w, "labels: a fraud is known after %s\n", periodText(out.DelayHours))
+		cli.Printf(w, "labels: a fraud becomes known after %s\n", periodText(out.DelayHours))
 	case out.Frauds:
-		cli.Printf(w, "labels: a fraud is known when it was reported\n")
+		cli.Printf(w, "labels: a fraud becomes known when it is reported\n")
 	default:
-		cli.Printf(w, "labels: a fraud is known when it was reported; for %s without a report time, after %s\n",
+		cli.Printf(w, "labels: a fraud becomes known when it is reported; for %s without a report time, after %s\n",
 			cli.FormatCount(out.Frauds-out.FraudsWithReportTime), periodText(out.DelayHours))
 	}
 	if out.Input.HasChargebacks {
@@ -80,7 +80,7 @@ func (out *replayJSON) printAssumptions(w io.Writer) {
 	}
 	shared.PrintHistoryRemarks(w, &out.Input)
 	if out.IsSimulated {
-		cli.Printf(w, "simulated payments: half of the stopped ones get their label at once\n")
+		cli.Printf(w, "simulated payments: half of the stopped payments are labeled immediately\n")
 	}
 	if out.AddedRule != "" {
 		cli.Printf(w, "simulated payments: the rule %s stops amounts above 220; omit it with --without-amount-rule\n", out.AddedRule)
