@@ -11,7 +11,7 @@ api: 7002
 http: 7003
 {{- else }}
 {{- if not (or .Values.desk.people .Values.desk.programs) }}
-{{- fail "desk: has neither people nor programs; give it the content of desk.yaml" }}
+{{- fail "desk: must contain people or programs; set it to the contents of desk.yaml" }}
 {{- end }}
 {{ if .Values.desk.people }}people: 8443{{ end }}
 {{ if .Values.desk.programs }}programs: 8444{{ end }}

@@ -1,6 +1,6 @@
 {{- $address := .Values.address }}
 {{- if eq .Values.role "node" }}
-{{- $address = required "address: is missing; give the host in the node's record" $address }}
+{{- $address = required "address: required; set it to the host in the node's record" $address }}
 {{- end }}
 {{- $isIP := regexMatch "^[0-9.]+$|:" $address }}
 {{- $annotations := deepCopy .Values.service.annotations }}

@@ -36,7 +36,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: {{ .Values.role }}
-          image: {{ required "image: is missing; name the image in your registry" .Values.image | quote }}
+          image: {{ required "image: required; set it to the image in your registry" .Values.image | quote }}
           command: [/usr/bin/risknet, {{ .Values.role }}, run, --config, /etc/risknet/{{ ternary "node" "from-chart" $isNode }}.yaml]
           env:
             - name: POD_IP
@@ -90,7 +90,7 @@ spec:
           projected:
             defaultMode: 288 # 0440
             sources:
-              - secret: {name: {{ required "secret: is missing; name the Secret with the keys" .Values.secret | quote }}}
+              - secret: {name: {{ required "secret: required; set it to the name of the Secret that contains the keys" .Values.secret | quote }}}
               {{- if not $isNode }}
               - configMap: {name: {{ .Release.Name }}}
               {{- end }}

@@ -31,7 +31,7 @@ def _validate(mode: Mode, nodes: Sequence[str], desk: str | None, deadline: floa
     if mode not in ("shadow", "enforce"):
         raise ValueError('mode: choose "shadow" or "enforce"')
     if not nodes or isinstance(nodes, str):
-        raise ValueError("nodes: must be a list with the addresses listen.http of your nodes")
+        raise ValueError("nodes: must be a list of your nodes' listen.http addresses")
     for name, addresses in ("nodes", nodes), ("desk", [desk] if desk else []):
         for address in addresses:
             match = re.fullmatch(r"(\[[^]]+\]|[^\s:/,]+):(\d{1,5})", address)
@@ -67,7 +67,7 @@ class _Running:
                 self.shadow.start()
         except RuntimeError as error:
             self.close()
-            raise RisknetError(f"{error}; raise the process's limit of threads") from error
+            raise RisknetError(f"{error}; raise the process's thread limit") from error
 
     def close(self) -> None:
         self.shadow.close()
@@ -245,7 +245,9 @@ class Client:
     def _call_desk(self, request: Request) -> ReportStatus:
         desk = self._running.desk
         if desk is None:
-            raise ValueError("desk: is not set; name the desk's port for programs")
+            raise ValueError(
+                "desk: required for this call; set it to the desk's address for programs (host:port)"
+            )
         answer = desk.call(request, _DESK_SECONDS)
         return ReportStatus(answer["outcome"], answer.get("listing", ""), answer.get("state", ""))
 

@@ -79,7 +79,7 @@ def check_request(payment: Payment, is_guest: bool) -> Request:
             return _encode_check(payment, is_guest)
         problem = "amount: must be an int in minor units, such as 4995 for 49.95 yuan"
     except Exception as error:  # its text may have an identifier
-        problem = f"payment: a field has the wrong type ({type(error).__name__}); see the class Payment"
+        problem = f"payment: a field has the wrong type ({type(error).__name__}); see the Payment class"
     raise RisknetError(problem, "invalid_argument")
 
 

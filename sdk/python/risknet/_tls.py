@@ -80,10 +80,11 @@ class Tls:
 
     def _validated(self, own: _Identity | None) -> _Identity | None:
         if own is None and not (self.institution or self.host):
-            raise ValueError("it names no institution; set institution")
+            raise ValueError("the certificate contains no institution name; set institution")
         if own and self.institution and self.institution != own.institution:
             raise ValueError(
-                f"it is one of {own.institution}; remove institution, or set host if you are a guest"
+                f"the certificate belongs to {own.institution}; "
+                "remove the institution setting, or set host if you are a guest"
             )
         return own
 
@@ -111,5 +112,6 @@ class Tls:
         if not (server and is_ours and (self.is_for_desk or server.role == "node")):
             what = "desk" if self.is_for_desk else "node"
             raise RisknetError(
-                f"the server is no {what} of {wanted}, so it gets no identifiers; correct the address"
+                f"the server is not a {what} of {wanted}, so no identifiers are sent to it; "
+                "correct the address"
             )

@@ -40,7 +40,7 @@ final class Pem {
       list.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(der)));
     }
     if (list.isEmpty()) {
-      throw new CertificateException(file + " has no PEM certificate");
+      throw new CertificateException(file + " contains no PEM certificate");
     }
     return list;
   }
@@ -49,7 +49,7 @@ final class Pem {
   static PrivateKey key(Path file, String text, PublicKey of) throws GeneralSecurityException {
     Matcher block = KEY.matcher(text);
     if (!block.find()) {
-      throw new InvalidKeyException(file + " has no PEM key without a password");
+      throw new InvalidKeyException(file + " contains no unencrypted PEM private key");
     }
     byte[] der = Base64.getMimeDecoder().decode(block.group(2));
     if (!block.group(1).isEmpty()) { // Java reads only PKCS#8, which wraps the older forms
@@ -58,7 +58,7 @@ final class Pem {
     KeyFactory factory = KeyFactory.getInstance(of.getAlgorithm());
     PrivateKey key = factory.generatePrivate(new PKCS8EncodedKeySpec(der));
     if (!isPair(key, of)) {
-      throw new InvalidKeyException(file + " is not the key of the certificate");
+      throw new InvalidKeyException(file + " does not match the certificate");
     }
     return key;
   }

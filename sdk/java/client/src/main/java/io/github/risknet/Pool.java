@@ -220,7 +220,7 @@ final class Pool {
     if (e instanceof SSLException || hasHungUp) {
       text += "; check the CA, the address, and that " + tls.certificate + " is still valid";
     } else if (e instanceof LinkageError) {
-      text += "; use the versions of Gson and HttpCore that risknet-client names";
+      text += "; use the versions of Gson and HttpCore that risknet-client declares";
     }
     return RisknetException.unavailable(text);
   }

@@ -86,7 +86,7 @@ public final class Risknet implements AutoCloseable {
 
   private CompletableFuture<Result> race(Payment payment) {
     if (payment == null) {
-      return unsent(Result.Status.REFUSED, "payment: is null; begin with Payment.of");
+      return unsent(Result.Status.REFUSED, "payment: must not be null; create one with Payment.of");
     }
     try {
       return new Race(nodes, mode, onNoAnswer, payment.toCheck(isGuest)).start();
@@ -204,7 +204,8 @@ public final class Risknet implements AutoCloseable {
 
   private ReportStatus callDesk(String method, JsonObject body) {
     if (desk == null) {
-      throw new IllegalStateException("desk: is not set; name the desk's port for programs");
+      throw new IllegalStateException(
+          "desk: required for this call; set it to the desk's address for programs (host:port)");
     }
     return new ReportStatus(desk.call(new Request("Desk/" + method, body), DESK_TIMEOUT));
   }

@@ -85,14 +85,14 @@ public final class Settings {
    * @throws IllegalArgumentException if a setting is missing or malformed
    */
   public Risknet open() {
-    require(mode != null, "mode: is missing; choose shadow or enforce");
-    require(!nodes.isEmpty(), "nodes: is missing; name the addresses listen.http of your nodes");
+    require(mode != null, "mode: required; choose shadow or enforce");
+    require(!nodes.isEmpty(), "nodes: required; set it to your nodes' listen.http addresses");
     for (String address : nodes) {
       require(isAddress(address), "nodes: " + address + " is not host:port");
     }
     require(desk == null || isAddress(desk), "desk: " + desk + " is not host:port");
     require(ca != null && certificate != null && key != null,
-        "tls: is missing; name the folder with ca.pem, tls.pem and tls.key");
+        "tls: required; set it to the directory that contains ca.pem, tls.pem and tls.key");
     require(deadline != null && deadline.toMillis() >= 10 && deadline.toMillis() <= 60_000,
         "deadline: must be from 10 ms to 60 s");
     require(onNoAnswer == Action.STEP_UP || onNoAnswer == Action.OWN_SYSTEM_DECIDES,

@@ -87,12 +87,13 @@ final class Tls {
 
   private Identity validated(Identity identity) throws CertificateException {
     if (identity == null && configuredInstitution == null) {
-      throw new CertificateException("it names no institution; set institution");
+      throw new CertificateException(
+          "the certificate contains no institution name; set institution");
     }
     boolean mustAgree = identity != null && configuredInstitution != null && !isForHost;
     if (mustAgree && !identity.institution.equals(configuredInstitution)) {
-      throw new CertificateException("it is one of " + identity.institution
-          + "; remove the setting institution, or set host if you are a guest");
+      throw new CertificateException("the certificate belongs to " + identity.institution
+          + "; remove the institution setting, or set host if you are a guest");
     }
     return identity;
   }
@@ -131,8 +132,8 @@ final class Tls {
         && (caller == null || caller.network.equals(server.network))
         && (isForDesk || server.role.equals("node"));
     if (!isWanted) {
-      throw new CertificateException("the server is no " + (isForDesk ? "desk" : "node") + " of "
-          + wanted + ", so it gets no identifiers; correct the address");
+      throw new CertificateException("the server is not a " + (isForDesk ? "desk" : "node") + " of "
+          + wanted + ", so no identifiers are sent to it; correct the address");
     }
   }
 }
