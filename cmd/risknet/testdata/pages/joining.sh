@@ -58,15 +58,15 @@ risknet ca sign request.txt --institution other --node other-1 --out ../ann/rena
 
 at ann
 refused risknet institution approve request.txt --vetted seen --out answer.txt
-says 'lacks its certificates'
+says 'contains no certificates yet'
 refused risknet institution approve signed.txt --out answer.txt
-says 'vetted: is missing'
+says 'vetted: required'
 counts '1 1'
 killed=$moments page hub/admit#approve 1
-says 'the token key, and every listing'
+says 'the token key and every listing, on node'
 refused risknet institution approve renamed.txt --vetted seen --out renamed.answer
-says 'already approved with another name'
-prints 'acme is not live yet, and waits for its own' risknet status
+says 'already approved with a different name'
+prints 'acme is not live yet, and is waiting for its own' risknet status
 run risknet institution approve signed.txt --out answer.txt
 hear && answer=$heard
 cp answer.txt ../applicant && cp answer.txt ../stranger
@@ -76,10 +76,10 @@ at stranger
 page deploy/join#send-a-request 1 n4=n6
 hear && stranger=$heard
 heard=$answer refused risknet institution join answer.txt --dir acme
-says 'is not for the request'
+says 'does not match the request'
 at ca
 heard=$request refused risknet ca sign ../stranger/acme/request.txt --institution acme --node acme-9 --out stranger.txt
-says "is not this file's"
+says 'does not match this file'
 risknet ca sign ../stranger/acme/request.txt --institution acme --node acme-9 --out ../bea/stranger.txt
 at bea
 refused risknet institution approve stranger.txt --vetted seen --out answer.txt
@@ -91,14 +91,14 @@ changed answer.txt
 refused risknet institution join changed.txt --dir acme
 (at ann && risknet cluster remove --node acme-1 --yes)
 refused risknet institution join answer.txt --dir acme
-says 'has removed the node'
+says 'has since removed node'
 (at ann && heard=$request run risknet institution approve signed.txt --out answer.txt)
 says 'this node was removed from the network'
 [ ! -e acme/node/tls.pem ]
 killed=$moments page deploy/join#join-with-the-hubs-response 1
 page deploy/join#start-the-node 1 'node.yaml=node.yaml 2> node.log & first=$!'
 acme() { (at applicant && risknet --profile acme/profile/profile.yaml "$@"); }
-eventually prints "waits for the hub's start" acme status
+eventually prints 'is waiting for the hub to start' acme status
 
 at bea
 heard=$stranger refused risknet institution approve stranger.txt --vetted seen --out answer.txt
@@ -152,7 +152,7 @@ answered acme-2
 risknet node run --config acme-2/node.yaml 2> second.log &
 later 2 cases --role hub
 refused risknet institution approve signed.txt --out answer.txt
-says 'no certificate of the role hub'
+says 'is not allowed a certificate with the role hub'
 later 2 cases
 answered cases
 [ ! -e cases/token.keys ]
@@ -180,7 +180,7 @@ risknet institution suspend --reporter acme --draft suspend.draft
 bea_signs suspend
 later 2 cases
 refused risknet institution approve signed.txt --out answer.txt
-says 'suspended, and gets no answer'
+says 'suspended, so its requests cannot be approved'
 
 cd "$work"
 [ -z "$(grep -rl 'PRIVATE KEY' ann bea ca applicant safe "$nodes/n1" | xargs sha256sum | cut -c 1-64 | sort | uniq -d)" ] || fail 'two files have the same key'
