@@ -41,7 +41,7 @@ func TestRootsOfTwoNodesAreCompared(t *testing.T) {
 		{"a little behind", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, leaves[:len(leaves)-maxBehind])}, ""},
 		{"far behind", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, leaves[:len(leaves)-maxBehind-1])}, "wait until it has caught up"},
 		{"another history", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, forked)}, "has diverged or is forged"},
-		{"a longer history", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, append(leaves[:len(leaves):len(leaves)], leaves[0]))}, "ask again"},
+		{"a longer history", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, append(leaves[:len(leaves):len(leaves)], leaves[0]))}, "try again in a moment"},
 		{"signed with another key", "another key", nodes, "none of the given keys has signed it"},
 		{"the hub's own node", "n1", nodes, "compared with itself"},
 	} {

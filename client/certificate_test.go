@@ -156,11 +156,11 @@ func TestInvalidCertificateError(t *testing.T) {
 	}{
 		"the hub has revoked the certificate": {now, now, nil, func(c *tls.Config) {
 			c.VerifyConnection = func(tls.ConnectionState) error { return errors.New("revoked") }
-		}, "profile: certificate: ADDRESS refuses CERTIFICATE: the certificate was revoked"},
+		}, "profile: certificate: ADDRESS rejected CERTIFICATE: the certificate was revoked"},
 		"the node knows another CA": {now, now, nil, func(c *tls.Config) { c.ClientCAs = newPKI(t).pool },
-			"profile: certificate: ADDRESS refuses CERTIFICATE: the node does not trust the issuing CA"},
+			"profile: certificate: ADDRESS rejected CERTIFICATE: the node does not trust the issuing CA"},
 		"the node's clock is wrong": {now, now, nil, func(c *tls.Config) { c.Time = func() time.Time { return now.AddDate(3, 0, 0) } },
-			"profile: certificate: ADDRESS refuses CERTIFICATE as not valid at this time"},
+			"profile: certificate: ADDRESS rejected CERTIFICATE as not valid at this time"},
 		"the client's certificate has expired":          {now.AddDate(-2, 0, 0), now, nil, nil, "profile: certificate: CERTIFICATE ended at "},
 		"the node's certificate has expired":            {now, now.AddDate(-2, 0, 0), nil, nil, "endpoint: the certificate of ADDRESS is valid from "},
 		"the node's certificate is for another machine": {now, now, []string{"n2.example"}, nil, "endpoint: the certificate of ADDRESS is valid only for n2.example"},

@@ -206,7 +206,7 @@ func TestErrorsOfInvalidRowsKeepFileOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"2 limit", "4 deny", "5 ip: ", "6 subject: is missing", "7 amount: ", "8 the record has 5 fields", "9 currency: XXX", "10 deny"}
+	want := []string{"2 limit", "4 deny", "5 ip: ", "6 subject: required; specify", "7 amount: ", "8 the record has 5 fields", "9 currency: XXX", "10 deny"}
 	if len(got) != len(want) {
 		t.Fatalf("got %q", got)
 	}
@@ -242,7 +242,7 @@ func TestRowWithoutPayeeIsNotAllowedByDefault(t *testing.T) {
 		"\"two\nlines\",,,1\n" // 10
 	o := client.RowOptions{Format: client.FormatCSV, Columns: columns("payee=payee.device", "shop=payee.mini_program", "payer=payer.device", "m=amount")}
 	for noSubjects, want := range map[bool][]string{
-		false: {"2 allow", "3 allow", "4 allow", "5 payee: the payee is missing", "6 deny", "7 subject: the subject is missing", "8 limit", "10 device: contains a control"},
+		false: {"2 allow", "3 allow", "4 allow", "5 payee: required; fill in", "6 deny", "7 subject: required; fill in", "8 limit", "10 device: contains a control"},
 		true:  {"2 allow", "3 allow", "4 allow", "5 allow", "6 deny", "7 allow", "8 limit", "10 device: contains a control"},
 	} {
 		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: noSubjects}}, text, o)

@@ -23,7 +23,7 @@ func TestNonconformingNodeFails(t *testing.T) {
 		"ip \"192.0.2.254\": listed is false for the raw value, want true",
 		"ip \"192.0.2.253\": the answer is missing the ledger size or root hash",
 		"card \"4111111111111112\": the node wrongly accepts the value as an identifier",
-		"enforced: the node marks its answers as enforceable",
+		"enforced: the node marks its decisions as enforceable",
 		"command as it is \"listings\": the node returned",
 	} {
 		if !strings.Contains(all, want) {

@@ -52,7 +52,7 @@ func TestContradictingDateIsRejected(t *testing.T) {
 		}
 		last = row
 	}
-	if last.Line != 1003 || !strings.Contains(last.Fault, "have the day first") {
+	if last.Line != 1003 || !strings.Contains(last.Fault, "if read day-first, like the earlier dates") {
 		t.Errorf("got %+v", last)
 	}
 }

@@ -225,9 +225,9 @@ func TestParseCommandDraftRejectsInvalidFiles(t *testing.T) {
 	network := newThreeKeyNetwork(t)
 	text := string(network.writeDraft(t))
 	for name, c := range map[string]struct{ text, want string }{
-		"no JSON":                            {"hello", "is not a draft of a command"},
-		"an application to join the network": {`{"header":"AA==","reporter":"x"}`, "is not a draft of a command"},
-		"a later version of the file format": {strings.Replace(text, `"risknet_draft": 1`, `"risknet_draft": 2, "new": 1`, 1), "has version 2 , but this program reads version 1"},
+		"no JSON":                            {"hello", "is not a command draft"},
+		"an application to join the network": {`{"header":"AA==","reporter":"x"}`, "is not a command draft"},
+		"a later version of the file format": {strings.Replace(text, `"risknet_draft": 1`, `"risknet_draft": 2, "new": 1`, 1), "uses draft format version 2, but this program reads version 1"},
 		"an unknown field":                   {strings.Replace(text, `{`, `{"says": "harmless",`, 1), "was changed after it was written"},
 		"a second comment":                   {strings.Replace(text, `"commands"`, `"comment": "a", "comment": "b", "commands"`, 1), "was changed after it was written"},
 		"text after the draft":               {text + "{}", "was changed after it was written"},
@@ -236,7 +236,7 @@ func TestParseCommandDraftRejectsInvalidFiles(t *testing.T) {
 		"no command":                         {`{"risknet_draft": 1, "commands": []}`, "was changed after it was written"},
 		"a null command":                     {`{"risknet_draft": 1, "commands": [null]}`, "was changed after it was written"},
 		"a comment too long":                 {strings.Replace(text, `"commands"`, `"comment": "`+strings.Repeat("a", 513)+`", "commands"`, 1), "was changed after it was written"},
-		"a huge file":                        {strings.Repeat(" ", 9<<20), "has 9437184 bytes"},
+		"a huge file":                        {strings.Repeat(" ", 9<<20), "is 9437184 bytes long"},
 	} {
 		if _, err := client.ParseCommandDraft([]byte(c.text)); err == nil || !strings.HasPrefix(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)

@@ -73,7 +73,7 @@ func TestBillsOfOtherSystems(t *testing.T) {
 		{"rows of refunds", yuan + "交易状态\n" + at + "10,已退款\n" + at + "0,REFUND\n" + at + "10,退款", "", oneOfTen},
 		{"stray quotes", yuan + "a,b\n" + at + "10,点击\"领取\",\"A\"\t", "", oneOfTen},
 		{"two stray quotes that join rows", yuan + "a\n" + at + "5,\"tea\n" + at + "10,12\"", "",
-			"line 2: a quote is opened…\n" + oneOfTen},
+			"line 2: a quote is not closed…\n" + oneOfTen},
 		{"a title with another meaning", yuan + "支付方式\n" + at + "10,零钱", "", "line 2: channel: …--column '支付方式=-'"},
 		{"a column that is left out", yuan + "支付方式\n" + at + "10,零钱", "支付方式=-", oneOfTen},
 		{"a missing column that is left out", yuan + "a\n" + at + "10,", "b=-", `column: "b" is not in the header…`},

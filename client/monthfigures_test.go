@@ -44,7 +44,7 @@ func TestMissingFiguresAreExplained(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := &fakeFigureNode{profile, &apiv1.ClosedDay{Institution: "acme", Date: "2026-03-01", Version: 1, ClosedAtMs: 1, Sealed: sealedDay}, nil}
-	for month, want := range map[string]string{"2026-03": "2026-03 has closed days, but your keys cannot decrypt any of them", "2026-04": "no day of 2026-04 is closed", "2026-05": "2026-05 has not begun; specify 2026-04"} {
+	for month, want := range map[string]string{"2026-03": "2026-03 has closed days, but your keys cannot decrypt any of them", "2026-04": "2026-04 has no closed days", "2026-05": "2026-05 has not begun; specify 2026-04"} {
 		m, err := BuildMonthReport(t.Context(), n, month, time.Date(2026, 4, 2, 0, 0, 0, 0, time.UTC))
 		if err == nil {
 			err = ExplainEmptyMonth(m)

@@ -25,12 +25,12 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	for _, c := range []struct{ name, text, wantError string }{
 		{"an unknown key", goodProfile + "endpiont: x\n", "endpiont is not a known key; use endpoint, http"},
 		{"a nested key", goodProfile + "tls: {ca: x}\n", "tls.ca is not a known key"},
-		{"no endpoint", strings.Replace(goodProfile, "endpoint: 127.0.0.1:7001\n", "", 1), "endpoint: this setting is missing"},
+		{"no endpoint", strings.Replace(goodProfile, "endpoint: 127.0.0.1:7001\n", "", 1), "endpoint: this setting is required"},
 		{"an endpoint without a port", strings.Replace(goodProfile, "127.0.0.1:7001", "localhost", 1), `"localhost" is not host:port`},
-		{"no CA", strings.Replace(goodProfile, "ca: ca.pem\n", "", 1), "ca: this setting is missing"},
+		{"no CA", strings.Replace(goodProfile, "ca: ca.pem\n", "", 1), "ca: this setting is required"},
 		{"a bad reporter", goodProfile + "reporter: abc\n", "reporter: "},
-		{"a key without a reporter", goodProfile + "signing_key: k.pem\n", "reporter: this setting is missing"},
-		{"cosigners without a key", goodProfile + "cosigning_keys: [k.pem]\n", "signing_key: this setting is missing"},
+		{"a key without a reporter", goodProfile + "signing_key: k.pem\n", "reporter: required"},
+		{"cosigners without a key", goodProfile + "cosigning_keys: [k.pem]\n", "signing_key: required"},
 		{"no YAML", "endpoint: [\n", "use YAML, with one"},
 		{"a list where a text belongs", strings.Replace(goodProfile, "ca.pem", "[a, b]", 1), "ca"},
 	} {

@@ -93,7 +93,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		"no type":                                    {answer: "nothing", text: "card\n" + card + "\n", listings: "card 99 suspect deny"},
 		"a default type":                             {answer: "nothing", text: "card\n" + card + "\n", fields: []string{"code", "8"}, wantError: "specify whether the list uses merchant or person risk types"},
 		"a stricter advice for a victim":             {table: risk.PersonTable, text: "card,code\n" + card + ",04\n", fields: []string{"advice", "hold_funds", "level", "1"}, listings: "card 1004 victim step_up"},
-		"the type of a victim with the role suspect": {table: risk.PersonTable, text: "card,code,role\n" + card + ",04,suspect\n", wantError: "role: is suspect, but risk type 1004 describes victims"},
+		"the type of a victim with the role suspect": {table: risk.PersonTable, text: "card,code,role\n" + card + ",04,suspect\n", wantError: "role: set to suspect, but risk type 1004 describes victims"},
 	} {
 		got, listings := importWithRiskTypes(t, newNetwork(t), c.table, c.answer, c.text, c.fields...)
 		errText, chinese := "", ""

@@ -101,8 +101,8 @@ func TestInvalidColumnsAreRefused(t *testing.T) {
 		{"no such field", "a,b\n", client.RowOptions{Format: client.FormatCSV, Columns: columns("a=colour")}, `"colour" is not a field`},
 		{"a field twice", "a,b\n", client.RowOptions{Format: client.FormatCSV, Columns: columns("a=note", "b=note")}, "mapped twice"},
 		{"a header of other names", "a,b\n", client.RowOptions{Format: client.FormatCSV}, `"a" is not a field`},
-		{"two titles of one field", "ip,交易金额,金额\n", client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}), `line 1: header: "交易金额" and "金额" are both amount; remove one column, or select the columns with --column`},
-		{"one title twice", "ip,amount,Amount\n", client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}), `"amount" and "Amount" are both amount`},
+		{"two titles of one field", "ip,交易金额,金额\n", client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}), `line 1: header: "交易金额" and "金额" both map to amount; remove one column, or select the columns with --column`},
+		{"one title twice", "ip,amount,Amount\n", client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}), `"amount" and "Amount" both map to amount`},
 		{"an empty file", "", client.RowOptions{Format: client.FormatCSV}, "empty"},
 		{"columns of values", "a", client.RowOptions{Format: client.FormatValues, Columns: columns("a=note")}, "no columns"},
 	} {

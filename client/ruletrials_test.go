@@ -23,8 +23,8 @@ func TestFailedTrialReturnsErrorOfOwnNode(t *testing.T) {
 		ownError error
 		want     string
 	}{
-		"our node runs out of time": {status.Error(codes.DeadlineExceeded, "context deadline exceeded"), "did not answer in time"},
-		"our node is going down":    {status.Error(codes.Unavailable, "going down"), "cannot answer: going down"},
+		"our node runs out of time": {status.Error(codes.DeadlineExceeded, "context deadline exceeded"), "did not respond in time"},
+		"our node is going down":    {status.Error(codes.Unavailable, "going down"), "cannot serve the request: going down"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPKI(t)

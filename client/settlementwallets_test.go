@@ -95,7 +95,7 @@ func TestReadTotals(t *testing.T) {
 		{"a count with decimals", titles + "银联,app,1.5,1", "line 2: count: "},
 		{"no count", titles + "银联,app,,1", "line 2: count: "},
 		{"an amount without payments", titles + "银联,app,0,1", "line 2: count: the count is 0"},
-		{"no amount", titles + "银联,app,1,", "line 2: amount: is missing"},
+		{"no amount", titles + "银联,app,1,", "line 2: amount: required"},
 		{"a negative amount", titles + "银联,app,1,-1", "line 2: amount: "},
 		{"amounts in 万元", "清算渠道,累计笔数,累计金额(万元)\n银联,1,1", "万元"},
 		{"counts in 万笔", "清算渠道,累计笔数(万笔),累计金额(元)\n银联,12,1", "万笔"},

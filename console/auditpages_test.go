@@ -234,7 +234,7 @@ func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	node := &fakeNode{profile: client.Profile{Reporter: acme.String(), Institution: "Acme Bank"}, institutions: []*apiv1.Institution{{Reporter: acme.String()}}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "founded the network testnet", "Entries: 3 (numbers 0 to 2).")
+	wantTexts(t, web.get(200, "ledger"), "change an institution&#39;s stage: Acme Bank to Live", "refused: not permitted", `<td class="p2">Acme Bank</td>`, "created 2", "created the network testnet", "Entries: 3 (numbers 0 to 2).")
 	wantTexts(t, web.get(200, "ledger?lang=zh-CN"), "变更机构准入阶段：Acme Bank 转入阶段：正式上线", "拒绝：无权执行", "Acme Bank（密钥 17000000）报送或变更了名单记录", "新增 2")
 	web.get(200, "ledger?lang=en")
 	wantTexts(t, web.get(200, "ledger/1"), "ledger?listing=1.0", "refused: bad field", "ledger/1.json", "proof-of-entry-1.json", "Acme Bank, with key <code>17000000")
@@ -278,7 +278,7 @@ func TestPastAnswerPageExplainsUnknownAnswer(t *testing.T) {
 		english, chinese string
 	}{
 		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossByLift, At: liftedAt, Leaf: 60}}}, "listing 51.0 was lifted as an error on 20", "名单记录 51.0 已于 20"},
-		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossUnexplained}}}, "the content of listing 51.0 are not kept", "名单记录 51.0 的内容不再保留"},
+		{audit.UnknownAnswerError{Listings: []audit.LostListing{{Listing: risk.ListingID{Leaf: 51}, Cause: audit.LossUnexplained}}}, "the content of listing 51.0 is no longer stored", "名单记录 51.0 的内容不再保留"},
 		{audit.UnknownAnswerError{Unidentified: 3}, "may have been about this payment: 3", "可能与该笔交易有关的名单记录和保护名单：3 条"},
 	} {
 		ledger.answerError = &tc.reason

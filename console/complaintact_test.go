@@ -66,7 +66,7 @@ func TestRefusedAnswerToComplaintIsExplained(t *testing.T) {
 	node.receipt = &apiv1.Receipt{Result: "accepted", Outcomes: []*apiv1.Outcome{{Status: "refused", Refusal: risk.TooMany.String()}}}
 	web := openConsole(t, node, "")
 	// The action "ask_papers" asks the complainant for supporting documents.
-	wantTexts(t, web.post(400, "complaints/"+node.complaints[0].Id, "act", "ask_papers"), "papers can be requested only once")
+	wantTexts(t, web.post(400, "complaints/"+node.complaints[0].Id, "act", "ask_papers"), "documents can be requested only once")
 	web.get(200, "complaints?lang=zh-CN")
 	wantTexts(t, web.post(400, "complaints/"+node.complaints[0].Id, "act", "ask_papers"), "补充材料仅可要求一次")
 }

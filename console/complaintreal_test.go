@@ -204,5 +204,5 @@ func TestAuditorCosignsDecisionOnHubListing(t *testing.T) {
 	page = hub.get(200, "drafts/"+draft)
 	wantTexts(t, hub.post(200, "drafts/"+draft, "do", "send", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent and recorded in the ledger")
 	wantTexts(t, hub.get(200, "complaints/"+complaint), "Closed: listing upheld with milder advice")
-	wantTexts(t, auditor.postFile(400, "complaints/sign", "own.draft", []byte("{}")), "is not a draft")
+	wantTexts(t, auditor.postFile(400, "complaints/sign", "own.draft", []byte("{}")), "is not a command draft")
 }

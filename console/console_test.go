@@ -234,7 +234,7 @@ func TestCheckFormKeepsInvalidInput(t *testing.T) {
 func TestUnreachableNodeShowsErrorAndNoAdvice(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{checkError: &client.CallError{Address: "127.0.0.1:1", Status: status.New(codes.Unavailable, "going down")}}}
 	page := openConsole(t, node, "").post(502, "ask", "kind", "ip", "value", "203.0.113.9")
-	wantTexts(t, page, "127.0.0.1:1 cannot answer")
+	wantTexts(t, page, "127.0.0.1:1 cannot serve the request")
 	if strings.Contains(page, `class="verdict"`) {
 		t.Error("page shows advice although the check failed")
 	}

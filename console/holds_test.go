@@ -82,7 +82,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	if strings.Contains(page, "Mark as held") || strings.Contains(page, "Mark as released") {
 		t.Error("the page offers answers that are not possible yet")
 	}
-	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is missing", `value="sorry"`)
+	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason”: required", `value="sorry"`)
 	web.post(200, holdPage, "act", "allow")
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
 	// The next form confirms the hold. Its field "held-whole" is the total amount of the order.

@@ -31,7 +31,7 @@ func TestHoldLifecycle(t *testing.T) {
 	wantTexts(t, acquirer.waitForText("holds", "A-1"), "awaiting your decision: 1", "1,250.50 CNY")
 	wantTexts(t, acquirer.waitForText("inbox?all=no", "Hold request from a partner"), "/"+holdURL)
 	confirmation := []string{"act", "held", "held-amount", "1,000", "held-whole", "1250.50", "held-payer", "theirs"}
-	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "nobody has allowed this hold", "Approve hold")
+	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "this hold has not been approved", "Approve hold")
 	wantTexts(t, acquirer.post(200, holdURL, "act", "allow"), "Approved: hold the funds, then confirm the hold")
 	wantTexts(t, acquirer.post(200, holdURL, confirmation...), "Funds partly held", "1,000.00 CNY", "Mark as released")
 	wantTexts(t, acquirer.get(200, holdURL+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")

@@ -143,7 +143,7 @@ func TestPermitEndDateField(t *testing.T) {
 		t.Error("page offers to sign an unchanged last day")
 	}
 	baseURL := "permits/change?act=grant&product=app&acquirer=0102&until="
-	wantTexts(t, web.get(400, baseURL+day), "is the last day already")
+	wantTexts(t, web.get(400, baseURL+day), "is already the last day")
 	wantTexts(t, web.get(200, baseURL+until.AddDate(0, 0, -9).Format(time.DateOnly)), "this shortens the app permit", "which lasts until "+day)
 	if strings.Contains(web.get(200, baseURL+until.AddDate(0, 0, 9).Format(time.DateOnly)), "this shortens") {
 		t.Error("the page says that an extension shortens the permission")

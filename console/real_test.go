@@ -78,7 +78,7 @@ func TestRefundIsShownAsARefundAndTakesNoOutcome(t *testing.T) {
 	if page := web.get(200, refund); !strings.Contains(page, "This is a refund") || strings.Contains(page, "Payment outcome") {
 		t.Errorf("want the record of a refund without outcomes, got: %s", page)
 	}
-	wantTexts(t, web.post(400, refund, "result", "confirmed_fraud"), "takes no outcome")
+	wantTexts(t, web.post(400, refund, "result", "confirmed_fraud"), "cannot have an outcome")
 }
 
 func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
@@ -93,8 +93,8 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	if record := web.get(200, lookUp); !strings.Contains(record, "This is a look-up") || strings.Contains(record, "Payment outcome") {
 		t.Errorf("want the record of a look-up without outcomes, got: %s", record)
 	}
-	wantTexts(t, web.post(400, lookUp, "result", "confirmed_good"), "is no payment")
-	wantTexts(t, web.post(400, lookUp+"/identified"), "is no payment")
+	wantTexts(t, web.post(400, lookUp, "result", "confirmed_good"), "is for a look-up, not a payment")
+	wantTexts(t, web.post(400, lookUp+"/identified"), "is for a look-up, not a payment")
 
 	page = web.post(200, "decisions", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction", "T-1")
 	wantTexts(t, page, "99.50 CNY", "payee-black-grave")

@@ -217,11 +217,11 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
 	wantTexts(t, web.post(400, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn", "note", strings.Repeat("x", 513)), "at most 512 bytes")
 	node.listings[0].State = "disputed"
-	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "the lift concedes it", "This cannot be undone")
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "lifting the listing concedes the complaint", "This cannot be undone")
 	node.listings[0].State = "withdrawn"
-	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "has ended, or is another")
+	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "is no longer current, or belongs to another")
 	node.listings[0].State, node.listings[0].Reporter = "active", "0c"
-	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "has ended, or is another")
+	wantTexts(t, web.post(400, "listings/41.7/extend"+subjectQuery, "until", "2031-01-31"), "is no longer current, or belongs to another")
 	web = openConsole(t, &withdrawingNode{node, len(node.sentCommands)}, "")
 	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "/undo?range=")
 	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "this listing no longer exists")
@@ -272,7 +272,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 		t.Error("got the allow exception first, want the deny exception first")
 	}
 	node.listings[0].State = "suspended"
-	if strings.Contains(web.get(200, "exceptions"), "taken back by the hub") {
+	if strings.Contains(web.get(200, "exceptions"), "the hub or the reporter has lifted") {
 		t.Error("a suspended listing is shown as taken back")
 	}
 	node.overrides = node.overrides[1:2]
@@ -285,7 +285,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < time.Now().AddDate(0, 0, 20).UnixMilli() || len(node.endedOverrides) != 1 {
 		t.Errorf("got saved %v and ended %v; want 1 extended and 1 ended", node.savedOverrides, node.endedOverrides)
 	}
-	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Reason” is missing", `value="13800138000"`)
+	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Reason”: required", `value="13800138000"`)
 }
 
 func TestPrintedNoticeHidesReporter(t *testing.T) {

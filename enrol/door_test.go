@@ -76,7 +76,7 @@ func TestNoticesAboutFailedConnectionsAreRare(t *testing.T) {
 			t.Fatalf("%d notices in 80 s, want 2", n)
 		}
 		<-d.notices
-		if last := <-d.notices; !strings.Contains(last.Error(), "other connections failed") {
+		if last := <-d.notices; !strings.Contains(last.Error(), "earlier connections failed") {
 			t.Errorf("the second notice does not count the connections before it: %v", last)
 		}
 	})

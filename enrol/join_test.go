@@ -353,7 +353,7 @@ func TestJoinerThatDisconnectsBeforeApprovalIsNotRecorded(t *testing.T) {
 	manual.sendRequest(csrFor("n6"), nil)
 	manual.conn.Close()
 	close(disconnected)
-	if err := <-hub.notices; !strings.Contains(err.Error(), "the joiner has disconnected") || hub.registry.count() != 0 {
+	if err := <-hub.notices; !strings.Contains(err.Error(), "the joining node disconnected") || hub.registry.count() != 0 {
 		t.Errorf("got notice %v and %d registered nodes, want a disconnect and none", err, hub.registry.count())
 	}
 	if _, err := Join(t.Context(), hub.joinOptions()); err != nil {

@@ -37,12 +37,12 @@ func TestBlacklistsOfOthers(t *testing.T) {
 	const referrals = "email,flag\na@x.org,block\nb@x.org,Trust\n"
 	const stop = "add --column '%s=state' to skip such rows, or --column '%s=-' to list them too"
 	for _, c := range []struct{ file, mapping, want string }{
-		{referrals, "", `a@x.org|file: line 3 says "Trust" in the column "flag", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "flag")},
+		{referrals, "", `a@x.org|file: line 3 contains "Trust" in column "flag", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "flag")},
 		{referrals, "flag=state", "a@x.org"},
 		{referrals, "flag=-", "a@x.org|b@x.org"},
-		{"ip,操作\n203.0.113.1,放行\n", "", `file: line 2 says "放行" in the column "操作", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "操作")},
+		{"ip,操作\n203.0.113.1,放行\n", "", `file: line 2 contains "放行" in column "操作", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "操作")},
 		{"ip,名单类型\n203.0.113.1,白名单\n203.0.113.2,黑名单\n", "", "203.0.113.2"},
-		{`{"ip":"203.0.113.1","rule":"allow"}`, "", `file: line 1 says "allow" in the column "rule", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "rule")},
+		{`{"ip":"203.0.113.1","rule":"allow"}`, "", `file: line 1 contains "allow" in column "rule", so it may not belong on a blacklist; ` + strings.ReplaceAll(stop, "%s", "rule")},
 		{`{"ip":"203.0.113.1","rule":"allow"}`, "rule=-", "203.0.113.1"},
 		{"ip,allowed\n203.0.113.1,false\n203.0.113.2,true\n", "", "203.0.113.1"},
 		{"ip,spf\n203.0.113.1,pass\n", "", "203.0.113.1"},

@@ -84,7 +84,7 @@ func TestExceptionNeedsTwoPersonsAndIsReleasedOnce(t *testing.T) {
 	site, officer, approver := startTeam(t)
 	reportOne(officer, casino)
 	both := site.SignIn("bo", "officers", "approvers")
-	both.Post("exceptions", "kind", "domain", "value", "qq.com", "advice", "allow", "until", inDays(5), "comment", "a mail").Want(400, "everybody who has it")
+	both.Post("exceptions", "kind", "domain", "value", "qq.com", "advice", "allow", "until", inDays(5), "comment", "a mail").Want(400, "everyone who shares this identifier")
 	proposal := proposeException(both, casino, "allow").Want(200, waiting, "someone else must approve it")
 	if again := proposeException(both, casino, "allow"); again.Path != proposal.Path {
 		t.Error("a form that was sent twice has made two proposals")
@@ -225,7 +225,7 @@ func TestOwnRulesNeedTwoPersons(t *testing.T) {
 	wantStopped(site, "member-1", casino, false)
 	release(approver, first, "payment.amount == 0")
 	wantStopped(site, "member-1", casino, true)
-	approver.Post(second.Path+"/release").Want(400, "came into force meanwhile")
+	approver.Post(second.Path+"/release").Want(400, "was activated in the meantime")
 
 	after := officer.Get("own-rules").Find(`name="after" value="([^"]+)"`)
 	release(approver, officer.Upload("own-rules", "do", "propose", "after", after, "brake", "off"), "however many")
