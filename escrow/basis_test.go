@@ -40,12 +40,12 @@ func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 	}{
 		"two origins":                          {listingsOf(newListing(1, 9), newListing(2, 14)), ""},
 		"an authority":                         {protected(listingsOf(newListing(1, 13, authority, byHub))), ""},
-		"an authority cited by a member":       {listingsOf(newListing(1, 13, authority)), "only one origin"},
-		"one reporter twice":                   {listingsOf(newListing(1, 9), newListing(1, 14)), "only one origin"},
-		"second report of another type":        {listingsOf(newListing(1, 9), newListing(2, 12)), "only one origin"},
-		"second report only for onboarding":    {listingsOf(newListing(1, 9), newListing(2, 9, func(detail *risk.ListingDetail) { detail.Body.Purposes = risk.PurposeOnboarding })), "only one origin"},
-		"second report only advises observing": {listingsOf(newListing(1, 9), newListing(2, 9, func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe })), "only one origin"},
-		"other types":                          {listingsOf(newListing(1, 12), newListing(2, 12)), "no report in force"},
+		"an authority cited by a member":       {listingsOf(newListing(1, 13, authority)), "only one source"},
+		"one reporter twice":                   {listingsOf(newListing(1, 9), newListing(1, 14)), "only one source"},
+		"second report of another type":        {listingsOf(newListing(1, 9), newListing(2, 12)), "only one source"},
+		"second report only for onboarding":    {listingsOf(newListing(1, 9), newListing(2, 9, func(detail *risk.ListingDetail) { detail.Body.Purposes = risk.PurposeOnboarding })), "only one source"},
+		"second report only advises observing": {listingsOf(newListing(1, 9), newListing(2, 9, func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe })), "only one source"},
+		"other types":                          {listingsOf(newListing(1, 12), newListing(2, 12)), "no listing in force"},
 		"a suspended second origin":            {listingsOf(newListing(1, 9), newListing(2, 9, inState(risk.Suspended))), "has suspended"},
 		"a protected merchant":                 {protected(listingsOf(newListing(1, 9), newListing(2, 9))), "the hub protects this merchant"},
 	} {

@@ -63,7 +63,7 @@ func TestOrderStateTransitions(t *testing.T) {
 		"a payout can be repeated":        {nil, []*Event{{What: Confirmed}, {What: PaidOut}, {What: PaidOut, Amount: 1000}, {What: Confirmed}}, "paid_out 0+1000+0+0", ""},
 		"a refund can be repeated":        {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 300, Reference: "a"}}, "kept 700+0+300+0", ""},
 		"two refunds with one reference":  {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 1, Reference: "a"}}, "kept 700+0+300+0", "use a different reference"},
-		"a refund exceeds the amount":     {nil, []*Event{{What: Refunded, Amount: 1001, Reference: "a"}}, "kept 1000+0+0+0", "only 10.00 CNY open"},
+		"a refund exceeds the amount":     {nil, []*Event{{What: Refunded, Amount: 1001, Reference: "a"}}, "kept 1000+0+0+0", "open amount of only 10.00 CNY"},
 		"a refund ends the order":         {nil, []*Event{{What: Refunded}, {What: Refunded}, {What: Delivered}}, "refunded 0+0+1000+0", "was refunded"},
 		"a return decision stays":         {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "must go back to the buyer"},
 		"a refunded order is not removed": {nil, []*Event{{What: Refunded, Amount: 1, Reference: "a"}, {What: Remove}}, "kept 999+0+1+0", "cannot be removed"},

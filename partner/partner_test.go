@@ -157,7 +157,7 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 		"an answer to a third institution":            {nil, editMessage(heldMessage(1, 500, 73), func(m *message) { m.To = stranger }), "answer: only Acquirer "},
 		"an unknown reason":                           {nil, acquirerMessage(1, Refused, "tired"), "reason: "},
 		"a release before anything is held":           {nil, acquirerMessage(1, Released, "cleared"), "id: no money is held yet"},
-		"an extension before anything is held":        {nil, extendMessage(1, 200), "id: Acquirer has not answered yet"},
+		"an extension before anything is held":        {nil, extendMessage(1, 200), "id: Acquirer has not responded yet"},
 		"the answer to a warning":                     {nil, acquirerMessage(1, Seen, ""), "answer: \"seen\""},
 		"a withdrawal by the holder":                  {nil, acquirerMessage(1, Withdraw, ""), "change: only Wallet "},
 		"a later end that nobody asked for":           {held, heldMessage(2, 400, 74), "until: "},

@@ -47,7 +47,7 @@ func TestOnlyOwnRulesReadNamedListsAndOnlyByName(t *testing.T) {
 		`payee.lists.size() > 0`:            "one name at a time",
 		`payment.mcc in payee.lists`:        "one name at a time",
 		`payee.lists.exists(l, l == "vip")`: "one name at a time",
-		`"VIP" in payee.lists`:              "cannot be the name",
+		`"VIP" in payee.lists`:              "is not a valid list name",
 	} {
 		if _, err := CompileOwn([]byte(ownSource(when, "advice: deny"))); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", when, err, want)

@@ -53,20 +53,20 @@ func TestMistakeInOwnSetGivesOneProblem(t *testing.T) {
 	withFact := func(declaration string) string { return ownHead + "  " + declaration + "\nrules: []" }
 	const meaning = ", meaning: {en: x, zh: x}}"
 	for want, source := range map[string]string{
-		"also needs a default":      withFact("x: 0..5"),
-		"is not a type":             withFact("x: {type: 0.0..1.0, default: 0" + meaning),
-		"could be an identifier":    withFact("x: {type: 0..99999999999, default: 0" + meaning),
-		"default is missing":        withFact("x: {type: bool" + meaning),
-		"for a third value":         withFact("x: {type: bool, default: unknown" + meaning),
-		"is not a word":             withFact("x: {type: [a b], default: c" + meaning),
-		"letter case":               withFact("x: {type: [a, A], default: c" + meaning),
-		"a name is not valid":       withFact("Score: {type: bool, default: false" + meaning),
-		"at most 64 are allowed":    withFact(strings.Repeat("x: bool\n  ", 62)),
-		"at most 500 are allowed":   ownHead + "rules:\n" + strings.Repeat("  - {}\n", 501),
-		`did you mean "facts.age"`:  ownSource("facts.agee > 1", "advice: deny"),
-		"only for the advice limit": ownSource("true", "advice: deny, limit: 5"),
-		"must be a whole number":    ownSource("true", "advice: limit, limit: 5.5"),
-		"zh is missing":             ownSource("true", "advice: deny, public_reason: {en: x}"),
+		"also needs a default":        withFact("x: 0..5"),
+		"is not a type":               withFact("x: {type: 0.0..1.0, default: 0" + meaning),
+		"could be an identifier":      withFact("x: {type: 0..99999999999, default: 0" + meaning),
+		"default is missing":          withFact("x: {type: bool" + meaning),
+		"for a third value":           withFact("x: {type: bool, default: unknown" + meaning),
+		"is not a valid enum value":   withFact("x: {type: [a b], default: c" + meaning),
+		"case-insensitive":            withFact("x: {type: [a, A], default: c" + meaning),
+		"a name is not valid":         withFact("Score: {type: bool, default: false" + meaning),
+		"at most 64 are allowed":      withFact(strings.Repeat("x: bool\n  ", 62)),
+		"at most 500 are allowed":     ownHead + "rules:\n" + strings.Repeat("  - {}\n", 501),
+		`did you mean "facts.age"`:    ownSource("facts.agee > 1", "advice: deny"),
+		"only if the advice is limit": ownSource("true", "advice: deny, limit: 5"),
+		"must be a whole number":      ownSource("true", "advice: limit, limit: 5.5"),
+		"zh is missing":               ownSource("true", "advice: deny, public_reason: {en: x}"),
 	} {
 		_, err := CompileOwn([]byte(source))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
@@ -103,9 +103,9 @@ func TestLintOfOwnRules(t *testing.T) {
 	for when, want := range map[string]string{
 		`facts.age < 7 && payment.amount > 500000`:   "also matches checks that lack facts.age",
 		`facts.kyc == "Basic"`:                       "which is not declared",
-		`facts.kyc < "full"`:                         "by the alphabet",
+		`facts.kyc < "full"`:                         "compared alphabetically",
 		`facts.age > 50000`:                          "never true",
-		`payee.listed && facts.first`:                "no stricter than that listing",
+		`payee.listed && facts.first`:                "capped at what that listing allows",
 		`!facts.first`:                               "facts.first is false if a check lacks it",
 		`facts.age >= 0 && facts.age < 7`:            "",
 		`facts.age == -1 && payment.amount > 500000`: "",

@@ -62,8 +62,8 @@ func TestLimitsOfASet(t *testing.T) {
 		source []byte
 		want   string
 	}{
-		"bytes of a file":    {make([]byte, risk.MaxRuleSetBytes+1), "1:1: the file has 262145 bytes"},
-		"bytes of a rule":    {newRuleSet(long), "when has"},
+		"bytes of a file":    {make([]byte, risk.MaxRuleSetBytes+1), "1:1: the file is 262145 bytes"},
+		"bytes of a rule":    {newRuleSet(long), "when is 4492 bytes"},
 		"nodes of a rule":    {newRuleSet(wide), "nodes; at most 256 are allowed"},
 		"depth of a rule":    {newRuleSet(deep), "brackets deep; at most 32 are allowed"},
 		"rules of a set":     {newRuleSet(make([]string, risk.MaxRules+1)...), "the set has 2001 rules; at most 2000 are allowed"},

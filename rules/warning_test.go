@@ -190,19 +190,19 @@ func TestWarnRedundantRule(t *testing.T) {
 	}{
 		{[]string{"deny payee.listed", "deny payee.listed"}, `rule "r1": never changes the advice: whenever it is true, "r0"`},
 		{[]string{"step_up payee.listed && payment.amount > 100", "deny payee.listed"}, `rule "r0": never changes the advice: whenever it is true, "r1"`},
-		{[]string{"limit payment.amount > 1000000", "limit payment.amount >= 5000000"}, `"r1": changes no advice`},
-		{[]string{`deny payment.mcc in ["7995", "7801"]`, `deny "7995" == payment.mcc`}, `"r1": changes no advice`},
-		{[]string{"deny payee.listed", "step_up payee.black"}, `"r1": changes no advice`},
-		{[]string{"deny any.black", "step_up payee.black"}, `"r1": changes no advice`},
-		{[]string{"deny payee.listed || payer.listed", "deny payer.listed && payee.listed"}, `"r1": changes no advice`},
+		{[]string{"limit payment.amount > 1000000", "limit payment.amount >= 5000000"}, `"r1": never changes the advice`},
+		{[]string{`deny payment.mcc in ["7995", "7801"]`, `deny "7995" == payment.mcc`}, `"r1": never changes the advice`},
+		{[]string{"deny payee.listed", "step_up payee.black"}, `"r1": never changes the advice`},
+		{[]string{"deny any.black", "step_up payee.black"}, `"r1": never changes the advice`},
+		{[]string{"deny payee.listed || payer.listed", "deny payer.listed && payee.listed"}, `"r1": never changes the advice`},
 		{[]string{"pre: deny payee.listed", "in: deny payee.listed", "step_up payee.black"}, `"r2": never changes the advice: whenever it is true, "r0" or "r1"`},
-		{[]string{"deny !(payment.amount <= 1000000)", "deny payment.amount > 1000000 && payer.listed"}, `"r1": changes no advice`},
+		{[]string{"deny !(payment.amount <= 1000000)", "deny payment.amount > 1000000 && payer.listed"}, `"r1": never changes the advice`},
 		{[]string{"deny payee.black", "step_up payee.listed"}, ""},
 		{[]string{"step_up payee.listed", "deny payee.black"}, ""},
-		{[]string{"pre: deny payee.listed", "deny payee.listed"}, `"r0": changes no advice`},
+		{[]string{"pre: deny payee.listed", "deny payee.listed"}, `"r0": never changes the advice`},
 		{[]string{"pre: deny payee.listed", "in: deny payee.listed"}, ""},
 		{[]string{"limit payment.amount > 5000000", "limit payment.amount >= 1000000 && payee.present"}, ""},
-		{[]string{"deny payee.listed && ip.listed", "deny ip.listed && payee.black"}, `"r1": changes no advice`},
+		{[]string{"deny payee.listed && ip.listed", "deny ip.listed && payee.black"}, `"r1": never changes the advice`},
 		// A rule that tests payee.listed may advise no more than the payee's listings justify. r1
 		// hides the test in a negation and has no such cap, so it is not redundant.
 		{[]string{"deny payee.listed", "deny !(!payee.listed || payment.amount < 5)"}, ""},
@@ -259,15 +259,15 @@ func TestWarningsHoldForAnyPayment(t *testing.T) {
 			p.Decide(f, &d)
 			adviceWithoutRedundant := risk.Allow
 			for i, r := range d.Fired {
-				if !hasWarning(r, "changes no advice") {
+				if !hasWarning(r, "never changes the advice") {
 					adviceWithoutRedundant = max(adviceWithoutRedundant, d.Given[i])
 				}
 			}
 			for i, r := range d.Fired {
-				if hasWarning(r, "can never be true") || hasWarning(r, "changes no advice") && d.Given[i] > adviceWithoutRedundant {
+				if hasWarning(r, "can never be true") || hasWarning(r, "never changes the advice") && d.Given[i] > adviceWithoutRedundant {
 					t.Fatalf("rule %s: %s\nfires: %s\n%s\n%+v", r.ID, warningTexts[r.ID], describeRules(&d), strings.Join(lines, "\n"), f)
 				}
-				if hasWarning(r, "changes no advice") {
+				if hasWarning(r, "never changes the advice") {
 					redundantRules++
 				}
 			}

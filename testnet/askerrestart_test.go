@@ -54,7 +54,7 @@ func TestPaymentClientSurvivesNodeRestartAndCertificateRenewal(t *testing.T) {
 		n.eventually("answers after "+event, func() bool { return check().Listed })
 	}
 
-	wantNoAnswer("no answer from " + c.Endpoint())
+	wantNoAnswer("no response from " + c.Endpoint())
 	for _, event := range []string{"its node has started", "a restart"} {
 		n.must(n.Start("n2"))
 		n.must(n.AwaitReady(n.ctx, "n2"))
@@ -70,7 +70,7 @@ func TestPaymentClientSurvivesNodeRestartAndCertificateRenewal(t *testing.T) {
 	revokedCert, err := tls.LoadX509KeyPair(c.Profile().Certificate, c.Profile().Key)
 	n.must(err)
 	n.revokeCertificates(revokedCert.Leaf)
-	wantNoAnswer("refuses " + c.Profile().Certificate + ": the certificate was revoked")
+	wantNoAnswer("rejected " + c.Profile().Certificate + ": the certificate was revoked")
 	n.renewCertificate(c.Profile())
 	awaitAnswer("a revoked certificate was replaced")
 }

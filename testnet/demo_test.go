@@ -21,8 +21,8 @@ import (
 
 const figuresInEnglish = `
    frauds stopped, of 1,900  false positives, of 20,914
-                        900                               200  each institution knows only its own reports
-                      1,000                               600  risknet: the institutions share their reports
+                        900                         200  each institution knows only its own reports
+                      1,000                         600  risknet: the institutions share their reports
 `
 
 const figuresInChinese = `
@@ -50,7 +50,7 @@ func TestDemoLeavesNoFilesWhenInterrupted(t *testing.T) {
 		firstText string
 		chinese   bool
 		stay      bool
-	}{{"\n1. ", false, true}, {"made-up weeks", false, true}, {"\n6. ", false, false}, {"\n9. ", true, false}} {
+	}{{"\n1. ", false, true}, {"eight weeks", false, true}, {"\n6. ", false, false}, {"\n9. ", true, false}} {
 		t.Run(strings.TrimSpace(step.firstText), func(t *testing.T) {
 			dir, err := os.MkdirTemp("", "demo") // short, because socket paths have a length limit
 			if err != nil {

@@ -109,7 +109,7 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 	n.must(os.WriteFile(privateCA.file("own.pem"), newCACertificatePEM(t), 0o600))
 	n.eventually("certificates of the old CA are refused", func() bool {
 		_, err := c.Status(n.ctx)
-		return err != nil && strings.Contains(err.Error(), "refuses "+privateCA.file("member.pem")+": the node does not trust the issuing CA; add that CA to the node's tls.programs")
+		return err != nil && strings.Contains(err.Error(), "rejected "+privateCA.file("member.pem")+": the node does not trust the issuing CA; add that CA to the node's tls.programs")
 	})
 }
 

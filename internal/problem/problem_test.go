@@ -21,7 +21,7 @@ func TestErrorHasBothLanguages(t *testing.T) {
 		{fmt.Errorf("a.csv: %w", errNoReason), "a.csv: reason: required; choose one", noReasonInChinese, "a.csv: " + noReasonInChinese},
 		{errors.Join(errNoReason, io.EOF), "reason: required; choose one\nEOF", noReasonInChinese, noReasonInChinese + "\nEOF"},
 		{Usage.Wrap(errNoReason), "reason: required; choose one", noReasonInChinese, noReasonInChinese},
-		{Rename(errNoReason, "reason", "why"), "why: is missing; choose one", noReasonInChinese, noReasonInChinese},
+		{Rename(errNoReason, "reason", "why"), "why: required; choose one", noReasonInChinese, noReasonInChinese},
 		{Errorf("{some context}not in the catalogue: %d", 7), "not in the catalogue: 7", "", "not in the catalogue: 7"},
 		{Errorf("%s", "{user}text"), "{user}text", "", "{user}text"},
 		{io.EOF, "EOF", "", "EOF"},
@@ -80,12 +80,12 @@ func TestFieldIsAValue(t *testing.T) {
 }
 
 func TestLabelsReplaceOnlyTheirFields(t *testing.T) {
-	err := errors.Join(errNoReason, InField("file", io.EOF), errors.New("note: typed by a user"))
+	err := errors.Join(errNoReason, Errorf("amount: must be a number"), InField("file", io.EOF), errors.New("note: typed by a user"))
 	labels := map[string]string{}
 	for _, field := range FieldsOf(err) {
 		labels[field] = "The " + field
 	}
-	want := "“The reason” is missing; choose one\n“The file”: EOF\nnote: typed by a user"
+	want := "“The reason”: required; choose one\n“The amount” must be a number\n“The file”: EOF\nnote: typed by a user"
 	if got := WithLabels(err.Error(), labels, false); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

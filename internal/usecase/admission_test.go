@@ -37,7 +37,7 @@ func TestAnInstitutionIsMoved(t *testing.T) {
 		needsQuorum   bool
 		lists         bool // the test identifiers
 	}{
-		{name: "the name in the comment", to: risk.StageVetted, comment: "Acme is fine", wantErr: "leave the institution's name out"},
+		{name: "the name in the comment", to: risk.StageVetted, comment: "Acme is fine", wantErr: "remove the institution's name"},
 		{name: "a skipped stage", to: risk.StageShadow, wantErr: "cannot become shadow"},
 		{name: "vetted", to: risk.StageVetted, comment: "licence of acmeland"},
 		{name: "sandbox", to: risk.StageSandbox, lists: true},

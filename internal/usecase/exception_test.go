@@ -39,7 +39,7 @@ func TestExceptions(t *testing.T) {
 		{name: "a shared value on purpose", change: func(r *request) { r.Value, r.Anybody = "qq.com", true }},
 		{name: "a shared value", change: func(r *request) { r.Value = "qq.com" }, fault: "is a public mail provider"},
 		{name: "no value", change: func(r *request) { r.Value = "" }, fault: "domain: "},
-		{name: "a blank comment", change: func(r *request) { r.Comment = " " }, fault: "comment: is missing"},
+		{name: "a blank comment", change: func(r *request) { r.Comment = " " }, fault: "comment: required"},
 		{name: "a long comment", change: func(r *request) { r.Comment = strings.Repeat("x", 513) }, fault: "at most 512 bytes"},
 		{name: "a past end", change: func(r *request) { r.Until = time.Now().Add(-day) }, fault: "in the past"},
 		{name: "a late end", change: func(r *request) { r.Until = time.Now().Add(181 * day) }, fault: "more than 180 days"},

@@ -91,7 +91,7 @@ func (p holdParties) testHoldRequests(t *testing.T) {
 func (p holdParties) testHoldActs(t *testing.T) {
 	hold := p.askAndReceive(t, "B-1")
 	for want, act := range map[string]usecase.HoldAct{
-		"reason: is missing":              {Act: partner.Refused},
+		"reason: required":                {Act: partner.Refused},
 		`reason: "paid" is not known`:     {Act: partner.Refused, Reason: "paid"},
 		"note: the text is too long":      {Act: partner.Allow, Note: strings.Repeat("x", 501)},
 		"requested amount (500.00 CNY)":   {Act: partner.Held, Amount: 50_001, OrderAmount: 90_000},
@@ -107,7 +107,7 @@ func (p holdParties) testHoldActs(t *testing.T) {
 	plan, err := usecase.HoldAct{Hold: hold, Act: partner.Returned}.Plan(t.Context(), p.acquirer)
 	must(t, err)
 	_, _, err = plan.Apply(t.Context())
-	wantRefusalWith(t, err, "no money is held yet; answer with risknet hold place")
+	wantRefusalWith(t, err, "no money is held yet; respond with risknet hold place")
 
 	for _, act := range []usecase.HoldAct{
 		{Act: partner.Allow},
@@ -214,7 +214,7 @@ func (p holdParties) testComplaint(t *testing.T) {
 	request := usecase.ComplaintOpening{Listings: []risk.ListingID{listing, listing}, Ground: risk.NotMe, Route: usecase.ComplaintUnderOwnID}
 	request.Content.Papers = []client.DocumentInfo{paper}
 	_, err = request.Plan(t.Context(), p.connect("auditor"))
-	wantRefusalWith(t, err, "an auditor cannot take objections")
+	wantRefusalWith(t, err, "an auditor cannot open complaints")
 	opening, err := request.Plan(t.Context(), p.acquirer)
 	must(t, err)
 	if !opening.NeedsConfirmation || !opening.Warnings.Has(usecase.ComplaintEmptyPaper) || !opening.Warnings.Has(usecase.ComplaintReaderHasNoKey) {

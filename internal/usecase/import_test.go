@@ -73,7 +73,7 @@ func TestOwnListHasTheGuardsOfASharedOne(t *testing.T) {
 		{name: "cut off twice, with new entries", kind: risk.KindIP, files: []string{importLines("203.0.127.%d", 1, 10), importLines("203.0.127.%d", 7, 13), importLines("203.0.127.%d", 7, 13)},
 			heldBack: "waiting: 3", denied: []string{"ip=203.0.127.1"}, allowed: []string{"ip=203.0.127.13"}},
 		{name: "cut off", kind: risk.KindIP, files: []string{importLines("203.0.126.%d", 1, 8), importLines("203.0.126.%d", 1, 2)},
-			heldBack: "cut off", denied: []string{"ip=203.0.126.8"}},
+			heldBack: "may be truncated", denied: []string{"ip=203.0.126.8"}},
 		{name: "delisted", files: []string{"phone,delisted\n13906080001,\n13906080002,\n", "phone,delisted\n13906080001,\n13906080002,2026-12-01\n"},
 			allowed: []string{"payer.phone=13906080002"}},
 		{name: "delisted without sync", lacksSync: true, files: []string{"phone,delisted\n13906081001,\n13906081002,\n", "phone,delisted\n13906081001,\n13906081002,2026-12-01\n"},

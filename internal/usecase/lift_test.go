@@ -91,10 +91,10 @@ func TestLift(t *testing.T) {
 		{name: "alone as the reason", request: usecase.Lift{Kind: merchant, Identifier: "0102/CASE", Reason: risk.LiftKeepingCase}, canUndo: true},
 		{name: "any id by the hub", byHub: true, request: usecase.Lift{IDs: idsOf(own.Id, foreign.Id), Reason: withdrawn}},
 		{name: "another's id", request: usecase.Lift{IDs: idsOf(own.Id, foreign.Id), Reason: withdrawn}, fault: "belongs to another institution"},
-		{name: "another's listing", request: usecase.Lift{Listing: foreign, Reason: withdrawn}, fault: "is another institution's"},
+		{name: "another's listing", request: usecase.Lift{Listing: foreign, Reason: withdrawn}, fault: "belongs to another institution"},
 		{name: "another's identifier", request: usecase.Lift{Kind: merchant, Identifier: "0102/HUB", Reason: withdrawn}, fault: "has no listing in force"},
 		{name: "no listing", request: usecase.Lift{Reason: withdrawn}, fault: "no listing was specified"},
-		{name: "no reason", request: usecase.Lift{Listing: own}, fault: "reason: is missing"},
+		{name: "no reason", request: usecase.Lift{Listing: own}, fault: "reason: required"},
 		{name: "a mistake alone", request: usecase.Lift{Listing: own, Reason: mistake, Alone: true}, fault: "applies to the whole case"},
 		{name: "a long note", request: usecase.Lift{Listing: own, Reason: withdrawn, Note: strings.Repeat("x", 513)}, fault: "note: "},
 	} {
@@ -119,14 +119,14 @@ func TestLift(t *testing.T) {
 	t.Run("an extension needs an own listing and a later end", func(t *testing.T) {
 		later := time.UnixMilli(own.ExpiresAtMs).Add(time.Hour)
 		_, err := usecase.ExtendListing{Listing: foreign, Until: later}.Plan(t.Context(), member)
-		wantFaultWith(t, err, "is another institution's")
+		wantFaultWith(t, err, "belongs to another institution")
 		_, err = usecase.ExtendListing{Listing: own, Until: time.Now()}.Plan(t.Context(), member)
 		wantFaultWith(t, err, "already lasts that long")
 		plan, err := usecase.ExtendListing{Listing: own, Until: later}.Plan(t.Context(), member)
 		must(t, err)
 		must(t, plan.Apply(t.Context(), n.author(member)))
 		if got := n.listingOfMerchant(member, "0102/ONE").ExpiresAtMs; got != later.UnixMilli() {
-			t.Errorf("the listing will be lifted at %d, want %d", got, later.UnixMilli())
+			t.Errorf("the listing ends at %d, want %d", got, later.UnixMilli())
 		}
 	})
 
@@ -138,9 +138,9 @@ func TestLift(t *testing.T) {
 		must(t, err)
 		ended := n.listingOfMerchant(member, "0102/ENDS")
 		_, err = usecase.Lift{Listing: ended, Reason: withdrawn}.Plan(t.Context(), member)
-		wantFaultWith(t, err, "has ended")
+		wantFaultWith(t, err, "is no longer current")
 		_, err = usecase.ExtendListing{Listing: ended, Until: time.UnixMilli(own.ExpiresAtMs).Add(time.Hour)}.Plan(t.Context(), member)
-		wantFaultWith(t, err, "has ended")
+		wantFaultWith(t, err, "is no longer current")
 	})
 }
 

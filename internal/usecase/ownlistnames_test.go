@@ -115,11 +115,11 @@ func TestNamedListActsThroughOwnRulesAtAllNodes(t *testing.T) {
 func TestFirstNamedListNeedsAValidNameAndAllNodes(t *testing.T) {
 	t.Parallel()
 	n, c, _ := startSiblings(t)
-	if _, err := syncNamedList(t, c, "VIP", "vip.txt", "203.0.120.1\n"); !strings.Contains(fmt.Sprint(err), "cannot be the name") {
+	if _, err := syncNamedList(t, c, "VIP", "vip.txt", "203.0.120.1\n"); !strings.Contains(fmt.Sprint(err), "is not a valid list name") {
 		t.Errorf("a wrong name gives %v", err)
 	}
 	must(t, n.Kill("n3"))
-	if _, err := syncNamedList(t, c, "vip", "vip.txt", "203.0.120.1\n"); !strings.Contains(fmt.Sprint(err), "n3 does not answer") {
+	if _, err := syncNamedList(t, c, "vip", "vip.txt", "203.0.120.1\n"); !strings.Contains(fmt.Sprint(err), "n3 is not responding") {
 		t.Errorf("a node that is down gives %v", err)
 	}
 }

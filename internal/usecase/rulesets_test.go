@@ -51,7 +51,7 @@ func testRulesOfTheHub(t *testing.T, hub *client.Client, author *client.Author) 
 		ended       uint32
 		warning     usecase.WarningKind
 	}{
-		{name: "the set in force", request: usecase.ActivateRules{Version: 1}, wantErr: "in force already"},
+		{name: "the set in force", request: usecase.ActivateRules{Version: 1}, wantErr: "already in force"},
 		{name: "the set in force at some", request: usecase.StageRules{Version: 1, Stage: some}, wantErr: "in force everywhere"},
 		{name: "mistyped stage", request: usecase.StageRules{Version: 2, Stage: some, Institutions: []string{"shadw"}}, wantErr: `did you mean "shadow"`},
 		{name: "shadow", request: usecase.StageRules{Version: 2, Stage: risk.RulesInShadow}},
@@ -103,11 +103,11 @@ func testOwnRules(t *testing.T, node *client.Client) {
 	}{
 		{name: "brake without a set", request: usecase.ChangeOwnRules{Action: usecase.OwnRulesBrakeOff}, wantErr: "no own rule set"},
 		{name: "publish", request: usecase.ChangeOwnRules{Source: source, StopLimitPPM: 25_000}, wantLimit: 25_000, isAbove: true},
-		{name: "the same set", request: usecase.ChangeOwnRules{Source: source}, wantErr: "in force already"},
-		{name: "a colleague was faster", request: usecase.ChangeOwnRules{Source: source, After: "older"}, wantErr: "meanwhile"},
+		{name: "the same set", request: usecase.ChangeOwnRules{Source: source}, wantErr: "already in force"},
+		{name: "a colleague was faster", request: usecase.ChangeOwnRules{Source: source, After: "older"}, wantErr: "in the meantime"},
 		{name: "a switch keeps the limit", request: usecase.ChangeOwnRules{Action: usecase.OwnRulesSwitch, Rule: "large", Mode: rules.Shadow}, wantLimit: 25_000},
 		{name: "rollback", request: usecase.ChangeOwnRules{Action: usecase.OwnRulesRollBack}},
-		{name: "second rollback", request: usecase.ChangeOwnRules{Action: usecase.OwnRulesRollBack}, wantErr: "a rollback has restored"},
+		{name: "second rollback", request: usecase.ChangeOwnRules{Action: usecase.OwnRulesRollBack}, wantErr: "was restored by a rollback"},
 	} {
 		status, err := node.OwnRules(t.Context(), "")
 		must(t, err)

@@ -76,7 +76,7 @@ func TestUndo(t *testing.T) {
 		{name: "own abuse", node: hub, request: usecase.Undo{Action: usecase.UndoAsAbuse}, fault: "only for another institution"},
 		{name: "no reporting id", node: hub, request: usecase.Undo{Reporter: "x"}, fault: "reporter: "},
 		{name: "errors despite undo", node: member, request: usecase.Undo{To: wrong.Size, Action: usecase.UndoEndAsErrors}, count: 3, obstacle: "omit --as-errors"},
-		{name: "an old protocol", node: member, protocol: old, request: usecase.Undo{To: wrong.Size}, count: 3, obstacle: "--as-errors to end the 3 new listings. Each counts as a false report"},
+		{name: "an old protocol", node: member, protocol: old, request: usecase.Undo{To: wrong.Size}, count: 3, obstacle: "--as-errors to lift the 3 new listings. Each counts as a false report"},
 		{name: "errors under an old protocol", node: member, protocol: old, request: usecase.Undo{To: wrong.Size, Action: usecase.UndoEndAsErrors}, count: 3},
 		{name: "a suspension under an old protocol", node: hub, protocol: old, request: usecase.Undo{To: wrong.Size, Reporter: reporter, Action: usecase.UndoSuspend}, count: 3},
 	} {

@@ -64,7 +64,7 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 		"a journal of two bytes":                  {extraText: "journal: {bytes: 2}", wantErr: "journal.bytes: 2 is too small"},
 		"an import setting that is not a boolean": {extraText: "imports: {stop: maybe}", wantErr: "imports.stop"},
 		"decisions kept for a minute":             {extraText: "decisions: {keep: 1m}", wantErr: "decisions.keep: 1m is out of range; use 1h to 87600h, such as 4320h, or 0 to store no decisions"},
-		"a feed reader that is no name":           {extraText: "feed_readers: ['a b']", wantErr: `feed_readers: "a b" is not the name in a certificate`},
+		"a feed reader that is no name":           {extraText: "feed_readers: ['a b']", wantErr: `feed_readers: "a b" is not a valid certificate name`},
 		"too high a rate of stored allow answers": {extraText: "decisions: {allowed: 1e9}", wantErr: "decisions.allowed: 1000000000 is out of range; use 0 to 1000000"},
 		"keep_allowed longer than keep":           {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h is out of range; use 1h to 2h (the value of decisions.keep)"},
 		"keep_allowed without keep":               {extraText: "decisions: {keep: 0, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h has no effect because decisions.keep is 0; remove keep_allowed"},

@@ -266,7 +266,7 @@ func TestListCountsMissingAnswers(t *testing.T) {
 			t.Errorf("%s: got unexpected LeftOut %d", name, got)
 		}
 	}
-	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy at the time", startTime + 25_000: "no stored answer has this id"} {
+	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy at the time", startTime + 25_000: "no decision was found with this id"} {
 		id, _ := ParseID(firstIDAt(answeredAt))
 		_, err := node.Get(t.Context(), id, "acme")
 		if _, isNotFound := errors.AsType[*NotFoundError](err); !isNotFound || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {

@@ -155,8 +155,8 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 		"a time in the future":      {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: node.now + 2*dayMillis}, "at_ms: ", false},
 		"a phone in the note":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: "call 13800138000"}, "note: the text contains personal data", false},
 		"a note of 256 bytes":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: strings.Repeat("x", 256)}, "note: the text has 256 bytes", false},
-		"an unknown payment":        {&apiv1.PaymentOutcome{TransactionId: "T-9", Result: "approved"}, `transaction_id: no decision was found for "T-9" is kept`, true},
-		"a payment that is too old": {&apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}, `transaction_id: no decision was found for "T-1" is kept`, true},
+		"an unknown payment":        {&apiv1.PaymentOutcome{TransactionId: "T-9", Result: "approved"}, `transaction_id: no decision was found for "T-9"`, true},
+		"a payment that is too old": {&apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}, `transaction_id: no decision was found for "T-1"`, true},
 		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no decision was found with this id", true},
 	} {
 		n, err := node.report(t, c.outcome)

@@ -41,7 +41,7 @@ func TestReportWithAmbiguousTransactionID(t *testing.T) {
 		"the payee of two payments, and the time": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2)}, PaidFromMs: startTime + dayMillis}, []string{third}, ""},
 		"the time of one payment":                 {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + 1000}, []string{first}, ""},
 		"the time of two payments":                {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + dayMillis}, nil, "several payments have the number"},
-		"a time without payments":                 {&apiv1.PaymentOutcome{PaidToMs: startTime - 1000}, nil, `no answer for transaction "42" matches the specified payment time`},
+		"a time without payments":                 {&apiv1.PaymentOutcome{PaidToMs: startTime - 1000}, nil, `no decision for transaction "42" matches the specified payment time`},
 		"an unknown payee":                        {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 3)}}, nil, "has a different payer or payee"},
 		"an account, although no payment has one": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "account", 1)}}, nil, "several payments have the number"},
 		"a token made with an older key": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{{Kind: "merchant", Tokens: []*apiv1.AskedToken{{Epoch: 2, Token: newToken(1)}}}}},

@@ -157,11 +157,11 @@ func TestHandleRequestDetectsConflicts(t *testing.T) {
 		req     *request
 		want    string // "state assignee result", or a prefix of the error
 	}{
-		"Wang takes Li's entry":               {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang takes Li's entry":               {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Wang"}, "id: the entry is assigned to Li"},
 		"Wang takes Li's entry, anyway":       {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Wang", Anyway: true}, "taken Wang "},
 		"Li takes the same entry twice":       {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Li"}, "taken Li "},
-		"Wang reopens Li's entry":             {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateNew, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang closes Li's entry":              {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang reopens Li's entry":             {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateNew, By: "Wang"}, "id: the entry is assigned to Li"},
+		"Wang closes Li's entry":              {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, By: "Wang"}, "id: the entry is assigned to Li"},
 		"an anonymous user closes Li's entry": {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, Result: "3"}, "done Li 3"},
 		"closed again with another result":    {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone, Result: "wrong"}, "id: Li has closed the entry with result 3"},
 		"closed again without a result":       {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone}, "done Li 3"},

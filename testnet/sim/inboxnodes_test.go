@@ -119,7 +119,7 @@ func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 		network.awaitReady()
 		network.awaitEntryText("subject_listed taken Li", network.nodes...)
 		network.wantEntryAfterAllEvents(id, "subject_listed taken Li")
-		if err := network.handleEntry(firstNode, id, "taken", "Wang", ""); err == nil || !strings.Contains(err.Error(), "Li has taken the entry") {
+		if err := network.handleEntry(firstNode, id, "taken", "Wang", ""); err == nil || !strings.Contains(err.Error(), "the entry is assigned to Li") {
 			t.Errorf("taking an entry that Li has taken: got %v, want an error", err)
 		}
 

@@ -49,9 +49,9 @@ func TestOnlyFraudsInOutcomesBecomeFrauds(t *testing.T) {
 		"order_no,y\nA,1\nB,0\n":                "'y=fraud'",
 		"order_no,review\nA,pending\nB,legit\n": "'review=fraud'",
 		`{"order_no":"A","label":0}`:            "'label=fraud'",
-		"order_no,is_fraud\nA,1\nB,-1\n":        `"-1" is not known`,
+		"order_no,is_fraud\nA,1\nB,-1\n":        `"-1" is not recognized`,
 		"order_no,result\nA,1\n":                "could mean success or fraud",
-		"order_no,is_fraud\nA,1\nA,0\n":         "no time says which is later",
+		"order_no,is_fraud\nA,1\nA,0\n":         "no timestamp shows which is later",
 		"A1001\nA1002\n":                        "add a header row",
 	} {
 		if _, _, err := (input{payments: payments, outcomes: outcomes}).read(); err == nil || !strings.Contains(err.Error(), want) {

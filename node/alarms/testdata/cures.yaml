@@ -175,7 +175,7 @@ profile:
   - says: "`profile: … is a node of another network`"
     means: "The profile mixes two networks"
     cure: "`endpoint` or `http` is wrong, or it is the wrong profile"
-  - says: "`profile: certificate: … refuses …: the node does not trust the issuing CA`"
+  - says: "`profile: certificate: … rejected …: the node does not trust the issuing CA`"
     means: "The node does not accept the profile's certificate"
     cure: "The profile's `certificate` and `ca` belong to different networks, or the CA was renewed. Get both files from your hub"
 

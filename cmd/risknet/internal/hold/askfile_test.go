@@ -82,7 +82,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 	defaults := &testHoldDefaults
 	for row, want := range map[string]string{
 		"T-2,0,":                "line 3: amount: 0 must be more than 0",
-		"T-2,,":                 "line 3: amount: no amount was given",
+		"T-2,,":                 "line 3: amount: required; enter an amount",
 		"T-2,-5,":               `line 3: amount: "-5" is not an amount`,
 		"13800138000,5,":        "line 3: order: the value looks like personal data (phone)",
 		"unknown,5,":            "line 3: order: required",
@@ -184,7 +184,7 @@ func TestAmountsInThousandsAreRefused(t *testing.T) {
 
 func TestCurrencyInATitleMustMatchTheFlag(t *testing.T) {
 	defaults := testHoldDefaults
-	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err == nil || !strings.Contains(err.Error(), `currency: the value is CNY, but the title "金额(美元)" says USD`) {
+	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err == nil || !strings.Contains(err.Error(), `currency: the value is CNY, but the heading "金额(美元)" says USD`) {
 		t.Error(err)
 	}
 	if _, err := readHoldFile(t, "订单号,金额(美元),币种\nG-1,5,CNY\n", &HoldDefaults{texts: fields.Texts{"partner": "member-2", "code": "12"}}); err == nil || !strings.Contains(err.Error(), `line 2, column "币种": currency: the value is CNY`) {
@@ -323,11 +323,11 @@ func TestCompareWithRequests(t *testing.T) {
 		"less money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 600 })}, wantIgnoredField: "amount"},
 		"refused, and a different note":                     {earlier: []*apiv1.Hold{newHold(partner.Refused, func(h *apiv1.Hold) { h.Words = "" })}, wantSent: true},
 		"held, and a different note":                        {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Words = "" })}, wantIgnoredField: "note"},
-		"another amount":                                    {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Amount = 400 })}, wantErr: "amount: member-2 was asked to hold 4.00 CNY of order T-1, and has not answered"},
+		"another amount":                                    {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Amount = 400 })}, wantErr: "amount: member-2 was asked to hold 4.00 CNY of order T-1, and has not responded"},
 		"another risk type":                                 {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Code = 2 }, wantErr: "code: member-2 was asked"},
 		"another note":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Words = "a false shop" }, wantErr: "note: member-2 was asked"},
 		"fewer hours":                                       {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Hours = 24 }, wantErr: "hours: member-2 was asked"},
-		"a court order for an unanswered request":           {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, wantErr: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without a reference, and has not answered"},
+		"a court order for an unanswered request":           {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, wantErr: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without a reference, and has not responded"},
 		"another date":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs, h.Hours = "court 7", 3000, 0 })}, change: addCourtOrder, wantErr: "until: member-2 was asked"},
 		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, wantErr: "reference: member-2 is already holding funds for order T-1 until"},
 		"the same reference":                                {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}, change: addCourtOrder},

@@ -16,7 +16,7 @@ func TestInterruptedImportOffersAWorkingUndo(t *testing.T) {
 		want   string // end of the output
 	}{
 		{client.ImportResult{Accepted: 2}, "the next run will not cover this run\nto undo this: risknet list undo 51-57\n"},
-		{client.ImportResult{Accepted: 2, LacksUndo: true}, "each as a false report: risknet list undo 51-57 --as-errors\n"},
+		{client.ImportResult{Accepted: 2, LacksUndo: true}, "each as reported in error: risknet list undo 51-57 --as-errors\n"},
 		{client.ImportResult{Revised: 2, LacksUndo: true}, "to correct it, import the right data\n"},
 	} {
 		var out strings.Builder

@@ -37,7 +37,7 @@ func TestStatusDoesNotHideTrouble(t *testing.T) {
 	})
 	var out strings.Builder
 	status.print(&out)
-	for text, want := range map[string]bool{"n2": true, "1 of 2": true, "no leader": true, "n1": false, "nothing waits": false} {
+	for text, want := range map[string]bool{"n2": true, "1 of 2": true, "no leader": true, "n1": false, "nothing needs": false} {
 		if strings.Contains(out.String(), text) != want {
 			t.Errorf("%q is shown: want %t\n%s", text, want, &out)
 		}
