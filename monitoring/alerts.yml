@@ -12,8 +12,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus."
-          description: "Read the end of its log. Some alarms stop a node, and a node with untrusted data answers nothing until it is rebuilt. If the node runs, see the error under Status, Targets in Prometheus. 403 means that the certificate of Prometheus may not read the metrics."
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          description: "Check the end of the node's log. Some alarms stop a node, and a node with untrusted data does not respond until it is rebuilt. If the node is running, see the error under Status, Targets in Prometheus. A 403 error means that the Prometheus certificate is not allowed to read the metrics."
           log: "two nodes' directories may have been swapped; one of the two histories is forged"
           runbook: docs/reference/alarms.md
       - alert: RisknetNotWatched
@@ -21,15 +21,15 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Prometheus scrapes no node, so no other alert can fire."
-          description: "Look in the log of Prometheus for a file that it cannot read. The scrape job must be named risknet."
+          summary: "Prometheus is not scraping any node, so no other alert can fire."
+          description: "Check the Prometheus log for unreadable files. The scrape job must be named risknet."
           runbook: docs/operate/monitor.md
       - alert: RisknetNotReady
         expr: risknet_ready == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is not ready. It answers checks with at least stale.advice, or not at all. Use another node."
+          summary: "{{ $labels.instance }} is not ready. Its advice is stale.advice or stricter, or it serves no checks at all. Use another node."
           log: "not ready: "
           runbook: docs/reference/alarms.md
       - alert: RisknetNoLeader
@@ -37,16 +37,16 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The network has no leader, so it accepts no new commands."
-          description: "Make sure that a majority of the voters is up. If they are lost for good, recover the network."
+          summary: "The network has no leader, so it cannot accept new commands."
+          description: "Make sure that a quorum of voters is up. If they are permanently lost, recover the network."
           runbook: docs/operate/majority.md
       - alert: RisknetBehind
         expr: risknet_size < on (job, network) group_left () max by (job, network) (risknet_size offset 1m)
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lacks ledger entries that another node had a minute ago."
-          description: Look at its disk, then at its connection to the leader.
+          summary: "{{ $labels.instance }} is missing ledger entries that another node had a minute ago."
+          description: Check its disk, then its connection to the leader.
           runbook: docs/operate/faults.md#slow-follower
       - alert: RisknetNeverCatchesUp
         expr: increase(risknet_raft_images_received_total[1h]) > 2
@@ -60,8 +60,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free. Below disk.reserve it accepts no new commands."
-          description: "Free some space, or enlarge the disk."
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free. Below disk.reserve, it stops accepting commands."
+          description: "Free up space, or expand the disk."
           runbook: docs/operate/faults.md#full-disk
 
   - name: risknet-answers
@@ -75,8 +75,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The last backup of the network is {{ $value | humanizeDuration }} old."
-          description: See why the daily risknet node backup fails.
+          summary: "The network's last backup is {{ $value | humanizeDuration }} old."
+          description: Find out why the daily risknet node backup is failing.
           runbook: docs/operate/backup.md
       - alert: RisknetNoBackup
         expr: >-
@@ -85,36 +85,36 @@ groups:
         for: 2d
         labels: {severity: warning}
         annotations:
-          summary: "No node of the hub has ever made a backup. If a majority of the nodes is lost, the blacklist may be lost too."
+          summary: "No hub node has ever made a backup. If a majority of the nodes is lost, the blacklist may be lost too."
           description: Set backup.dir, or run risknet node backup once a day.
           runbook: docs/operate/backup.md
       - alert: RisknetDamage
         expr: risknet_damage_total > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot read a listing, and answers deny to checks that need it."
+          summary: "{{ $labels.instance }} cannot read a listing, and advises deny for checks that need it."
           log: risknet_damage_total
           runbook: docs/reference/alarms.md
       - alert: RisknetStaleAnswers
         expr: increase(risknet_answers_stale_total[5m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} answers from old data, so it advises at least stale.advice."
-          description: Look at its connection to the other nodes, and at its clock.
+          summary: "{{ $labels.instance }} is serving checks from stale data, so its advice is stale.advice or stricter."
+          description: Check its connection to the other nodes, and its clock.
           runbook: docs/reference/alarms.md
       - alert: RisknetUnreadableFields
         # A series that has just begun has no increase yet.
         expr: increase(risknet_check_notes_total[15m]) > 0 or (risknet_check_notes_total > 0 unless risknet_check_notes_total offset 15m)
         labels: {severity: warning}
         annotations:
-          summary: "A program sends {{ $labels.field }} to {{ $labels.instance }} in a form that cannot be read."
+          summary: "A program is sending unreadable {{ $labels.field }} values to {{ $labels.instance }}."
           log: risknet_check_notes_total
           runbook: docs/reference/alarms.md
       - alert: RisknetStopsUnusual
         expr: max by (job, network) (risknet_stops_unusual) == 1
         labels: {severity: critical}
         annotations:
-          summary: Far more payments are stopped than usual.
+          summary: Far more payments than usual are being stopped.
           description: "Run risknet inbox tail to see why."
           runbook: docs/desk/inbox.md#more-payments-are-stopped-than-usual
       - alert: RisknetRefusesChecks
@@ -122,22 +122,22 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gets more checks than it can answer in time."
-          description: "Send some to another node, or add cores."
+          summary: "{{ $labels.instance }} is receiving more checks than it can process in time."
+          description: "Send some checks to another node, or add CPU cores."
           runbook: docs/reference/metrics.md#alerts
       - alert: RisknetUnenforced
         expr: risknet_unenforced == 1
         for: 10m
         labels: {severity: info}
         annotations:
-          summary: "The institution of {{ $labels.instance }} is not live, so its answers must not be enforced."
-          description: "If it should be live, either the setting reporter names another institution, or the hub has suspended yours."
+          summary: "The institution that runs {{ $labels.instance }} is not live, so the node's decisions must not be enforced."
+          description: "If it should be live, either the reporter setting refers to another institution, or the hub has suspended yours."
           runbook: docs/hub/admit.md
       - alert: RisknetRulesOff
         expr: risknet_rules_off > 0
         labels: {severity: info}
         annotations:
-          summary: The hub has turned off a rule for a while.
+          summary: The hub has temporarily turned off a rule.
           log: the hub has turned rule
           runbook: docs/hub/rules.md#take-it-back
       - alert: RisknetJournalDrops
@@ -145,46 +145,46 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not record some payments in its journal. It cannot alert you if their subjects are listed later."
-          description: Look at the disk.
+          description: Check the disk.
           runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetJournalBehind
         expr: min_over_time(risknet_journal_behind[10m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is late with its alerts about earlier payments."
-          description: Look at the disk.
+          summary: "{{ $labels.instance }} is behind on look-back alerts for earlier payments."
+          description: Check the disk.
           runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetJournalShort
         expr: risknet_journal_bytes > ignoring (name) 0.9 * risknet_setting{name="journal.bytes"} and risknet_journal_reach_seconds < ignoring (name) 0.9 * risknet_setting{name="journal.keep"}
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} deletes payments from its journal earlier than journal.keep, because it has reached journal.bytes."
+          summary: "{{ $labels.instance }} is deleting payments from its journal before journal.keep has elapsed, because it has reached journal.bytes."
           description: Raise journal.bytes.
           runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetDecisionsLost
         expr: increase(risknet_decisions_lost_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} could not store some of its answers, so they cannot be looked up."
-          description: Look at the disk.
+          summary: "{{ $labels.instance }} could not store some of its decisions, so they cannot be retrieved."
+          description: Check the disk.
           runbook: docs/desk/decisions.md
       - alert: RisknetDecisionsShort
         expr: risknet_decisions_expected_seconds < ignoring (name) 0.9 * risknet_setting{name="decisions.keep"}
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} can keep answers other than allow for only {{ $value | humanizeDuration }}, less than decisions.keep."
-          description: "Raise decisions.bytes if chargebacks can come later than that."
+          summary: "{{ $labels.instance }} can keep non-allow decisions for only {{ $value | humanizeDuration }}, less than decisions.keep."
+          description: "Raise decisions.bytes if chargebacks can arrive later than that."
           runbook: docs/desk/decisions.md#how-long-answers-are-kept
       - alert: RisknetAllowedDecisionsShort
         expr: risknet_decisions_allowed_expected_seconds < ignoring (name) 0.9 * risknet_setting{name="decisions.keep_allowed"}
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} can keep allow answers for only {{ $value | humanizeDuration }}, less than decisions.keep_allowed."
-          description: Raise decisions.bytes, or lower decisions.keep_allowed to what you need.
+          summary: "{{ $labels.instance }} can keep allow decisions for only {{ $value | humanizeDuration }}, less than decisions.keep_allowed."
+          description: Raise decisions.bytes, or lower decisions.keep_allowed to the retention that you need.
           runbook: docs/desk/decisions.md#how-long-answers-are-kept
 
   # Alarms that a node raises itself. One about a moment stands for an hour.
@@ -194,7 +194,7 @@ groups:
         expr: risknet_alarm{alarm="data_in_doubt"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} had old or damaged data, and was rebuilt from the others."
+          summary: "{{ $labels.instance }} had old or damaged data, and was rebuilt from the other nodes."
           log: "the data directory cannot be trusted; waiting until a majority of the other voters has as much data as this node had"
           runbook: docs/reference/alarms.md
       - alert: RisknetNewLife
@@ -217,28 +217,28 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A node does not answer. Run risknet cluster status to see its last alarm."
+          summary: "A node is not responding. Run risknet cluster status to see its last alarm."
           log: "does not answer, and said last"
           runbook: docs/reference/alarms.md
       - alert: RisknetPeerIgnored
         expr: risknet_alarm{alarm="peer_ignored"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} ignored an impossible answer from another node."
+          summary: "{{ $labels.instance }} ignored an impossible response from another node."
           log: "an impossible answer of another node is ignored"
           runbook: docs/reference/alarms.md
       - alert: RisknetAhead
         expr: risknet_alarm{alarm="ahead"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has commands that the network lacks, because the network was restored to an older state. It advises at least stale.advice."
+          summary: "{{ $labels.instance }} has commands that the network lacks, because the network was restored to an older state. Its advice is stale.advice or stricter."
           log: "this node holds more than the network"
           runbook: docs/operate/majority.md#a-node-that-holds-more-than-the-network
       - alert: RisknetTwoNetworks
         expr: risknet_alarm{alarm="two_networks"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The network of {{ $labels.instance }} has split into two with the same name. All their nodes advise at least stale.advice."
+          summary: "The network that {{ $labels.instance }} belongs to has split into two networks with the same name. On all their nodes, the advice is stale.advice or stricter."
           log: "two networks run under one name"
           runbook: docs/operate/majority.md#two-networks-under-one-name
       - alert: RisknetLeaderUnconfirmed
@@ -246,7 +246,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not follow the leader, because too few voters confirm that leader."
+          summary: "{{ $labels.instance }} is not following the leader, because too few voters have confirmed that leader."
           log: "too few of the voters that this node knows confirm it"
           runbook: docs/operate/majority.md
       - alert: RisknetForked
@@ -267,7 +267,7 @@ groups:
         expr: risknet_alarm{alarm="own_data_lost"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has lost own data, or was restored from a backup. Read its inbox entry."
+          summary: "{{ $labels.instance }} has lost its institution's own data, or was restored from a backup. See its inbox entry."
           log: "this node has lost own data; the restore is not complete"
           runbook: docs/operate/replace.md#the-disk-is-lost
       - alert: RisknetBackupFailed
@@ -275,7 +275,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot make its automatic backup. Look at the disk of backup.dir."
+          summary: "{{ $labels.instance }} cannot complete its automatic backup. Check the disk that holds backup.dir."
           log: "the automatic backup has failed"
           runbook: docs/operate/backup.md
       - alert: RisknetExceptionsOld
@@ -283,7 +283,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gets no copy from another node of its institution, so it may lack own rules, lists, exceptions and payments."
+          summary: "{{ $labels.instance }} cannot synchronize with another of its institution's nodes, so it may be missing own rules, lists, exceptions and payments."
           log: "the own exceptions may be old"
           runbook: docs/desk/exceptions.md
       - alert: RisknetExceptionsEnded
@@ -298,7 +298,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} will run out of memory for the payments that its rules count."
+          summary: "{{ $labels.instance }} will run out of memory for velocity counters."
           log: "the memory for payments will run out"
           runbook: docs/reference/alarms.md
       - alert: RisknetPaymentsForgotten
@@ -306,7 +306,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has too little memory for the payments that its rules count."
+          summary: "{{ $labels.instance }} does not have enough memory for the velocity counters that its rules use."
           log: "the memory for payments is full"
           runbook: docs/reference/alarms.md
       - alert: RisknetJournalLost
@@ -320,49 +320,49 @@ groups:
         expr: risknet_alarm{alarm="messages_damaged"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost some holds or warnings. Look at the disk, and request the missing holds again."
+          summary: "{{ $labels.instance }} has lost some holds or warnings. Check the disk, and request the missing holds again."
           log: "holds and warnings were damaged on the disk"
           runbook: docs/reference/alarms.md
       - alert: RisknetRulesBraked
         expr: risknet_alarm{alarm="rules_braked"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} went back to the previous version of some rules, because the new rule set stopped too many good payments."
+          summary: "{{ $labels.instance }} rolled back some rules to their previous version, because the new rule set stopped too many legitimate payments."
           log: "has stopped too many good payments here"
           runbook: docs/hub/brake.md
       - alert: RisknetDiskFull
         expr: risknet_alarm{alarm="disk_full"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} accepts no new commands, because a disk is nearly full."
+          summary: "{{ $labels.instance }} is not accepting new commands, because a disk is nearly full."
           log: "the disk of this node is nearly full; the disk of this node's anchor is full"
           runbook: docs/operate/faults.md#full-disk
       - alert: RisknetRecordsCapped
         expr: risknet_alarm{alarm="records_capped"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} replaces its oldest recorded checks, because its disk has too little space."
+          summary: "{{ $labels.instance }} is overwriting its oldest recorded checks, because it is low on disk space."
           log: "the recorded checks have no more space"
           runbook: docs/operate/faults.md#full-disk
       - alert: RisknetDescriptors
         expr: risknet_alarm{alarm="descriptors"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} accepts no new commands, because it has too few file descriptors."
+          summary: "{{ $labels.instance }} is not accepting new commands, because it is low on file descriptors."
           log: "this node has too few file descriptors"
           runbook: docs/operate/faults.md#file-descriptors
       - alert: RisknetDataGone
         expr: risknet_alarm{alarm="data_gone"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The data directory of {{ $labels.instance }} is gone, and the node is about to stop."
+          summary: "The data directory on {{ $labels.instance }} is missing, and the node is about to stop."
           log: "the data directory of this node is gone"
           runbook: docs/operate/faults.md#the-data-directory-is-gone
       - alert: RisknetClock
         expr: risknet_alarm{alarm="clock"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The clock of {{ $labels.instance }} is wrong, so it advises at least stale.advice."
+          summary: "The clock on {{ $labels.instance }} is wrong, so its advice is stale.advice or stricter."
           log: "this node's clock is"
           runbook: docs/operate/faults.md#clocks
       - alert: RisknetClocksApart
@@ -376,7 +376,7 @@ groups:
         expr: risknet_alarm{alarm="runs_twice"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "Somebody has started a copy of a node."
+          summary: "Someone has started a second copy of a node."
           log: "runs twice: "
           runbook: docs/operate/replace.md#move-a-node
       - alert: RisknetMoved
@@ -405,14 +405,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The hub has no spare key. If it loses a key, too few remain to approve a replacement."
+          summary: "The hub has no spare key. If it loses a key, too few will remain to approve a replacement."
           log: "must sign together"
           runbook: docs/operate/keys.md#an-institutions-key
       - alert: RisknetInstitutionLeft
         expr: risknet_alarm{alarm="institution_left"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "The institution of {{ $labels.instance }} was suspended or has left."
+          summary: "The institution that runs {{ $labels.instance }} was suspended or has left."
           log: "the institution of this node is"
           runbook: docs/hub/leave.md
       - alert: RisknetDeparture
@@ -420,21 +420,21 @@ groups:
         for: 60m
         labels: {severity: warning}
         annotations:
-          summary: "An institution has left, and the hub still has tasks, such as revoking its certificates. Run risknet cluster status to see them."
+          summary: "An institution has left, and the hub still has open tasks, such as revoking its certificates. Run risknet cluster status to see them."
           log: "has left. Still to do: "
           runbook: docs/hub/leave.md
       - alert: RisknetDiskFailing
         expr: risknet_alarm{alarm="disk_failing"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is slow or broken."
+          summary: "The disk on {{ $labels.instance }} is slow or failing."
           log: "the disk hangs; the log cannot be written"
           runbook: docs/reference/alarms.md
       - alert: RisknetStoreDamaged
         expr: risknet_alarm{alarm="store_damaged"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has found damage in its state."
+          summary: "{{ $labels.instance }} has detected damage to its stored state."
           log: "the store is damaged"
           runbook: docs/reference/alarms.md
       - alert: RisknetCertificateUnusable
@@ -448,35 +448,35 @@ groups:
         expr: risknet_alarm{alarm="certificate_refused"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} and another node refuse each other's certificate. They lose contact when either restarts."
+          summary: "{{ $labels.instance }} and another node reject each other's certificates. They will lose contact when either restarts."
           log: "open connections go on until one of the two restarts"
           runbook: docs/operate/certificates.md#renew-the-ca
       - alert: RisknetCertificateEnds
         expr: risknet_alarm{alarm="certificate_ends"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires within 30 days. After that, other nodes refuse it."
+          summary: "The certificate for {{ $labels.instance }} expires within 30 days. After that, other nodes will reject it."
           log: "this node's certificate ends at"
           runbook: docs/operate/certificates.md
       - alert: RisknetCallerCertificateExpires
         expr: risknet_own_caller_certificate_expires_timestamp_seconds > 0
         labels: {severity: warning}
         annotations:
-          summary: "The client certificate of {{ $labels.name }} expires within 30 days, or has expired. After that, it cannot connect to {{ $labels.instance }}."
+          summary: "The client certificate for {{ $labels.name }} expires within 30 days, or has expired. After that, it cannot connect to {{ $labels.instance }}."
           log: "the client certificate of "
           runbook: docs/operate/certificates.md#when-a-client-certificate-expires
       - alert: RisknetCertificateHosts
         expr: risknet_alarm{alarm="certificate_hosts"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} does not name the host at which the others reach it."
+          summary: "The certificate for {{ $labels.instance }} does not include the host that other nodes use to reach it."
           log: "tls.certificate: does not name"
           runbook: docs/operate/certificates.md
       - alert: RisknetCertificateRevoked
         expr: risknet_alarm{alarm="certificate_revoked"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} was revoked, and no other node answers it."
+          summary: "The certificate for {{ $labels.instance }} was revoked, so no other node responds to it."
           log: "this node's certificate was revoked"
           runbook: docs/operate/certificates.md
       - alert: RisknetReporterMissing
@@ -490,26 +490,26 @@ groups:
         expr: risknet_alarm{alarm="token_key"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} lacks a token key that the network uses, and answers nothing."
+          summary: "{{ $labels.instance }} is missing a token key that the network uses, and is not serving requests."
           log: "token_keys: the key of epoch"
           runbook: docs/operate/keys.md#the-token-key
       - alert: RisknetHoldWaits
         expr: risknet_hold_request_age_seconds > 3600
         labels: {severity: critical}
         annotations:
-          summary: "A partner's request to hold money has waited at {{ $labels.instance }} for an hour. It lapses after two hours."
-          description: "Answer it on the console's Holds page, or with risknet hold. Make sure that your settlement system runs."
+          summary: "A partner's hold request has been pending on {{ $labels.instance }} for an hour. It expires after two hours."
+          description: "Respond on the console's Holds page, or with risknet hold. Make sure that your settlement system is running."
           runbook: docs/desk/holds.md#answer
       - alert: RisknetPartnerUnreachable
         expr: risknet_undelivered_age_seconds > 900
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot deliver a hold, a warning or an answer to a partner's nodes."
-          description: "Run risknet hold list to see why, and call the partner."
+          summary: "{{ $labels.instance }} cannot deliver a hold, a warning or a response to a partner's nodes."
+          description: "Run risknet hold list to see why, and contact the partner."
           runbook: docs/desk/holds.md#if-the-partners-node-is-down
       - alert: RisknetAlarm
         expr: risknet_alarm{alarm="other"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has raised an alarm that has no alert of its own. Search its log for “alarm”."
+          summary: "{{ $labels.instance }} has raised an alarm that has no dedicated alert. Search its log for “alarm”."
           runbook: docs/reference/alarms.md

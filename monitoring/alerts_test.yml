@@ -82,8 +82,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: risknet, severity: critical}
             exp_annotations:
-              summary: Prometheus scrapes no node, so no other alert can fire.
-              description: Look in the log of Prometheus for a file that it cannot read. The scrape job must be named risknet.
+              summary: Prometheus is not scraping any node, so no other alert can fire.
+              description: Check the Prometheus log for unreadable files. The scrape job must be named risknet.
               runbook: docs/operate/monitor.md
 
   - name: a node that stays behind, and gets one state after the other
@@ -113,8 +113,8 @@ tests:
         exp_alerts:
           - exp_labels: {instance: n1, severity: warning}
             exp_annotations:
-              summary: n1 has 1.5GiB free. Below disk.reserve it accepts no new commands.
-              description: Free some space, or enlarge the disk.
+              summary: n1 has 1.5GiB free. Below disk.reserve, it stops accepting commands.
+              description: Free up space, or expand the disk.
               runbook: docs/operate/faults.md#full-disk
 
   - name: answers that are not what they should be

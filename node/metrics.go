@@ -42,7 +42,7 @@ func (n *Node) newMetrics() *metrics {
 	m.registerJournal(&n.features)
 	m.registerDecisions(&n.features)
 	m.registerPartners(&n.features)
-	m.gauge("risknet_sibling_lag_seconds", "Longest time for which another node of this institution has given no copy of its own data. 0 without such nodes.",
+	m.gauge("risknet_sibling_lag_seconds", "Time since this node last copied own data from its institution's other nodes, for the node that is furthest behind. 0 if there are no other nodes.",
 		func() float64 { return n.features.ownControls.Lag().Seconds() })
 	m.gauge("risknet_stops_unusual", "1 while this institution's nodes are stopping more payments than usual. See the inbox for the cause.",
 		func() float64 { return boolValue(n.features.paymentCounts.HasUnusualStops()) })
@@ -65,7 +65,7 @@ func (m *metrics) registerProgram(b *base, ready func() error) {
 	}, []string{"version", "goversion", "protocol"})
 	m.registry.MustRegister(build)
 	build.WithLabelValues(b.env.Version, runtime.Version(), fmt.Sprint(risk.ProtocolVersion)).Set(1)
-	m.gauge("risknet_ready", "1 if this node is ready, as in /readyz.",
+	m.gauge("risknet_ready", "1 if this node is ready, as reported by /readyz.",
 		func() float64 { return boolValue(ready() == nil) })
 	settings := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "risknet_setting", Help: "Values of some of this node's settings, in seconds or bytes. Alerts compare other metrics with them.",
@@ -84,19 +84,19 @@ func (m *metrics) registerProgram(b *base, ready func() error) {
 func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 	m.gauge("risknet_view_age_seconds", "Time since this node last confirmed that it had all committed commands.",
 		func() float64 { return view.Age().Seconds() })
-	m.gauge("risknet_size", "Number of entries in the ledger that this node answers from.",
+	m.gauge("risknet_size", "Number of ledger entries that this node's decisions are based on.",
 		func() float64 { return float64(view.Load().Head.Size) })
 	m.gauge("risknet_rules_version", "Version of the active rule set on this node.",
 		func() float64 { return float64(view.Load().ProgramVersion) })
 	m.gauge("risknet_rules_off", "Rules that the hub has temporarily turned off. Checks ignore them.",
 		func() float64 { return float64(len(view.RulesOff())) })
-	m.gauge("risknet_rules_braked", "Rules that this node has reverted to their previous version, because they stopped too many good payments.",
+	m.gauge("risknet_rules_braked", "Rules that this node has rolled back to their previous version, because they stopped too many legitimate payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
-	m.gauge("risknet_own_rules_braked", "Own rules that the brake has reverted. Only the node's institution sees it.",
+	m.gauge("risknet_own_rules_braked", "Own rules that the brake has rolled back. Visible only to the node's institution.",
 		func() float64 { return float64(len(view.Load().OwnRules().Braked)) })
-	m.gauge("risknet_unenforced", "1 while this node's answers must not be enforced, because its institution is not fully admitted, is suspended or has left.",
+	m.gauge("risknet_unenforced", "1 while this node's decisions must not be enforced, because its institution is not fully onboarded, is suspended or has left.",
 		func() float64 { return boolValue(own.answerUsage.IsAdvisoryOnly()) })
-	m.gauge("risknet_filter_listings", "Tokens in the in-memory filter, which answers most checks.",
+	m.gauge("risknet_filter_listings", "Tokens in the in-memory filter, which resolves most checks.",
 		func() float64 { return float64(view.Stats().Tokens) })
 	m.gauge("risknet_filter_bytes", "Memory used by the filter and by the fingerprints that confirm its matches.",
 		func() float64 { return float64(view.Stats().Bytes) })
@@ -104,7 +104,7 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 		func() float64 { return view.Stats().FalsePositiveRate })
 	m.gauge("risknet_filter_builds_total", "Number of times the filter has been rebuilt.",
 		func() float64 { return float64(view.Stats().Builds) })
-	m.gauge("risknet_damage_total", "Lookups that found a damaged record. The affected checks are answered with deny.",
+	m.gauge("risknet_damage_total", "Lookups that found a damaged record. The advice for the affected checks is deny.",
 		func() float64 { return float64(view.Stats().Damage) })
 }
 
@@ -116,53 +116,53 @@ func (m *metrics) registerRaft(r *replication, f *features) {
 		func() float64 { return boolValue(r.raft.Stats().Role == "leader") })
 	m.gauge("risknet_raft_leader_known", "1 if this node knows the leader.",
 		func() float64 { return boolValue(r.raft.Stats().LeaderID != "") })
-	m.gauge("risknet_raft_voter", "1 if this node votes.",
+	m.gauge("risknet_raft_voter", "1 if this node is a voter.",
 		func() float64 { stats := r.raft.Stats(); return boolValue(isVoter(&stats)) })
-	m.gauge("risknet_raft_images_sent_total", "Snapshots of the state sent to other nodes (InstallSnapshot).",
+	m.gauge("risknet_raft_images_sent_total", "State snapshots sent to other nodes (InstallSnapshot).",
 		func() float64 { return float64(r.raft.Stats().ImagesSent) })
-	m.gauge("risknet_raft_images_received_total", "Snapshots of the state received and installed (InstallSnapshot).",
+	m.gauge("risknet_raft_images_received_total", "State snapshots received and installed (InstallSnapshot).",
 		func() float64 { return float64(r.raft.Stats().ImagesReceived) })
-	m.gauge("risknet_ledger_from", "First ledger entry that this node has on its own disk. 0 means that it has the whole ledger.",
+	m.gauge("risknet_ledger_from", "First ledger entry stored on this node's disk. 0 means that it has the whole ledger.",
 		func() float64 { return float64(r.store.LedgerFrom()) })
 	m.gauge("risknet_hub", "1 if this node belongs to the hub, which is responsible for backups.",
 		func() float64 { return boolValue(f.closedDays.IsHubNode()) })
-	m.gauge("risknet_backup_timestamp_seconds", "When this node made its last verified backup, in seconds since 1970; 0 if it never made one. Other nodes of the institution may have newer ones.",
+	m.gauge("risknet_backup_timestamp_seconds", "When this node made its last verified backup, as a Unix timestamp; 0 if it has never made one. The institution's other nodes may have newer backups.",
 		func() float64 { return max(f.cluster.BackupVerifiedAt(), f.backups.StateMadeAt()) })
-	m.gauge("risknet_certificate_expires_timestamp_seconds", "When this node's certificate expires, in seconds since 1970.",
+	m.gauge("risknet_certificate_expires_timestamp_seconds", "When this node's certificate expires, as a Unix timestamp.",
 		func() float64 { return float64(r.creds.Expires().Unix()) })
 }
 
 // registerDisk adds the free space on the disks.
 func (m *metrics) registerDisk(d *disk) {
-	m.gauge("risknet_disk_free_bytes", "Bytes free on the disk of the data directory.",
+	m.gauge("risknet_disk_free_bytes", "Free bytes on the disk that holds the data directory.",
 		func() float64 { return float64(d.freeBytes.Load()) })
-	m.gauge("risknet_anchor_free_bytes", "Bytes free on the disk of the anchor directory.",
+	m.gauge("risknet_anchor_free_bytes", "Free bytes on the disk that holds the anchor directory.",
 		func() float64 { return float64(d.anchor.free.Load()) })
-	m.gauge("risknet_disk_held", "1 while the node is read-only, because the data disk or anchor disk is too full, file descriptors are lacking, or the data directory is gone; see disk.reserve.",
+	m.gauge("risknet_disk_held", "1 while the node is read-only, because the data disk or anchor disk is too full, file descriptors are running out, or the data directory is missing; see disk.reserve.",
 		func() float64 { return boolValue(d.readOnlyReason() != nil) })
 }
 
 // registerVelocity adds the metrics of the velocity counters.
 func (m *metrics) registerVelocity(view *check.Checker) {
-	m.gauge("risknet_dynamics_subjects", "Roughly how many subjects have payments that this node remembers (velocity).",
+	m.gauge("risknet_dynamics_subjects", "Approximate number of subjects with payments in this node's velocity counters.",
 		func() float64 { return float64(view.Stats().Seen) }) // subjects in the counters
-	m.gauge("risknet_dynamics_lost_total", "Always 0: no payment is left out of the velocity counters because of another one.",
+	m.gauge("risknet_dynamics_lost_total", "Always 0, because one payment never causes the velocity counters to skip another.",
 		func() float64 { return float64(view.Stats().Unlearnt) }) // uncounted payments
-	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. While dynamics.bytes is not used up, the value is the time since counting began.",
+	m.gauge("risknet_dynamics_reach_seconds", "Approximate time for which the velocity counters keep a subject after its last payment. Until dynamics.bytes is used up, the value is the time since counting began.",
 		func() float64 { return view.VelocityRetention().Seconds() })
 }
 
 // registerJournal adds the metrics of the journal, which records checks for look-back alerts.
 func (m *metrics) registerJournal(f *features) {
-	m.gauge("risknet_journal_notes", "Roughly how many answered checks can get a look-back alert.",
+	m.gauge("risknet_journal_notes", "Approximate number of past checks that are eligible for look-back alerts.",
 		func() float64 { return float64(f.lookback.Stats().Notes) })
-	m.gauge("risknet_journal_bytes", "The used part of journal.bytes. The journal shares its records and their space with the stored answers.",
+	m.gauge("risknet_journal_bytes", "How much of journal.bytes is in use. The journal shares its records and disk space with the stored decisions.",
 		func() float64 { return float64(f.lookback.Stats().Bytes) })
-	m.gauge("risknet_journal_reach_seconds", "Age of the oldest check in the journal: how far alerts look back.",
+	m.gauge("risknet_journal_reach_seconds", "Age of the oldest check in the journal, which is how far alerts look back.",
 		func() float64 { return f.lookback.OldestNoteAge().Seconds() })
-	m.gauge("risknet_journal_dropped_total", "Answered checks missing from the journal, because the disk was slow, full or broken.",
+	m.gauge("risknet_journal_dropped_total", "Completed checks that are missing from the journal because the disk was slow, full or failing.",
 		func() float64 { return float64(f.lookback.Dropped()) })
-	m.gauge("risknet_journal_behind", "Ledger entries that have not been compared with the checks in the journal yet.",
+	m.gauge("risknet_journal_behind", "Ledger entries that have not yet been compared with the checks in the journal.",
 		func() float64 { return f.lookback.UnsearchedLeaves() })
 	m.gauge("risknet_alerts", "Stored look-back alerts. Each alert reports a change that affects an earlier payment.",
 		func() float64 { return float64(f.lookback.Stats().Alerts) })
@@ -171,27 +171,27 @@ func (m *metrics) registerJournal(f *features) {
 // registerDecisions adds the metrics of the stored decisions. Stats.Allowed covers the "allow"
 // answers, and Stats.Advised covers all stricter ones.
 func (m *metrics) registerDecisions(f *features) {
-	m.gauge("risknet_decisions_bytes", "Disk space of the stored answers; see decisions.bytes.",
+	m.gauge("risknet_decisions_bytes", "Disk space used by stored decisions; see decisions.bytes.",
 		func() float64 { return float64(f.answers.Stats().Bytes) })
-	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored non-allow answer.",
+	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored non-allow decision.",
 		func() float64 { return f.answers.Stats().Advised.Current.Seconds() })
-	m.gauge("risknet_decisions_allowed_reach_seconds", "Age of the oldest stored allow answer.",
+	m.gauge("risknet_decisions_allowed_reach_seconds", "Age of the oldest stored allow decision.",
 		func() float64 { return f.answers.Stats().Allowed.Current.Seconds() })
-	m.gauge("risknet_decisions_expected_seconds", "Expected retention of non-allow answers: decisions.keep, or less if decisions.bytes is too small.",
+	m.gauge("risknet_decisions_expected_seconds", "Expected retention of non-allow decisions: decisions.keep, or less if decisions.bytes is too small.",
 		func() float64 { return f.answers.Stats().Advised.Expected.Seconds() })
-	m.gauge("risknet_decisions_allowed_expected_seconds", "Expected retention of allow answers: decisions.keep_allowed, or less if decisions.bytes is too small.",
+	m.gauge("risknet_decisions_allowed_expected_seconds", "Expected retention of allow decisions: decisions.keep_allowed, or less if decisions.bytes is too small.",
 		func() float64 { return f.answers.Stats().Allowed.Expected.Seconds() })
-	m.gauge("risknet_decisions_left_out_total", "Allow answers that were not stored, because their rate exceeded decisions.allowed or the write failed.",
+	m.gauge("risknet_decisions_left_out_total", "Allow decisions that were not stored, because their rate exceeded decisions.allowed or the write failed.",
 		func() float64 { return float64(f.answers.Stats().LeftOut) })
-	m.gauge("risknet_decisions_lost_total", "Payment outcomes and non-allow answers that could not be stored because the disk was slow, full or broken.",
+	m.gauge("risknet_decisions_lost_total", "Payment outcomes and non-allow decisions that could not be stored because the disk was slow, full or failing.",
 		func() float64 { return float64(f.answers.Stats().Lost) })
 }
 
 // registerPartners adds the waiting times of hold requests and of messages to other institutions.
 func (m *metrics) registerPartners(f *features) {
-	m.gauge("risknet_hold_request_age_seconds", "Age of the oldest unanswered hold request from a partner. A request lapses after two hours.",
+	m.gauge("risknet_hold_request_age_seconds", "Age of the oldest pending hold request from a partner. A request expires after two hours.",
 		func() float64 { unanswered, _ := f.partners.WaitingTimes(); return unanswered.Seconds() })
-	m.gauge("risknet_undelivered_age_seconds", "Age of the oldest hold, warning or answer that has not reached the partner's node yet.",
+	m.gauge("risknet_undelivered_age_seconds", "Age of the oldest hold, warning or response that has not yet reached the partner's node.",
 		func() float64 { _, undelivered := f.partners.WaitingTimes(); return undelivered.Seconds() })
 }
 

@@ -77,22 +77,22 @@ This page is generated from ` + "`node/permissions.go` and `risk/command.go`" + 
 
 A node verifies two things:
 
-- The **certificate** of a connection decides which gRPC methods and HTTP paths the caller may use. It names a network, an institution, a role, and a person or program.
-- The **keys** that sign a command decide which institution is its author in the ledger. It does not matter who delivers the signed command to a node.
+- The **certificate** of a connection determines which gRPC methods and HTTP paths the caller may use. It identifies a network, an institution, a role, and a person or program.
+- The **keys** that sign a command determine which institution is its author in the ledger. It does not matter who delivers the signed command to a node.
 
-## Methods and paths, by the role in the certificate
+## Methods and paths by certificate role
 
 | | who may use it |
 |---|---|
 | ` + "`all`" + ` | callers with this role, from any institution |
 | ` + "`own`" + ` | callers with this role, from the institution that runs the node |
-| ` + "`served`" + ` | callers with this role, from the node's institution or from one in the node's setting ` + "`serves`" + ` |
+| ` + "`served`" + ` | callers with this role, from the node's institution or from one listed in the node's ` + "`serves`" + ` setting |
 | ` + "`recorded`" + ` | nodes that are registered in the ledger with the name and institution in their certificate |
-| – | nobody |
+| – | no one |
 
-Nobody may use a method or path that is not in these tables. A revoked certificate is refused everywhere. A suspended institution cannot export listings at its own nodes, nor at a [host](../deploy/hosted.md) that has its reporting id.
+Any method or path that is not in these tables is forbidden to everyone. A revoked certificate is rejected everywhere. A suspended institution cannot export listings from its own nodes, or from a [host](../deploy/hosted.md) that is configured with its reporter id.
 
-An institution can also issue certificates from its own CA (setting ` + "`tls.programs`" + `). A node with this setting treats the caller as a member or operator of its own institution. Other nodes refuse these certificates.
+An institution can also issue certificates from its own CA (the ` + "`tls.programs`" + ` setting). A node with this setting treats the caller as a member or operator of its own institution. Other nodes reject these certificates.
 `
 
 func permissionsPage() string {
@@ -112,9 +112,9 @@ func permissionsPage() string {
 		}
 	}
 	page.WriteString(`
-` + "`Witness`" + ` lets a node ask only about itself. Callers verify the node's name in its certificate. gRPC reflection is available only with the setting ` + "`development`" + `.
+` + "`Witness`" + ` lets a node ask only about itself. Callers verify the node's name in its certificate. gRPC reflection is available only if the ` + "`development`" + ` setting is enabled.
 
-## Commands, by the role of the institution whose keys sign
+## Commands by the signing institution's role
 
 `)
 	page.WriteString("| command | may be sent by | hub keys needed |\n|---|---|---|\n")
@@ -127,29 +127,29 @@ func permissionsPage() string {
 			keys += fmt.Sprintf(", and at least %d", minKeys)
 		}
 		if targetStages := a.To; len(targetStages) > 0 {
-			keys += " for a move to " + joinNames(targetStages)
+			keys += " when moving to " + joinNames(targetStages)
 		}
 		fmt.Fprintf(page, "| %s | %s | %s |\n", a.Kind, joinNames(a.Roles), keys)
 	}
 	page.WriteString(`
-The *founding threshold* is the number of the hub's keys that must sign together, usually two. It is set when the network is founded. The hub also needs it to:
+The *founding threshold* is the number of hub keys that must sign together, usually two. It is set when the network is created. The hub also needs this many signatures to:
 
 - add or retire one of its own keys, or add a key for another institution;
 - undo another institution's changes;
-- activate a rule set whose text was never active before (activate_rules);
+- activate a rule set whose text has never been active (activate_rules);
 - turn a rule off for more than one day in a week (switch_rule);
-- roll out a rule set that was never active, or that may stop more than 1% of all payments (stage_rules). One key is enough to run a set in shadow.
+- roll out a rule set that has never been active, or that may stop more than 1% of all payments (stage_rules). One key is enough to run a set in shadow mode.
 
-Other rules for signatures:
+Other signing rules:
 
-- An institution can change only its own keys. The hub can change everybody's.
+- An institution can change only its own keys. The hub can change any institution's keys.
 - A very broad listing, such as an IPv4 prefix shorter than /16, needs two hub keys.
 - An application (apply) must also be signed with one of the applicant's keys.
 - replace_hub_keys is signed with the hub's new keys, and by the voting nodes.
 
-## Stages of an institution
+## Institution stages
 
-The stage of an institution limits the commands that its role may send. The hub has no stages, and moves the others from stage to stage. It can also undo a suspension within a day, with the founding threshold.
+An institution's stage further limits the commands that its role may send. The hub has no stage itself, and moves the other institutions between stages. With the founding threshold of signatures, it can also undo a suspension within a day.
 
 | stage | may send | next stages |
 |---|---|---|

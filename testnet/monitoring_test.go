@@ -279,7 +279,7 @@ func TestDocumentedAlarmsHaveAlertRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(guide), "\n## Alarms of a node\n")
+	_, table, _ := strings.Cut(string(guide), "\n## Node alarms\n")
 	table, _, _ = strings.Cut(table, "|\n\n") // the end of the first table
 	var logTexts []string
 	for _, log := range regexp.MustCompile(`(?m)^ +log: "?(.*?)"?$`).FindAllStringSubmatch(string(rules), -1) {

@@ -31,14 +31,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Brakes is for the people and programs of the institution that runs the node. Nodes of other institutions tell the
-// hub's nodes.
+// Brakes manages the brake (automatic rollback) for the staff and programs of the institution that
+// runs the node. Other institutions' nodes use it to notify the hub's nodes.
 type BrakesClient interface {
-	// GetBrake says whether the node watches the rule set in force, and which of its rules run as before.
+	// GetBrake returns whether the node is monitoring the active rule set, and which rules it has
+	// rolled back.
 	GetBrake(ctx context.Context, in *GetBrakeRequest, opts ...grpc.CallOption) (*BrakeStatus, error)
-	// SwitchBrake switches the brake off or on for the rule set in force, at all nodes of the institution.
+	// SwitchBrake turns the brake off or on for the active rule set, on all of the institution's
+	// nodes.
 	SwitchBrake(ctx context.Context, in *SwitchBrakeRequest, opts ...grpc.CallOption) (*BrakeStatus, error)
-	// NoteBraked tells a node of the hub which rules an institution runs as before. Other nodes refuse the call.
+	// NoteBraked notifies a hub node of the rules that an institution has rolled back. Other nodes
+	// reject the call.
 	NoteBraked(ctx context.Context, in *NoteBrakedRequest, opts ...grpc.CallOption) (*NoteBrakedResponse, error)
 }
 
@@ -84,14 +87,17 @@ func (c *brakesClient) NoteBraked(ctx context.Context, in *NoteBrakedRequest, op
 // All implementations must embed UnimplementedBrakesServer
 // for forward compatibility.
 //
-// Brakes is for the people and programs of the institution that runs the node. Nodes of other institutions tell the
-// hub's nodes.
+// Brakes manages the brake (automatic rollback) for the staff and programs of the institution that
+// runs the node. Other institutions' nodes use it to notify the hub's nodes.
 type BrakesServer interface {
-	// GetBrake says whether the node watches the rule set in force, and which of its rules run as before.
+	// GetBrake returns whether the node is monitoring the active rule set, and which rules it has
+	// rolled back.
 	GetBrake(context.Context, *GetBrakeRequest) (*BrakeStatus, error)
-	// SwitchBrake switches the brake off or on for the rule set in force, at all nodes of the institution.
+	// SwitchBrake turns the brake off or on for the active rule set, on all of the institution's
+	// nodes.
 	SwitchBrake(context.Context, *SwitchBrakeRequest) (*BrakeStatus, error)
-	// NoteBraked tells a node of the hub which rules an institution runs as before. Other nodes refuse the call.
+	// NoteBraked notifies a hub node of the rules that an institution has rolled back. Other nodes
+	// reject the call.
 	NoteBraked(context.Context, *NoteBrakedRequest) (*NoteBrakedResponse, error)
 	mustEmbedUnimplementedBrakesServer()
 }

@@ -356,44 +356,46 @@ func (x *IdentityCheckResponse) GetExpiresAtMs() int64 {
 	return 0
 }
 
-// Payment is what is known of a payment. Every field may be left out. Letter case does not
-// matter in currency, channel, scene and the countries.
+// Payment contains the details of a payment. All fields are optional. The currency, channel, scene
+// and countries are case-insensitive.
 type Payment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TransactionId string                 `protobuf:"bytes,1,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
-	// When the payment was made, in milliseconds since the Unix epoch. Before September 2001
-	// (a time in seconds) or more than a day ahead is an error. Left out, it is the node's
-	// clock in the phases pre and in, and not known in post.
+	// When the payment was made, in milliseconds since the Unix epoch. A time before September 2001
+	// (which suggests seconds) or more than a day in the future is an error. If omitted, it defaults
+	// to the node's clock in the pre and in phases, and is unknown in the post phase.
 	TimeMs int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// Minor units of the currency (ISO 4217): 1 yuan is 100. See amount_decimal.
+	// The amount in the currency's minor units (ISO 4217): 1 yuan is 100. See also amount_decimal.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
-	// ISO 4217 alphabetic code. RMB and CNH are read as CNY; a rule that names them is met too.
+	// ISO 4217 alphabetic code. RMB and CNH are treated as CNY, and rules that use those codes also
+	// match.
 	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	// ISO 18245 merchant category code, four digits.
 	Mcc string `protobuf:"bytes,5,opt,name=mcc,proto3" json:"mcc,omitempty"`
-	// How the payer pays: qr_static, qr_dynamic, app, web, mini_program, pos, ecny, transfer,
-	// netsunion, quick_pay or direct_debit.
-	// A word that is neither one of these, nor in a rule in force, nor in
-	// words.channel of node.yaml is named in the answer with the rule "input". If a rule would
-	// speak for another channel, the answer is at least what the rule set declares for errors.
+	// The payment method: qr_static, qr_dynamic, app, web, mini_program, pos, ecny, transfer,
+	// netsunion, quick_pay or direct_debit. Any other value is reported in an "input" reason, unless
+	// it appears in an active rule or in words.channel in node.yaml. If the value is unknown and a
+	// rule would match with a different channel, the advice is at least as strict as the rule set's
+	// on_error advice.
 	Channel string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
-	// Where the wallet and the merchant belong: domestic, inbound or outbound. Other words
-	// are taken as for channel.
+	// Whether the payment is domestic or cross-border, based on the countries of the wallet and the
+	// merchant: domestic, inbound or outbound. Other values are handled in the same way as for
+	// channel.
 	Scene string `protobuf:"bytes,7,opt,name=scene,proto3" json:"scene,omitempty"`
-	// ISO 3166 alpha-2: where the payment is accepted. UK is read as GB.
+	// The country where the payment is accepted (ISO 3166 alpha-2). UK is treated as GB.
 	Country string `protobuf:"bytes,8,opt,name=country,proto3" json:"country,omitempty"`
-	// ISO 3166 alpha-2: where the payer's account is held.
+	// The country where the payer's account is held (ISO 3166 alpha-2).
 	PayerCountry string `protobuf:"bytes,9,opt,name=payer_country,json=payerCountry,proto3" json:"payer_country,omitempty"`
 	// pre (the default), in or post.
 	Phase string `protobuf:"bytes,10,opt,name=phase,proto3" json:"phase,omitempty"`
 	// transaction_screening (the default), onboarding, aml or investigation.
 	Purpose string `protobuf:"bytes,11,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// The amount in the currency itself, as text: 12.50. It needs the currency, which says how
-	// many decimals there are. Some languages cut the decimals off a number without an error;
-	// with a text nothing is lost. If amount is given too, both must say the same.
+	// The amount in major units, as a string such as 12.50. Requires currency, which determines the
+	// number of decimals. A string is safer, because some languages silently truncate the decimals of
+	// a number. If amount is also set, the two must agree.
 	AmountDecimal string `protobuf:"bytes,12,opt,name=amount_decimal,json=amountDecimal,proto3" json:"amount_decimal,omitempty"`
-	// The merchant pays this amount back. It needs the phase post, and counts in refund_count and
-	// refund_amount, not as a payment. A node of v0.4.0 refuses the field.
+	// True if the merchant is refunding this amount. Requires the post phase. A refund counts toward
+	// refund_count and refund_amount, and not as a payment.
 	Refund        bool `protobuf:"varint,13,opt,name=refund,proto3" json:"refund,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -520,10 +522,10 @@ func (x *Payment) GetRefund() bool {
 	return false
 }
 
-// Subject is one identifier in a payment, as a raw value or as tokens. One that cannot
-// be read, or has neither, hides no other: those are answered for, a reason "input"
-// names this one, and the advice is at least what the rule set declares for errors. If
-// none can be read, the answer is INVALID_ARGUMENT.
+// Subject is one identifier in a payment, sent as a raw value or as tokens. If a subject is
+// unreadable or has neither, the other subjects are still checked. An "input" reason then
+// identifies that subject, and the advice is at least as strict as the rule set's on_error advice.
+// If no subject is readable, the check fails with INVALID_ARGUMENT.
 type Subject struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// merchant, person, company, account, card, phone, email, device, terminal,
@@ -531,19 +533,20 @@ type Subject struct {
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// payer, payee or other (the default).
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
-	// The identifier itself. Only the institution's own node takes it; it becomes
-	// tokens at once and is neither stored nor logged.
+	// The raw identifier. Only the institution's own node accepts it. The node immediately converts it
+	// to tokens, and never stores or logs it.
 	Value string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
-	// The tokens that stand for it: for each live epoch, itself and the prefixes
+	// The identifier's tokens. For each open epoch, these cover the identifier itself and the prefixes
 	// or parent domains that are in use.
 	Tokens []*AskedToken `protobuf:"bytes,4,rep,name=tokens,proto3" json:"tokens,omitempty"`
-	// In the place of value and tokens, from a caller that makes tokens itself: the
-	// identifier cannot be read, and why, without any part of it. At most 255 bytes.
-	// From protocol 9 on, a card that begins with 62 and fails only its check digit also has
-	// its tokens. It counts as readable if it is listed.
+	// A caller that computes tokens itself sets this field instead of value and tokens if it cannot
+	// read the identifier. It gives the cause in at most 255 bytes, and must not contain any part of
+	// the identifier. There is one special case: from protocol 9 on, a card number that begins with 62
+	// and fails only its check digit is sent with its tokens too, and counts as readable if it is
+	// listed.
 	Unread string `protobuf:"bytes,5,opt,name=unread,proto3" json:"unread,omitempty"`
-	// With the tokens of a merchant: what stands before the slash of its identifier, the code of its
-	// acquirer. Rules read by it which products the acquirer may use. From protocol 7 on.
+	// If you send a merchant as tokens, its acquirer's code: the part of the identifier before the
+	// slash. Rules use it to determine which products the acquirer may offer. From protocol 7 on.
 	Acquirer      string `protobuf:"bytes,6,opt,name=acquirer,proto3" json:"acquirer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -624,7 +627,7 @@ func (x *Subject) GetAcquirer() string {
 // AskedToken is one token to look up.
 type AskedToken struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty means the kind of the subject.
+	// If empty, defaults to the subject's kind.
 	Kind  string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Scope *Scope `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
 	Epoch uint32 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
@@ -692,36 +695,38 @@ func (x *AskedToken) GetToken() []byte {
 	return nil
 }
 
-// CheckRequest is one question. One that says nothing at all is INVALID_ARGUMENT.
+// CheckRequest is one check. An empty request fails with INVALID_ARGUMENT.
 type CheckRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Payment *Payment               `protobuf:"bytes,1,opt,name=payment,proto3" json:"payment,omitempty"`
-	// Whom and what the payment names. Without any, the advice is at least what the rule
-	// set declares for errors, and a reason "input" says so; see no_subjects.
+	// The identifiers in the payment. If there are none, the advice is at least as strict as the rule
+	// set's on_error advice, and an "input" reason explains why; see no_subjects.
 	Subjects []*Subject `protobuf:"bytes,2,rep,name=subjects,proto3" json:"subjects,omitempty"`
-	// The answer must come from a state of at least this many leaves: read your
-	// own write. The node waits a little for it, then answers UNAVAILABLE.
+	// The minimum ledger size (number of leaves) that the decision must be based on. Use it to read
+	// your own writes. The node waits briefly to reach this size, and otherwise returns UNAVAILABLE.
 	MinSize uint64 `protobuf:"varint,3,opt,name=min_size,json=minSize,proto3" json:"min_size,omitempty"`
-	// The answer is stale if the node's view is older than this; zero means the
-	// node's own limit. The node's stale policy then joins the answer.
+	// The decision is stale if the node's data is older than this. Zero means the node's configured
+	// limit. The advice of a stale decision is at least as strict as the stale.advice setting.
 	MaxAgeMs int64 `protobuf:"varint,4,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
-	// With tokens given: the scopes_version that they were made under. The node
-	// answers FAILED_PRECONDITION if more scopes have come into use since.
+	// If you send tokens, the scopes_version that you used to compute them. The node returns
+	// FAILED_PRECONDITION if more scopes have come into use since that version.
 	ScopesVersion uint64 `protobuf:"varint,5,opt,name=scopes_version,json=scopesVersion,proto3" json:"scopes_version,omitempty"`
-	// Also say how each rule was evaluated.
+	// If true, the response also shows how each rule was evaluated.
 	Explain bool `protobuf:"varint,6,opt,name=explain,proto3" json:"explain,omitempty"`
-	// The payment names nobody, and that is meant: only rules judge it. It changes
-	// nothing where subjects are given.
+	// Confirms that the payment intentionally has no subjects, so only rules are evaluated. Ignored if
+	// the request has subjects.
 	NoSubjects bool `protobuf:"varint,7,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
-	// The payment is a row of a file of earlier payments. It counts at payment.time, but never later
-	// than now. Any other check counts at the node's time. From protocol 9 on.
+	// Marks the payment as a row from a file of past payments. It is counted at payment.time, but
+	// never later than the current time. All other checks are counted at the node's time. From
+	// protocol 9 on.
 	Past bool `protobuf:"varint,8,opt,name=past,proto3" json:"past,omitempty"`
-	// At most 64 facts for the institution's own rules, by name: a whole number, a word or a bool. Each may
-	// also be a text. If one is missing, unreadable or not declared, a reason "input" says so. Send them only
-	// to a node of your own institution.
+	// Up to 64 facts for the institution's own rules, by name. Each value is an integer, a word (enum
+	// value) or a boolean, and may also be sent as a string. A missing, unreadable or undeclared fact
+	// is reported in an "input" reason. Send facts only to your own institution's nodes.
 	Facts map[string]*structpb.Value `protobuf:"bytes,9,rep,name=facts,proto3" json:"facts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The check asks what a payment would be answered, and is no payment itself. It counts nothing and raises no
-	// alert, in any phase and for any purpose. Only its decision_id finds its record. Nodes up to v0.4.0 refuse it.
+	// If true, the check is a look-up: it shows the decision that a payment would get, but is not a
+	// payment itself. It updates no counters and raises no alerts, regardless of phase and purpose.
+	// Its record can be retrieved only by decision_id. Nodes up to v0.4.0 reject this field.
 	LookUp        bool `protobuf:"varint,10,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -827,75 +832,81 @@ func (x *CheckRequest) GetLookUp() bool {
 	return false
 }
 
-// CheckResponse is a verdict.
+// CheckResponse contains the decision for one check.
 type CheckResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// allow, observe, step_up, limit, delay_settlement, hold_funds or deny.
 	Advice string `protobuf:"bytes,1,opt,name=advice,proto3" json:"advice,omitempty"`
-	// Whether any subject has a listing in force, whatever advice follows.
+	// Whether any subject has a listing in force, regardless of the advice.
 	Listed  bool      `protobuf:"varint,2,opt,name=listed,proto3" json:"listed,omitempty"`
 	Reasons []*Reason `protobuf:"bytes,3,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// How many independent institutions report the subjects.
+	// The number of independent institutions that report the subjects.
 	Reporters    uint32 `protobuf:"varint,4,opt,name=reporters,proto3" json:"reporters,omitempty"`
 	RulesVersion uint32 `protobuf:"varint,5,opt,name=rules_version,json=rulesVersion,proto3" json:"rules_version,omitempty"`
 	// SHA-256 of the rule set's source.
 	RulesHash []byte `protobuf:"bytes,6,opt,name=rules_hash,json=rulesHash,proto3" json:"rules_hash,omitempty"`
-	// The state that answered: number of leaves and Merkle root.
+	// The ledger size (number of leaves) that the decision is based on. root is the ledger's Merkle
+	// root.
 	Size uint64 `protobuf:"varint,7,opt,name=size,proto3" json:"size,omitempty"`
 	Root []byte `protobuf:"bytes,8,opt,name=root,proto3" json:"root,omitempty"`
-	// How long ago the node last knew that its view was complete.
+	// The time since the node last confirmed that its data was up to date.
 	AgeMs int64 `protobuf:"varint,9,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
-	// The view is too old, or the node lacks the caller's own rules, lists or exceptions.
+	// True if the node's data is too old, or if the node is missing the caller's own rules, lists or
+	// exceptions.
 	Stale bool `protobuf:"varint,10,opt,name=stale,proto3" json:"stale,omitempty"`
-	// Ids of rules in shadow mode that would have spoken.
+	// The ids of the shadow mode rules that matched.
 	Shadow []string `protobuf:"bytes,11,rep,name=shadow,proto3" json:"shadow,omitempty"`
-	// Only with explain.
+	// Returned only if the request sets explain.
 	Trace []*RuleTrace `protobuf:"bytes,12,rep,name=trace,proto3" json:"trace,omitempty"`
-	// Set in a batch when this one question could not be asked.
+	// In a batch, set if this individual check failed.
 	Error string `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`
-	// The caller's institution is not live: the verdict is computed and must not
-	// be enforced. While a member that was live is suspended, this is left out if an own rule, list or
-	// exception is stricter than observe. The answer then has only their advice.
+	// True if the caller's institution is not live. The decision is computed, but must not be
+	// enforced. For a suspended member that was previously live, this field is omitted if an own rule,
+	// list or exception is stricter than observe. The decision then contains only their advice.
 	Unenforced bool `protobuf:"varint,14,opt,name=unenforced,proto3" json:"unenforced,omitempty"`
-	// For each subject that is listed: what its listings come to together.
+	// The combined weight of the listings, for each listed subject.
 	Weights []*Weight `protobuf:"bytes,15,rep,name=weights,proto3" json:"weights,omitempty"`
-	// With error: why, as a google.rpc.Code. RESOURCE_EXHAUSTED: the node has more to
-	// answer than it can, and this question was not looked at.
+	// If error is set, its google.rpc.Code. RESOURCE_EXHAUSTED means that the node is overloaded and
+	// did not process this check.
 	ErrorCode uint32 `protobuf:"varint,16,opt,name=error_code,json=errorCode,proto3" json:"error_code,omitempty"`
-	// With RESOURCE_EXHAUSTED: how long to wait before asking this node again.
+	// After RESOURCE_EXHAUSTED, how long to wait before retrying on this node.
 	RetryAfterMs int64 `protobuf:"varint,17,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// Set if this node is of another institution than the one that asks, and does not serve
-	// it. Then no institution's own exceptions are in the answer.
+	// Set if this node belongs to another institution and does not host the caller's. In that case, no
+	// institution's exceptions are applied to the decision.
 	OtherInstitution *OtherInstitution `protobuf:"bytes,18,opt,name=other_institution,json=otherInstitution,proto3" json:"other_institution,omitempty"`
-	// Names this answer, 32 hex digits, for a look-up later; see the service Decisions. The
-	// first twelve are the time in milliseconds since the Unix epoch, the next eight are the
-	// first of the id of the node. Left out with error, and for an institution whose decisions
-	// this node does not keep.
+	// The decision's id, 32 hex digits. Use it to retrieve the decision from the Decisions service.
+	// The first twelve digits are the time in milliseconds since the Unix epoch, and the next eight
+	// are the start of the node's id. Omitted if error is set, or if this node does not store the
+	// institution's decisions.
 	DecisionId string `protobuf:"bytes,19,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
-	// The response code of ISO 8583 (data element 39) for the advice, from the table
-	// response_codes in node.yaml. With unenforced it is that of allow. Left out with error.
+	// The ISO 8583 response code (data element 39) for the advice, from response_codes in node.yaml.
+	// If unenforced is set, this is the code for allow. Omitted if error is set.
 	ResponseCode string `protobuf:"bytes,20,opt,name=response_code,json=responseCode,proto3" json:"response_code,omitempty"`
-	// Ids of rules that run as in the rule set before at this node, because they stopped too many good payments. A rule
-	// that the set before lacks does not run. See the service Brakes.
+	// The ids of rules that the brake has rolled back on this node, because they stopped too many
+	// legitimate payments. They run as defined in the previous rule set, or not at all if that set
+	// does not contain them. See the Brakes service.
 	BrakedRules []string `protobuf:"bytes,21,rep,name=braked_rules,json=brakedRules,proto3" json:"braked_rules,omitempty"`
-	// What to do with the payee's money: delay_settlement or hold_funds. Left out if it is settled as
-	// usual. Read it whatever the advice is: from protocol 8 on, the advice is step_up or limit if the
-	// payer needs that for a reason of his own, and only this field has the measure for the money.
+	// The advice for the payee's funds: delay_settlement or hold_funds. Omitted if they are settled as
+	// usual. Always read this field, regardless of the advice: from protocol 8 on, the advice is
+	// step_up or limit if a separate reason requires that for the payer, and then only this field says
+	// what to do with the funds.
 	Settlement string `protobuf:"bytes,22,opt,name=settlement,proto3" json:"settlement,omitempty"`
-	// When the delay ends, if it rests on reports that no second origin has confirmed. Left out if
-	// settlement has no fixed end: ask again before you pay out.
+	// When the delay ends, if it is based on reports that no second source has confirmed. Omitted if
+	// settlement has no fixed end; in that case, check again before you pay out.
 	SettlementUntilMs int64 `protobuf:"varint,23,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
-	// A sentence that a wallet can show to the payer, if the merchant may not deliver what is paid in
-	// advance. It names neither the reporter nor the report.
+	// A message that a wallet can show to the payer if the merchant might fail to deliver prepaid
+	// goods or services. It reveals neither the reporter nor the report.
 	PayerWarning   string `protobuf:"bytes,24,opt,name=payer_warning,json=payerWarning,proto3" json:"payer_warning,omitempty"`
 	PayerWarningZh string `protobuf:"bytes,25,opt,name=payer_warning_zh,json=payerWarningZh,proto3" json:"payer_warning_zh,omitempty"`
-	// With the advice limit: the largest amount that may go on, in minor units. It may be 0. Left out if
-	// something else than rules with an amount stops the payment.
+	// If the advice is limit, the maximum amount allowed, in minor units. It may be 0. Omitted if the
+	// payment is stopped by anything other than rules that specify an amount.
 	LimitAmount *int64 `protobuf:"varint,26,opt,name=limit_amount,json=limitAmount,proto3,oneof" json:"limit_amount,omitempty"`
-	// The id of the institution's own rule set, if it has run, and the advice without it.
+	// The id of the institution's own rule set, if it ran. network_advice is the advice without that
+	// set.
 	OwnRules      string `protobuf:"bytes,27,opt,name=own_rules,json=ownRules,proto3" json:"own_rules,omitempty"`
 	NetworkAdvice string `protobuf:"bytes,28,opt,name=network_advice,json=networkAdvice,proto3" json:"network_advice,omitempty"`
-	// Set by the client, if a node of another institution has answered: it got no facts, and ran no own rules.
+	// Set by the client if another institution's node served the check. That node received no facts,
+	// and ran no own rules.
 	WithoutOwnRules bool `protobuf:"varint,29,opt,name=without_own_rules,json=withoutOwnRules,proto3" json:"without_own_rules,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1134,17 +1145,17 @@ func (x *CheckResponse) GetWithoutOwnRules() bool {
 	return false
 }
 
-// OtherInstitution says whose node has answered, and what the asking institution needs to
-// apply its own exceptions. Nodes of the first release leave it out, and apply the exceptions of
-// their own institution.
+// OtherInstitution identifies the institution whose node served the check, and contains the data
+// that the caller needs to apply its own exceptions. Nodes of the first release omit it, and apply
+// their own institution's exceptions.
 type OtherInstitution struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// What the rule set declares for errors in this phase.
+	// The rule set's on_error advice for this phase.
 	OnError string `protobuf:"bytes,2,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"`
-	// Where something is listed: what the rules would say if nothing were.
+	// If any subject is listed, the reasons that the rules would return if none were.
 	Unlisted []*Reason `protobuf:"bytes,3,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
-	// The listings that stand for the asked tokens, whether or not they speak here.
+	// The current listings for the checked tokens, whether or not they apply to this check.
 	Standing      []*StandingListing `protobuf:"bytes,4,rep,name=standing,proto3" json:"standing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1211,10 +1222,10 @@ func (x *OtherInstitution) GetStanding() []*StandingListing {
 type StandingListing struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Token []byte                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	// Reporting id.
+	// The reporter id.
 	Reporter     string `protobuf:"bytes,2,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	ReportedAtMs int64  `protobuf:"varint,3,opt,name=reported_at_ms,json=reportedAtMs,proto3" json:"reported_at_ms,omitempty"`
-	// The leaf of the ledger at which it was first reported.
+	// The ledger leaf at which the listing was first reported.
 	ReportedAtLeaf uint64 `protobuf:"varint,4,opt,name=reported_at_leaf,json=reportedAtLeaf,proto3" json:"reported_at_leaf,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1278,30 +1289,31 @@ func (x *StandingListing) GetReportedAtLeaf() uint64 {
 	return 0
 }
 
-// Weight is what the listings of one subject come to under the network's policy.
+// Weight is the combined weight of one subject's listings under the network's policy.
 type Weight struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Index of the subject.
 	Subject int32 `protobuf:"varint,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	// 0 to 1000.
 	Confidence uint32 `protobuf:"varint,2,opt,name=confidence,proto3" json:"confidence,omitempty"`
-	// Independent origins: own cases of different institutions, different lists.
+	// The number of independent sources, such as different institutions' own cases or different lists.
 	Origins uint32 `protobuf:"varint,3,opt,name=origins,proto3" json:"origins,omitempty"`
-	// One of them is the word of an authority.
+	// True if one of the listings comes from an authority.
 	Authority bool `protobuf:"varint,4,opt,name=authority,proto3" json:"authority,omitempty"`
-	// The hardest advice that they may give together.
+	// The strictest advice that the listings together can lead to.
 	AtMost string `protobuf:"bytes,5,opt,name=at_most,json=atMost,proto3" json:"at_most,omitempty"`
-	// A case has come to its end and waits for new evidence.
+	// True if a case has reached the end of its term and is awaiting new evidence.
 	ReviewDue bool `protobuf:"varint,6,opt,name=review_due,json=reviewDue,proto3" json:"review_due,omitempty"`
-	// Version of the policy; 0 is the one that is built in.
+	// The policy version; 0 is the built-in policy.
 	Policy uint32 `protobuf:"varint,7,opt,name=policy,proto3" json:"policy,omitempty"`
 	Text   string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`
 	TextZh string `protobuf:"bytes,9,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
-	// The subject is known by a name alone, which others may have too.
+	// True if the subject is identified only by a name, which others may share.
 	NameOnly bool `protobuf:"varint,10,opt,name=name_only,json=nameOnly,proto3" json:"name_only,omitempty"`
-	// The subject is the payee, and is credibly reported with code 09, 13 or 14.
+	// True if the subject is the payee, and has a credible report with code 09, 13 or 14.
 	WarnsPayer bool `protobuf:"varint,11,opt,name=warns_payer,json=warnsPayer,proto3" json:"warns_payer,omitempty"`
-	// These reports delay the settlement, until settlement_until_ms if that is set.
+	// True if these reports delay settlement. The delay lasts until settlement_until_ms, if that is
+	// set.
 	DelaysSettlement  bool  `protobuf:"varint,12,opt,name=delays_settlement,json=delaysSettlement,proto3" json:"delays_settlement,omitempty"`
 	SettlementUntilMs int64 `protobuf:"varint,13,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
 	unknownFields     protoimpl.UnknownFields
@@ -1429,15 +1441,16 @@ func (x *Weight) GetSettlementUntilMs() int64 {
 	return 0
 }
 
-// Reason is one cause of a verdict.
+// Reason is one reason for a decision.
 type Reason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Id of the rule that spoke, or stale, damage, rule_error, local_override, input,
-	// protected, own_controls_old or identity_check. With identity_check the reasons whose advice is
-	// step_up are answered, and the advice of the whole answer is that of the others. own_controls_old
-	// changes no advice: the node may lack recent changes to own rules, lists and exceptions, or payments.
+	// The id of the rule that matched, or a built-in reason: stale, damage, rule_error,
+	// local_override, input, protected, own_controls_old or identity_check. identity_check means that
+	// the step_up reasons are already satisfied, so the remaining reasons determine the overall
+	// advice. own_controls_old does not change the advice. It means that the node may be missing
+	// recent payments, or recent changes to own rules, lists and exceptions.
 	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
-	// Id of the listing that spoke.
+	// The id of the listing that matched.
 	Listing string `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
 	Code    uint32 `protobuf:"varint,3,opt,name=code,proto3" json:"code,omitempty"`
 	Level   uint32 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`
@@ -1445,34 +1458,36 @@ type Reason struct {
 	Text    string `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
 	TextZh  string `protobuf:"bytes,7,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
 	Exit    *Exit  `protobuf:"bytes,8,opt,name=exit,proto3" json:"exit,omitempty"`
-	// Index of the subject it is about, -1 for none.
+	// The index of the subject that the reason refers to, or -1 for none.
 	Subject int32  `protobuf:"varint,9,opt,name=subject,proto3" json:"subject,omitempty"`
 	List    string `protobuf:"bytes,10,opt,name=list,proto3" json:"list,omitempty"`
 	// suspect, victim or linked.
 	Role string `protobuf:"bytes,11,opt,name=role,proto3" json:"role,omitempty"`
-	// Reporting id, a pseudonym.
+	// The reporter id, a pseudonym.
 	Reporter     string `protobuf:"bytes,12,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	ReportedAtMs int64  `protobuf:"varint,13,opt,name=reported_at_ms,json=reportedAtMs,proto3" json:"reported_at_ms,omitempty"`
 	ExpiresAtMs  int64  `protobuf:"varint,14,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
-	// Of the listing, as it stands among the others: active, pending_second,
+	// The listing's state, taking the subject's other listings into account: active, pending_second,
 	// review_due, …
 	State string `protobuf:"bytes,15,opt,name=state,proto3" json:"state,omitempty"`
-	// How many institutions did what on the listing.
+	// The number of institutions that have acted on the listing, by action.
 	Taken []*Taken `protobuf:"bytes,16,rep,name=taken,proto3" json:"taken,omitempty"`
-	// Only in answers to another institution, which needs it to apply its own exceptions: the reason is
-	// not about the payee or its money. From protocol 8 on.
+	// True if the reason is not about the payee or its funds. Set only in responses to another
+	// institution, which needs it to apply its own exceptions. From protocol 8 on.
 	OfPayer bool `protobuf:"varint,17,opt,name=of_payer,json=ofPayer,proto3" json:"of_payer,omitempty"`
-	// It comes from the institution's own rule set, or is about its facts or the age of its controls.
+	// True if the reason comes from the institution's own rule set, or concerns its own facts or the
+	// age of its own rules, lists and exceptions.
 	Own bool `protobuf:"varint,18,opt,name=own,proto3" json:"own,omitempty"`
-	// The amount of a rule with the advice limit.
+	// The rule's amount, if its advice is limit.
 	LimitAmount *int64 `protobuf:"varint,19,opt,name=limit_amount,json=limitAmount,proto3,oneof" json:"limit_amount,omitempty"`
-	// What a customer may be told about a rule. The other texts may reveal its thresholds.
+	// The explanation of a rule that you may show to a customer. The other text fields may reveal the
+	// rule's thresholds.
 	PublicText   string `protobuf:"bytes,20,opt,name=public_text,json=publicText,proto3" json:"public_text,omitempty"`
 	PublicTextZh string `protobuf:"bytes,21,opt,name=public_text_zh,json=publicTextZh,proto3" json:"public_text_zh,omitempty"`
-	// Set if the reporter named several identifiers in one report: the id of that case. All
-	// listings of it that speak are one reason here, with the strictest advice of them.
+	// The id of the case, if the report covered several identifiers. All matching listings of a case
+	// are combined into one reason, with the strictest advice among them.
 	CaseId string `protobuf:"bytes,60,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	// Of a case: which of its identifiers the question has named.
+	// For a case, those of its identifiers that appear in the check.
 	Matched       []*Matched `protobuf:"bytes,61,rep,name=matched,proto3" json:"matched,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1669,7 +1684,7 @@ func (x *Reason) GetMatched() []*Matched {
 	return nil
 }
 
-// Matched is an identifier of a case that stands in the question.
+// Matched is one of a case's identifiers that appears in the check.
 type Matched struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// merchant, phone, …
@@ -1678,7 +1693,7 @@ type Matched struct {
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// Index of the subject.
 	Subject int32 `protobuf:"varint,3,opt,name=subject,proto3" json:"subject,omitempty"`
-	// Id of the listing about it.
+	// The id of the identifier's listing.
 	Listing       string `protobuf:"bytes,4,opt,name=listing,proto3" json:"listing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1742,7 +1757,7 @@ func (x *Matched) GetListing() string {
 	return ""
 }
 
-// RuleTrace says how one rule was evaluated.
+// RuleTrace shows how one rule was evaluated.
 type RuleTrace struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Rule  string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`

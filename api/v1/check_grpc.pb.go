@@ -30,13 +30,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Checks answers "may this payment go on?" from the node's own replica.
+// Checks assesses the risk of payments, using the node's local replica.
 type ChecksClient interface {
-	// Check answers one question.
+	// Check returns the decision for one check.
 	Check(ctx context.Context, in *CheckRequest, opts ...grpc.CallOption) (*CheckResponse, error)
-	// CheckBatch answers many at once, in order.
+	// CheckBatch returns the decisions for several checks, in request order.
 	CheckBatch(ctx context.Context, in *CheckBatchRequest, opts ...grpc.CallOption) (*CheckBatchResponse, error)
-	// CheckStream answers batches as they come, in order; a batch of one is fine.
+	// CheckStream responds to batches in the order in which they arrive. A batch may contain a single
+	// check.
 	CheckStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[CheckBatchRequest, CheckBatchResponse], error)
 }
 
@@ -85,13 +86,14 @@ type Checks_CheckStreamClient = grpc.BidiStreamingClient[CheckBatchRequest, Chec
 // All implementations must embed UnimplementedChecksServer
 // for forward compatibility.
 //
-// Checks answers "may this payment go on?" from the node's own replica.
+// Checks assesses the risk of payments, using the node's local replica.
 type ChecksServer interface {
-	// Check answers one question.
+	// Check returns the decision for one check.
 	Check(context.Context, *CheckRequest) (*CheckResponse, error)
-	// CheckBatch answers many at once, in order.
+	// CheckBatch returns the decisions for several checks, in request order.
 	CheckBatch(context.Context, *CheckBatchRequest) (*CheckBatchResponse, error)
-	// CheckStream answers batches as they come, in order; a batch of one is fine.
+	// CheckStream responds to batches in the order in which they arrive. A batch may contain a single
+	// check.
 	CheckStream(grpc.BidiStreamingServer[CheckBatchRequest, CheckBatchResponse]) error
 	mustEmbedUnimplementedChecksServer()
 }
@@ -212,15 +214,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Alerts tells a node's own institution what has changed about payments that this
-// node had answered for. Nothing of it leaves the institution.
+// Alerts notifies the node's own institution of changes that affect payments that this node has
+// checked. This data never leaves the institution.
 type AlertsClient interface {
-	// WatchAlerts gives the alerts behind a cursor, in order: those that are there
-	// and, with follow, those that come. Whoever was cut off goes on behind the last
-	// cursor that it has read.
+	// WatchAlerts streams the existing alerts after a cursor, in order. If follow is set, it also
+	// streams new alerts. After a disconnect, resume from the last cursor that you received.
 	WatchAlerts(ctx context.Context, in *WatchAlertsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Alert], error)
-	// ListAlerts gives up to 256 of this node's alerts. Ask each node of your institution in turn, with the
-	// cursor that the one before has returned.
+	// ListAlerts returns up to 256 of this node's alerts. Call each of your institution's nodes in
+	// turn, passing the cursor that the previous node returned.
 	ListAlerts(ctx context.Context, in *ListAlertsRequest, opts ...grpc.CallOption) (*ListAlertsResponse, error)
 }
 
@@ -265,15 +266,14 @@ func (c *alertsClient) ListAlerts(ctx context.Context, in *ListAlertsRequest, op
 // All implementations must embed UnimplementedAlertsServer
 // for forward compatibility.
 //
-// Alerts tells a node's own institution what has changed about payments that this
-// node had answered for. Nothing of it leaves the institution.
+// Alerts notifies the node's own institution of changes that affect payments that this node has
+// checked. This data never leaves the institution.
 type AlertsServer interface {
-	// WatchAlerts gives the alerts behind a cursor, in order: those that are there
-	// and, with follow, those that come. Whoever was cut off goes on behind the last
-	// cursor that it has read.
+	// WatchAlerts streams the existing alerts after a cursor, in order. If follow is set, it also
+	// streams new alerts. After a disconnect, resume from the last cursor that you received.
 	WatchAlerts(*WatchAlertsRequest, grpc.ServerStreamingServer[Alert]) error
-	// ListAlerts gives up to 256 of this node's alerts. Ask each node of your institution in turn, with the
-	// cursor that the one before has returned.
+	// ListAlerts returns up to 256 of this node's alerts. Call each of your institution's nodes in
+	// turn, passing the cursor that the previous node returned.
 	ListAlerts(context.Context, *ListAlertsRequest) (*ListAlertsResponse, error)
 	mustEmbedUnimplementedAlertsServer()
 }
@@ -371,11 +371,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Attestations takes what an institution has found out about somebody.
+// Attestations records what an institution has verified about a subject.
 type AttestationsClient interface {
-	// AddIdentityCheck says that the payer was identified (远程核身) after an answer of step_up.
-	// From then on step_up is answered where this payer pays from this device. All nodes of the
-	// institution learn it, and no other institution does.
+	// AddIdentityCheck records that the payer's identity was verified (远程核身) after step_up advice.
+	// From then on, step_up counts as satisfied when this payer pays from this device. The result is
+	// shared with all of the institution's nodes, but not with other institutions.
 	AddIdentityCheck(ctx context.Context, in *IdentityCheck, opts ...grpc.CallOption) (*IdentityCheckResponse, error)
 }
 
@@ -401,11 +401,11 @@ func (c *attestationsClient) AddIdentityCheck(ctx context.Context, in *IdentityC
 // All implementations must embed UnimplementedAttestationsServer
 // for forward compatibility.
 //
-// Attestations takes what an institution has found out about somebody.
+// Attestations records what an institution has verified about a subject.
 type AttestationsServer interface {
-	// AddIdentityCheck says that the payer was identified (远程核身) after an answer of step_up.
-	// From then on step_up is answered where this payer pays from this device. All nodes of the
-	// institution learn it, and no other institution does.
+	// AddIdentityCheck records that the payer's identity was verified (远程核身) after step_up advice.
+	// From then on, step_up counts as satisfied when this payer pays from this device. The result is
+	// shared with all of the institution's nodes, but not with other institutions.
 	AddIdentityCheck(context.Context, *IdentityCheck) (*IdentityCheckResponse, error)
 	mustEmbedUnimplementedAttestationsServer()
 }

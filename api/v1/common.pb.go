@@ -21,10 +21,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Scope says how much a listing covers.
+// Scope specifies how much a listing covers.
 type Scope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 0 exact, 1 IPv4 prefix, 2 IPv6 prefix, 3 domain and all below it.
+	// 0 for an exact match, 1 for an IPv4 prefix, 2 for an IPv6 prefix, 3 for a domain and its
+	// subdomains.
 	Family uint32 `protobuf:"varint,1,opt,name=family,proto3" json:"family,omitempty"`
 	// Prefix length in bits, or number of labels.
 	Length        uint32 `protobuf:"varint,2,opt,name=length,proto3" json:"length,omitempty"`
@@ -76,15 +77,15 @@ func (x *Scope) GetLength() uint32 {
 	return 0
 }
 
-// Exit says how to appeal a listing.
+// Exit contains the instructions for appealing a listing.
 type Exit struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	How    string                 `protobuf:"bytes,1,opt,name=how,proto3" json:"how,omitempty"`
 	Papers string                 `protobuf:"bytes,2,opt,name=papers,proto3" json:"papers,omitempty"`
 	Whom   string                 `protobuf:"bytes,3,opt,name=whom,proto3" json:"whom,omitempty"`
 	Days   uint32                 `protobuf:"varint,4,opt,name=days,proto3" json:"days,omitempty"`
-	// The same texts in Chinese. A text that the reporter has written itself is not translated:
-	// then both fields have it.
+	// The same texts in Chinese. Text written by the reporter is not translated, so it appears in both
+	// fields.
 	HowZh         string `protobuf:"bytes,5,opt,name=how_zh,json=howZh,proto3" json:"how_zh,omitempty"`
 	PapersZh      string `protobuf:"bytes,6,opt,name=papers_zh,json=papersZh,proto3" json:"papers_zh,omitempty"`
 	WhomZh        string `protobuf:"bytes,7,opt,name=whom_zh,json=whomZh,proto3" json:"whom_zh,omitempty"`

@@ -939,7 +939,7 @@ func (x *SealingKeysResponse) GetRefusals() []string {
 
 type SealingKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Reporting id.
+	// The reporter id.
 	Reporter string `protobuf:"bytes,1,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	// 1 is HPKE with X25519, HKDF-SHA256 and AES-128-GCM.
 	Algorithm     uint32 `protobuf:"varint,2,opt,name=algorithm,proto3" json:"algorithm,omitempty"`

@@ -33,20 +33,22 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Complaints reads what the network has of complaints. They are opened and answered by commands.
+// Complaints provides read access to the network's complaints. To open or respond to a complaint,
+// submit a command.
 type ComplaintsClient interface {
-	// GetComplaint gives one, by its id or by the receipt that the subject has.
+	// GetComplaint returns a complaint by its id, or by the receipt that the subject was given.
 	GetComplaint(ctx context.Context, in *GetComplaintRequest, opts ...grpc.CallOption) (*Complaint, error)
-	// ListComplaints gives those that pass a filter. What is due first comes first.
+	// ListComplaints returns the complaints that match a filter, earliest deadline first.
 	ListComplaints(ctx context.Context, in *ListComplaintsRequest, opts ...grpc.CallOption) (*ListComplaintsResponse, error)
-	// SealingKeys gives the keys with which words are sealed for institutions.
+	// SealingKeys returns the keys that are used to encrypt text for institutions.
 	SealingKeys(ctx context.Context, in *SealingKeysRequest, opts ...grpc.CallOption) (*SealingKeysResponse, error)
-	// PassToHub hands complaints to a node of the hub, sealed for the hub, so that nobody else
-	// learns who asks. The hub opens them.
+	// PassToHub sends complaints to a hub node. They are encrypted for the hub, so that no one else
+	// learns who is complaining. The hub then opens the complaints.
 	PassToHub(ctx context.Context, in *PassToHubRequest, opts ...grpc.CallOption) (*PassToHubResponse, error)
-	// KeepForHub is how nodes hand them on.
+	// KeepForHub is used by nodes to forward these complaints.
 	KeepForHub(ctx context.Context, in *PassToHubRequest, opts ...grpc.CallOption) (*PassToHubResponse, error)
-	// PassedToHub gives what the hub's node keeps, and drops what the call names.
+	// PassedToHub returns the complaints that the hub's node has stored, and deletes those specified
+	// in the request.
 	PassedToHub(ctx context.Context, in *PassedToHubRequest, opts ...grpc.CallOption) (*PassedToHubResponse, error)
 }
 
@@ -122,20 +124,22 @@ func (c *complaintsClient) PassedToHub(ctx context.Context, in *PassedToHubReque
 // All implementations must embed UnimplementedComplaintsServer
 // for forward compatibility.
 //
-// Complaints reads what the network has of complaints. They are opened and answered by commands.
+// Complaints provides read access to the network's complaints. To open or respond to a complaint,
+// submit a command.
 type ComplaintsServer interface {
-	// GetComplaint gives one, by its id or by the receipt that the subject has.
+	// GetComplaint returns a complaint by its id, or by the receipt that the subject was given.
 	GetComplaint(context.Context, *GetComplaintRequest) (*Complaint, error)
-	// ListComplaints gives those that pass a filter. What is due first comes first.
+	// ListComplaints returns the complaints that match a filter, earliest deadline first.
 	ListComplaints(context.Context, *ListComplaintsRequest) (*ListComplaintsResponse, error)
-	// SealingKeys gives the keys with which words are sealed for institutions.
+	// SealingKeys returns the keys that are used to encrypt text for institutions.
 	SealingKeys(context.Context, *SealingKeysRequest) (*SealingKeysResponse, error)
-	// PassToHub hands complaints to a node of the hub, sealed for the hub, so that nobody else
-	// learns who asks. The hub opens them.
+	// PassToHub sends complaints to a hub node. They are encrypted for the hub, so that no one else
+	// learns who is complaining. The hub then opens the complaints.
 	PassToHub(context.Context, *PassToHubRequest) (*PassToHubResponse, error)
-	// KeepForHub is how nodes hand them on.
+	// KeepForHub is used by nodes to forward these complaints.
 	KeepForHub(context.Context, *PassToHubRequest) (*PassToHubResponse, error)
-	// PassedToHub gives what the hub's node keeps, and drops what the call names.
+	// PassedToHub returns the complaints that the hub's node has stored, and deletes those specified
+	// in the request.
 	PassedToHub(context.Context, *PassedToHubRequest) (*PassedToHubResponse, error)
 	mustEmbedUnimplementedComplaintsServer()
 }

@@ -28,9 +28,10 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Counts adds up the answers of all nodes of an institution, for this institution alone.
+// Counts totals the decisions of all of an institution's nodes. It is available only to that
+// institution.
 type CountsClient interface {
-	// CountPayments gives the hours of a time. Hours are kept for a year.
+	// CountPayments returns hourly counts for a time range. The counts are kept for a year.
 	CountPayments(ctx context.Context, in *CountPaymentsRequest, opts ...grpc.CallOption) (*CountPaymentsResponse, error)
 }
 
@@ -56,9 +57,10 @@ func (c *countsClient) CountPayments(ctx context.Context, in *CountPaymentsReque
 // All implementations must embed UnimplementedCountsServer
 // for forward compatibility.
 //
-// Counts adds up the answers of all nodes of an institution, for this institution alone.
+// Counts totals the decisions of all of an institution's nodes. It is available only to that
+// institution.
 type CountsServer interface {
-	// CountPayments gives the hours of a time. Hours are kept for a year.
+	// CountPayments returns hourly counts for a time range. The counts are kept for a year.
 	CountPayments(context.Context, *CountPaymentsRequest) (*CountPaymentsResponse, error)
 	mustEmbedUnimplementedCountsServer()
 }

@@ -32,21 +32,22 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Decisions finds the answers of the past and learns how the payments ended. All of it stays
-// in the institution. Its nodes answer for each other: any of them may be asked.
+// Decisions retrieves past decisions and records payment outcomes. This data never leaves the
+// institution. You can call any of its nodes, because they query each other.
 type DecisionsClient interface {
-	// GetDecision finds one by its id.
+	// GetDecision returns a decision by its id.
 	GetDecision(ctx context.Context, in *GetDecisionRequest, opts ...grpc.CallOption) (*Decision, error)
-	// ListDecisions gives those that pass a filter, the newest first.
+	// ListDecisions returns the decisions that match a filter, newest first.
 	ListDecisions(ctx context.Context, in *ListDecisionsRequest, opts ...grpc.CallOption) (*ListDecisionsResponse, error)
-	// ReportOutcomes says how payments ended. Each is taken or refused by itself. Saying the
-	// same again changes nothing.
+	// ReportOutcomes records payment outcomes. Each outcome is accepted or rejected individually. The
+	// call is idempotent.
 	ReportOutcomes(ctx context.Context, in *ReportOutcomesRequest, opts ...grpc.CallOption) (*ReportOutcomesResponse, error)
-	// FindPayments is how the nodes of an institution ask each other which answers have some
-	// payment numbers: one number may be that of several payments.
+	// FindPayments is used between an institution's nodes to find decisions by transaction id. Several
+	// payments may share one transaction id.
 	FindPayments(ctx context.Context, in *FindPaymentsRequest, opts ...grpc.CallOption) (*FindPaymentsResponse, error)
-	// FindEarlierTokens gives the tokens that identifiers had under closed token keys. A caller that makes its
-	// tokens itself needs them to find earlier answers, because Keyring gives no closed key.
+	// FindEarlierTokens returns the tokens that identifiers had under closed token keys. A caller that
+	// computes tokens itself needs them to find older decisions, because Keyring does not return
+	// closed keys.
 	FindEarlierTokens(ctx context.Context, in *FindEarlierTokensRequest, opts ...grpc.CallOption) (*FindEarlierTokensResponse, error)
 }
 
@@ -112,21 +113,22 @@ func (c *decisionsClient) FindEarlierTokens(ctx context.Context, in *FindEarlier
 // All implementations must embed UnimplementedDecisionsServer
 // for forward compatibility.
 //
-// Decisions finds the answers of the past and learns how the payments ended. All of it stays
-// in the institution. Its nodes answer for each other: any of them may be asked.
+// Decisions retrieves past decisions and records payment outcomes. This data never leaves the
+// institution. You can call any of its nodes, because they query each other.
 type DecisionsServer interface {
-	// GetDecision finds one by its id.
+	// GetDecision returns a decision by its id.
 	GetDecision(context.Context, *GetDecisionRequest) (*Decision, error)
-	// ListDecisions gives those that pass a filter, the newest first.
+	// ListDecisions returns the decisions that match a filter, newest first.
 	ListDecisions(context.Context, *ListDecisionsRequest) (*ListDecisionsResponse, error)
-	// ReportOutcomes says how payments ended. Each is taken or refused by itself. Saying the
-	// same again changes nothing.
+	// ReportOutcomes records payment outcomes. Each outcome is accepted or rejected individually. The
+	// call is idempotent.
 	ReportOutcomes(context.Context, *ReportOutcomesRequest) (*ReportOutcomesResponse, error)
-	// FindPayments is how the nodes of an institution ask each other which answers have some
-	// payment numbers: one number may be that of several payments.
+	// FindPayments is used between an institution's nodes to find decisions by transaction id. Several
+	// payments may share one transaction id.
 	FindPayments(context.Context, *FindPaymentsRequest) (*FindPaymentsResponse, error)
-	// FindEarlierTokens gives the tokens that identifiers had under closed token keys. A caller that makes its
-	// tokens itself needs them to find earlier answers, because Keyring gives no closed key.
+	// FindEarlierTokens returns the tokens that identifiers had under closed token keys. A caller that
+	// computes tokens itself needs them to find older decisions, because Keyring does not return
+	// closed keys.
 	FindEarlierTokens(context.Context, *FindEarlierTokensRequest) (*FindEarlierTokensResponse, error)
 	mustEmbedUnimplementedDecisionsServer()
 }

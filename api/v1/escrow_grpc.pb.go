@@ -38,30 +38,33 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Escrows is for people and programs of one institution. Each call can be repeated. A call that is refused changes
-// nothing.
+// Escrows manages escrows for one institution's staff and programs. Every call is safe to retry,
+// and a rejected call changes nothing.
 type EscrowsClient interface {
-	// StartEscrow starts the escrow of a merchant. If the merchant has one that has not ended, it returns that one.
+	// StartEscrow starts an escrow for a merchant. If the merchant already has an escrow that has not
+	// ended, the call returns that escrow.
 	StartEscrow(ctx context.Context, in *StartEscrowRequest, opts ...grpc.CallOption) (*Escrow, error)
-	// ChangeEscrow records the decision of a person.
+	// ChangeEscrow records a person's decision about an escrow.
 	ChangeEscrow(ctx context.Context, in *ChangeEscrowRequest, opts ...grpc.CallOption) (*Escrow, error)
-	// ListEscrows returns escrows with their sums, the newest first.
+	// ListEscrows returns escrows with their totals, newest first.
 	ListEscrows(ctx context.Context, in *ListEscrowsRequest, opts ...grpc.CallOption) (*ListEscrowsResponse, error)
-	// GetEscrowNotice returns the text for the merchant.
+	// GetEscrowNotice returns the notice for the merchant.
 	GetEscrowNotice(ctx context.Context, in *GetEscrowNoticeRequest, opts ...grpc.CallOption) (*EscrowNotice, error)
-	// AddEscrowOrders adds unsettled orders of the merchant.
+	// AddEscrowOrders adds the merchant's unsettled orders to the escrow.
 	AddEscrowOrders(ctx context.Context, in *AddEscrowOrdersRequest, opts ...grpc.CallOption) (*AddEscrowOrdersResponse, error)
-	// ChangeEscrowOrders records what has happened to orders.
+	// ChangeEscrowOrders updates the status of orders.
 	ChangeEscrowOrders(ctx context.Context, in *ChangeEscrowOrdersRequest, opts ...grpc.CallOption) (*ListEscrowOrdersResponse, error)
 	// ListEscrowOrders returns the orders that have changed after a cursor.
 	ListEscrowOrders(ctx context.Context, in *ListEscrowOrdersRequest, opts ...grpc.CallOption) (*ListEscrowOrdersResponse, error)
-	// WatchEscrowOrders returns the same, and waits for more.
+	// WatchEscrowOrders is like ListEscrowOrders, but continues to stream new changes.
 	WatchEscrowOrders(ctx context.Context, in *ListEscrowOrdersRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[EscrowOrder], error)
-	// ListCustomerOrders asks an acquirer which orders of this institution's customers are open in its escrows.
+	// ListCustomerOrders queries an acquirer for open escrow orders placed by this institution's
+	// customers.
 	ListCustomerOrders(ctx context.Context, in *ListCustomerOrdersRequest, opts ...grpc.CallOption) (*ListCustomerOrdersResponse, error)
-	// ConfirmDeliveries informs an acquirer that customers of this institution have got what they ordered.
+	// ConfirmDeliveries notifies an acquirer that this institution's customers have received their
+	// orders.
 	ConfirmDeliveries(ctx context.Context, in *ConfirmDeliveriesRequest, opts ...grpc.CallOption) (*ListConfirmationsResponse, error)
-	// ListConfirmations returns the confirmations of this institution, by partner and order.
+	// ListConfirmations returns this institution's delivery confirmations, by partner and order.
 	ListConfirmations(ctx context.Context, in *ListConfirmationsRequest, opts ...grpc.CallOption) (*ListConfirmationsResponse, error)
 }
 
@@ -196,30 +199,33 @@ func (c *escrowsClient) ListConfirmations(ctx context.Context, in *ListConfirmat
 // All implementations must embed UnimplementedEscrowsServer
 // for forward compatibility.
 //
-// Escrows is for people and programs of one institution. Each call can be repeated. A call that is refused changes
-// nothing.
+// Escrows manages escrows for one institution's staff and programs. Every call is safe to retry,
+// and a rejected call changes nothing.
 type EscrowsServer interface {
-	// StartEscrow starts the escrow of a merchant. If the merchant has one that has not ended, it returns that one.
+	// StartEscrow starts an escrow for a merchant. If the merchant already has an escrow that has not
+	// ended, the call returns that escrow.
 	StartEscrow(context.Context, *StartEscrowRequest) (*Escrow, error)
-	// ChangeEscrow records the decision of a person.
+	// ChangeEscrow records a person's decision about an escrow.
 	ChangeEscrow(context.Context, *ChangeEscrowRequest) (*Escrow, error)
-	// ListEscrows returns escrows with their sums, the newest first.
+	// ListEscrows returns escrows with their totals, newest first.
 	ListEscrows(context.Context, *ListEscrowsRequest) (*ListEscrowsResponse, error)
-	// GetEscrowNotice returns the text for the merchant.
+	// GetEscrowNotice returns the notice for the merchant.
 	GetEscrowNotice(context.Context, *GetEscrowNoticeRequest) (*EscrowNotice, error)
-	// AddEscrowOrders adds unsettled orders of the merchant.
+	// AddEscrowOrders adds the merchant's unsettled orders to the escrow.
 	AddEscrowOrders(context.Context, *AddEscrowOrdersRequest) (*AddEscrowOrdersResponse, error)
-	// ChangeEscrowOrders records what has happened to orders.
+	// ChangeEscrowOrders updates the status of orders.
 	ChangeEscrowOrders(context.Context, *ChangeEscrowOrdersRequest) (*ListEscrowOrdersResponse, error)
 	// ListEscrowOrders returns the orders that have changed after a cursor.
 	ListEscrowOrders(context.Context, *ListEscrowOrdersRequest) (*ListEscrowOrdersResponse, error)
-	// WatchEscrowOrders returns the same, and waits for more.
+	// WatchEscrowOrders is like ListEscrowOrders, but continues to stream new changes.
 	WatchEscrowOrders(*ListEscrowOrdersRequest, grpc.ServerStreamingServer[EscrowOrder]) error
-	// ListCustomerOrders asks an acquirer which orders of this institution's customers are open in its escrows.
+	// ListCustomerOrders queries an acquirer for open escrow orders placed by this institution's
+	// customers.
 	ListCustomerOrders(context.Context, *ListCustomerOrdersRequest) (*ListCustomerOrdersResponse, error)
-	// ConfirmDeliveries informs an acquirer that customers of this institution have got what they ordered.
+	// ConfirmDeliveries notifies an acquirer that this institution's customers have received their
+	// orders.
 	ConfirmDeliveries(context.Context, *ConfirmDeliveriesRequest) (*ListConfirmationsResponse, error)
-	// ListConfirmations returns the confirmations of this institution, by partner and order.
+	// ListConfirmations returns this institution's delivery confirmations, by partner and order.
 	ListConfirmations(context.Context, *ListConfirmationsRequest) (*ListConfirmationsResponse, error)
 	mustEmbedUnimplementedEscrowsServer()
 }

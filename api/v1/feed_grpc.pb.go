@@ -28,11 +28,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Feed gives an institution the decisions and outcomes that one of its nodes has recorded. Only the
-// certificates in the node's setting feed_readers may call it.
+// Feed provides an institution with the decisions and outcomes that one of its nodes has recorded.
+// Only certificates listed in the node's feed_readers setting may call it.
 type FeedClient interface {
-	// ReadFeed gives the records after a cursor. Read each of your nodes, with a cursor of its own. Call again
-	// at once while more is set, and otherwise after a second.
+	// ReadFeed returns the records after a cursor. Read from each of your nodes, with a separate
+	// cursor for each. If more is set, call again immediately; otherwise, wait a second.
 	ReadFeed(ctx context.Context, in *ReadFeedRequest, opts ...grpc.CallOption) (*ReadFeedResponse, error)
 }
 
@@ -58,11 +58,11 @@ func (c *feedClient) ReadFeed(ctx context.Context, in *ReadFeedRequest, opts ...
 // All implementations must embed UnimplementedFeedServer
 // for forward compatibility.
 //
-// Feed gives an institution the decisions and outcomes that one of its nodes has recorded. Only the
-// certificates in the node's setting feed_readers may call it.
+// Feed provides an institution with the decisions and outcomes that one of its nodes has recorded.
+// Only certificates listed in the node's feed_readers setting may call it.
 type FeedServer interface {
-	// ReadFeed gives the records after a cursor. Read each of your nodes, with a cursor of its own. Call again
-	// at once while more is set, and otherwise after a second.
+	// ReadFeed returns the records after a cursor. Read from each of your nodes, with a separate
+	// cursor for each. If more is set, call again immediately; otherwise, wait a second.
 	ReadFeed(context.Context, *ReadFeedRequest) (*ReadFeedResponse, error)
 	mustEmbedUnimplementedFeedServer()
 }

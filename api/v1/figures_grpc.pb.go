@@ -30,17 +30,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Figures keeps the days that institutions have closed. They are sealed for the institution
-// itself, the hub and the auditors, so no node can read them.
+// Figures stores institutions' closed days (daily payment totals). They are encrypted for the
+// institution itself, the hub and the auditors, so no node can read them.
 type FiguresClient interface {
-	// KeepDays keeps closed days of the caller's institution, and hands them on to its other nodes
-	// and to those of the hub.
+	// KeepDays stores closed days for the caller's institution, and forwards them to its other nodes
+	// and to the hub's nodes.
 	KeepDays(ctx context.Context, in *KeepDaysRequest, opts ...grpc.CallOption) (*KeepDaysResponse, error)
-	// ListDays gives the newest version of each day. Nodes of the hub have those of all institutions,
-	// for the hub and auditors; others have and get their own.
+	// ListDays returns the latest version of each day. The hub's nodes store all institutions' days,
+	// for the hub and the auditors. Other institutions store and receive only their own.
 	ListDays(ctx context.Context, in *ListDaysRequest, opts ...grpc.CallOption) (*ListDaysResponse, error)
-	// ListCommitments gives the hashes by which institutions have committed themselves in the ledger to
-	// what they have closed.
+	// ListCommitments returns the hashes that institutions have recorded in the ledger as commitments
+	// to their closed days.
 	ListCommitments(ctx context.Context, in *ListCommitmentsRequest, opts ...grpc.CallOption) (*ListCommitmentsResponse, error)
 }
 
@@ -86,17 +86,17 @@ func (c *figuresClient) ListCommitments(ctx context.Context, in *ListCommitments
 // All implementations must embed UnimplementedFiguresServer
 // for forward compatibility.
 //
-// Figures keeps the days that institutions have closed. They are sealed for the institution
-// itself, the hub and the auditors, so no node can read them.
+// Figures stores institutions' closed days (daily payment totals). They are encrypted for the
+// institution itself, the hub and the auditors, so no node can read them.
 type FiguresServer interface {
-	// KeepDays keeps closed days of the caller's institution, and hands them on to its other nodes
-	// and to those of the hub.
+	// KeepDays stores closed days for the caller's institution, and forwards them to its other nodes
+	// and to the hub's nodes.
 	KeepDays(context.Context, *KeepDaysRequest) (*KeepDaysResponse, error)
-	// ListDays gives the newest version of each day. Nodes of the hub have those of all institutions,
-	// for the hub and auditors; others have and get their own.
+	// ListDays returns the latest version of each day. The hub's nodes store all institutions' days,
+	// for the hub and the auditors. Other institutions store and receive only their own.
 	ListDays(context.Context, *ListDaysRequest) (*ListDaysResponse, error)
-	// ListCommitments gives the hashes by which institutions have committed themselves in the ledger to
-	// what they have closed.
+	// ListCommitments returns the hashes that institutions have recorded in the ledger as commitments
+	// to their closed days.
 	ListCommitments(context.Context, *ListCommitmentsRequest) (*ListCommitmentsResponse, error)
 	mustEmbedUnimplementedFiguresServer()
 }

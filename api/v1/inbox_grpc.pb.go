@@ -31,16 +31,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Inbox is one list for all nodes of an institution, for the institution alone.
+// Inbox is a task list that all of an institution's nodes share. It is available only to that
+// institution.
 type InboxClient interface {
-	// ListInbox gives the entries that have changed behind a cursor.
+	// ListInbox returns the entries that have changed after a cursor.
 	ListInbox(ctx context.Context, in *ListInboxRequest, opts ...grpc.CallOption) (*ListInboxResponse, error)
-	// WatchInbox gives the same, and waits for more.
+	// WatchInbox is like ListInbox, but continues to stream new changes.
 	WatchInbox(ctx context.Context, in *ListInboxRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[InboxEntry], error)
-	// HandleEntry says who sees to an entry, or that it is done.
+	// HandleEntry assigns an entry to someone, or marks it as done.
 	HandleEntry(ctx context.Context, in *HandleEntryRequest, opts ...grpc.CallOption) (*InboxEntry, error)
-	// WatchSubjects names the institution's merchants and other customers by their tokens. Only
-	// the institution's nodes know them.
+	// WatchSubjects registers the institution's merchants and other customers by their tokens. These
+	// are known only to the institution's nodes.
 	WatchSubjects(ctx context.Context, in *WatchSubjectsRequest, opts ...grpc.CallOption) (*WatchSubjectsResponse, error)
 }
 
@@ -105,16 +106,17 @@ func (c *inboxClient) WatchSubjects(ctx context.Context, in *WatchSubjectsReques
 // All implementations must embed UnimplementedInboxServer
 // for forward compatibility.
 //
-// Inbox is one list for all nodes of an institution, for the institution alone.
+// Inbox is a task list that all of an institution's nodes share. It is available only to that
+// institution.
 type InboxServer interface {
-	// ListInbox gives the entries that have changed behind a cursor.
+	// ListInbox returns the entries that have changed after a cursor.
 	ListInbox(context.Context, *ListInboxRequest) (*ListInboxResponse, error)
-	// WatchInbox gives the same, and waits for more.
+	// WatchInbox is like ListInbox, but continues to stream new changes.
 	WatchInbox(*ListInboxRequest, grpc.ServerStreamingServer[InboxEntry]) error
-	// HandleEntry says who sees to an entry, or that it is done.
+	// HandleEntry assigns an entry to someone, or marks it as done.
 	HandleEntry(context.Context, *HandleEntryRequest) (*InboxEntry, error)
-	// WatchSubjects names the institution's merchants and other customers by their tokens. Only
-	// the institution's nodes know them.
+	// WatchSubjects registers the institution's merchants and other customers by their tokens. These
+	// are known only to the institution's nodes.
 	WatchSubjects(context.Context, *WatchSubjectsRequest) (*WatchSubjectsResponse, error)
 	mustEmbedUnimplementedInboxServer()
 }

@@ -31,16 +31,21 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Links asks an acquirer whether the number of a merchant belongs to the case that has the merchant's credit code.
-// Nodes learn number and credit code from WatchMerchants, and from checks with the purpose onboarding.
+// Links asks an acquirer whether a merchant number belongs to the case that contains the
+// merchant's credit code. Nodes learn merchant numbers and credit codes from WatchMerchants, and
+// from checks with the onboarding purpose.
 type LinksClient interface {
-	// WatchMerchants names the institution's merchants with their credit codes. Only its own nodes know them.
+	// WatchMerchants registers the institution's merchants with their credit codes. These are known
+	// only to the institution's nodes.
 	WatchMerchants(ctx context.Context, in *WatchMerchantsRequest, opts ...grpc.CallOption) (*LinkList, error)
-	// ListLinks returns the institution's questions. At the hub it also returns the requests of acquirers.
+	// ListLinks returns the possible links that the institution is asked to confirm. At the hub, it
+	// also returns the acquirers' link requests.
 	ListLinks(ctx context.Context, in *ListLinksRequest, opts ...grpc.CallOption) (*LinkList, error)
-	// AnswerLink answers a question. The node passes a yes to the hub, also if the hub can be reached only later.
+	// AnswerLink confirms or rejects a possible link. The node forwards a confirmation to the hub,
+	// even if the hub only becomes reachable later.
 	AnswerLink(ctx context.Context, in *AnswerLinkRequest, opts ...grpc.CallOption) (*MerchantLink, error)
-	// RefuseLink refuses a request, at the hub. To enter a link, the hub sends a command.
+	// RefuseLink is used by the hub to reject a link request. To add a link, the hub submits a
+	// command.
 	RefuseLink(ctx context.Context, in *RefuseLinkRequest, opts ...grpc.CallOption) (*MerchantLink, error)
 }
 
@@ -96,16 +101,21 @@ func (c *linksClient) RefuseLink(ctx context.Context, in *RefuseLinkRequest, opt
 // All implementations must embed UnimplementedLinksServer
 // for forward compatibility.
 //
-// Links asks an acquirer whether the number of a merchant belongs to the case that has the merchant's credit code.
-// Nodes learn number and credit code from WatchMerchants, and from checks with the purpose onboarding.
+// Links asks an acquirer whether a merchant number belongs to the case that contains the
+// merchant's credit code. Nodes learn merchant numbers and credit codes from WatchMerchants, and
+// from checks with the onboarding purpose.
 type LinksServer interface {
-	// WatchMerchants names the institution's merchants with their credit codes. Only its own nodes know them.
+	// WatchMerchants registers the institution's merchants with their credit codes. These are known
+	// only to the institution's nodes.
 	WatchMerchants(context.Context, *WatchMerchantsRequest) (*LinkList, error)
-	// ListLinks returns the institution's questions. At the hub it also returns the requests of acquirers.
+	// ListLinks returns the possible links that the institution is asked to confirm. At the hub, it
+	// also returns the acquirers' link requests.
 	ListLinks(context.Context, *ListLinksRequest) (*LinkList, error)
-	// AnswerLink answers a question. The node passes a yes to the hub, also if the hub can be reached only later.
+	// AnswerLink confirms or rejects a possible link. The node forwards a confirmation to the hub,
+	// even if the hub only becomes reachable later.
 	AnswerLink(context.Context, *AnswerLinkRequest) (*MerchantLink, error)
-	// RefuseLink refuses a request, at the hub. To enter a link, the hub sends a command.
+	// RefuseLink is used by the hub to reject a link request. To add a link, the hub submits a
+	// command.
 	RefuseLink(context.Context, *RefuseLinkRequest) (*MerchantLink, error)
 	mustEmbedUnimplementedLinksServer()
 }

@@ -27,14 +27,13 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Commands takes what authors have signed.
+// Commands accepts signed commands.
 type CommandsClient interface {
-	// Submit asks for a command to be ordered and applied. It may be sent to any
-	// node, which hands it to the leader, once. Sending the same bytes again gives
-	// the first outcome again.
+	// Submit submits a command to be ordered and applied. You can send it to any node, which forwards
+	// it to the leader once. Resending the same bytes returns the original result.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*Receipt, error)
-	// Absent asks for this node's signed word that a command is not a leaf of its
-	// ledger: what a promise that was broken is held against.
+	// Absent returns this node's signed statement that a command is not in its ledger. The statement
+	// is evidence that a promise to include the command was broken.
 	Absent(ctx context.Context, in *AbsentRequest, opts ...grpc.CallOption) (*AbsentResponse, error)
 }
 
@@ -70,14 +69,13 @@ func (c *commandsClient) Absent(ctx context.Context, in *AbsentRequest, opts ...
 // All implementations must embed UnimplementedCommandsServer
 // for forward compatibility.
 //
-// Commands takes what authors have signed.
+// Commands accepts signed commands.
 type CommandsServer interface {
-	// Submit asks for a command to be ordered and applied. It may be sent to any
-	// node, which hands it to the leader, once. Sending the same bytes again gives
-	// the first outcome again.
+	// Submit submits a command to be ordered and applied. You can send it to any node, which forwards
+	// it to the leader once. Resending the same bytes returns the original result.
 	Submit(context.Context, *SubmitRequest) (*Receipt, error)
-	// Absent asks for this node's signed word that a command is not a leaf of its
-	// ledger: what a promise that was broken is held against.
+	// Absent returns this node's signed statement that a command is not in its ledger. The statement
+	// is evidence that a promise to include the command was broken.
 	Absent(context.Context, *AbsentRequest) (*AbsentResponse, error)
 	mustEmbedUnimplementedCommandsServer()
 }
@@ -194,34 +192,35 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Registry reads the replicated state.
+// Registry provides read access to the replicated state.
 type RegistryClient interface {
 	Network(ctx context.Context, in *NetworkRequest, opts ...grpc.CallOption) (*NetworkResponse, error)
 	Listings(ctx context.Context, in *ListingsRequest, opts ...grpc.CallOption) (*ListingsResponse, error)
 	ExportListings(ctx context.Context, in *ExportListingsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Listing], error)
-	// FindListings gives the listings that pass a filter, page by page. A node reads a bounded
-	// number of records for a page, so it may give few listings, or none, and a cursor to go on.
+	// FindListings returns the listings that match a filter, one page at a time. A node scans a
+	// limited number of records per page, so it may return few or no listings along with a cursor for
+	// the next page.
 	FindListings(ctx context.Context, in *FindListingsRequest, opts ...grpc.CallOption) (*FindListingsResponse, error)
-	// ListChanges gives the listings that one reporter has made, revised, renewed or lifted in a
-	// part of the ledger, in the order of its commands. A listing comes once for each change.
+	// ListChanges returns the listings that one reporter created, revised, renewed or lifted within a
+	// range of the ledger, in command order. A listing appears once per change.
 	ListChanges(ctx context.Context, in *ListChangesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListChangesResponse], error)
-	// PreviewUndo applies undo commands to a copy of the state, and answers each with its outcomes. A
-	// command sees the changes of those before it. After the last request, one more response has the totals.
+	// PreviewUndo applies undo commands to a copy of the state, and returns the outcomes of each. Each
+	// command sees the changes made by the previous ones. After the last request, a final response
+	// contains the totals.
 	PreviewUndo(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PreviewUndoRequest, PreviewUndoResponse], error)
-	// CompareReports finds the listings that already have the content of some reports. It changes
-	// nothing. An import then extends these listings, and does not send the reports.
+	// CompareReports finds existing listings with the same content as the given reports, without
+	// changing anything. An import then extends these listings instead of sending the reports.
 	CompareReports(ctx context.Context, in *CompareReportsRequest, opts ...grpc.CallOption) (*CompareReportsResponse, error)
 	RuleSets(ctx context.Context, in *RuleSetsRequest, opts ...grpc.CallOption) (*RuleSetsResponse, error)
 	RuleSource(ctx context.Context, in *RuleSourceRequest, opts ...grpc.CallOption) (*RuleSourceResponse, error)
 	Institutions(ctx context.Context, in *InstitutionsRequest, opts ...grpc.CallOption) (*InstitutionsResponse, error)
-	// Policy says how reports are weighed.
+	// Policy returns the policy for weighing reports.
 	Policy(ctx context.Context, in *PolicyRequest, opts ...grpc.CallOption) (*PolicyResponse, error)
-	// Lives says how long a listing of each code may live.
+	// Lives returns the maximum lifetime of a listing for each risk code.
 	Lives(ctx context.Context, in *LivesRequest, opts ...grpc.CallOption) (*LivesResponse, error)
-	// Protections lists the protected subjects, those of which the protection has
-	// ended too.
+	// Protections lists the protected subjects, including those whose protection has ended.
 	Protections(ctx context.Context, in *ProtectionsRequest, opts ...grpc.CallOption) (*ProtectionsResponse, error)
-	// InstitutionCodes lists the codes under which institutions are known.
+	// InstitutionCodes returns the directory of institution codes.
 	InstitutionCodes(ctx context.Context, in *InstitutionCodesRequest, opts ...grpc.CallOption) (*InstitutionCodesResponse, error)
 	// Revocations lists the certificates that the hub has revoked.
 	Revocations(ctx context.Context, in *RevocationsRequest, opts ...grpc.CallOption) (*RevocationsResponse, error)
@@ -410,34 +409,35 @@ func (c *registryClient) Revocations(ctx context.Context, in *RevocationsRequest
 // All implementations must embed UnimplementedRegistryServer
 // for forward compatibility.
 //
-// Registry reads the replicated state.
+// Registry provides read access to the replicated state.
 type RegistryServer interface {
 	Network(context.Context, *NetworkRequest) (*NetworkResponse, error)
 	Listings(context.Context, *ListingsRequest) (*ListingsResponse, error)
 	ExportListings(*ExportListingsRequest, grpc.ServerStreamingServer[Listing]) error
-	// FindListings gives the listings that pass a filter, page by page. A node reads a bounded
-	// number of records for a page, so it may give few listings, or none, and a cursor to go on.
+	// FindListings returns the listings that match a filter, one page at a time. A node scans a
+	// limited number of records per page, so it may return few or no listings along with a cursor for
+	// the next page.
 	FindListings(context.Context, *FindListingsRequest) (*FindListingsResponse, error)
-	// ListChanges gives the listings that one reporter has made, revised, renewed or lifted in a
-	// part of the ledger, in the order of its commands. A listing comes once for each change.
+	// ListChanges returns the listings that one reporter created, revised, renewed or lifted within a
+	// range of the ledger, in command order. A listing appears once per change.
 	ListChanges(*ListChangesRequest, grpc.ServerStreamingServer[ListChangesResponse]) error
-	// PreviewUndo applies undo commands to a copy of the state, and answers each with its outcomes. A
-	// command sees the changes of those before it. After the last request, one more response has the totals.
+	// PreviewUndo applies undo commands to a copy of the state, and returns the outcomes of each. Each
+	// command sees the changes made by the previous ones. After the last request, a final response
+	// contains the totals.
 	PreviewUndo(grpc.BidiStreamingServer[PreviewUndoRequest, PreviewUndoResponse]) error
-	// CompareReports finds the listings that already have the content of some reports. It changes
-	// nothing. An import then extends these listings, and does not send the reports.
+	// CompareReports finds existing listings with the same content as the given reports, without
+	// changing anything. An import then extends these listings instead of sending the reports.
 	CompareReports(context.Context, *CompareReportsRequest) (*CompareReportsResponse, error)
 	RuleSets(context.Context, *RuleSetsRequest) (*RuleSetsResponse, error)
 	RuleSource(context.Context, *RuleSourceRequest) (*RuleSourceResponse, error)
 	Institutions(context.Context, *InstitutionsRequest) (*InstitutionsResponse, error)
-	// Policy says how reports are weighed.
+	// Policy returns the policy for weighing reports.
 	Policy(context.Context, *PolicyRequest) (*PolicyResponse, error)
-	// Lives says how long a listing of each code may live.
+	// Lives returns the maximum lifetime of a listing for each risk code.
 	Lives(context.Context, *LivesRequest) (*LivesResponse, error)
-	// Protections lists the protected subjects, those of which the protection has
-	// ended too.
+	// Protections lists the protected subjects, including those whose protection has ended.
 	Protections(context.Context, *ProtectionsRequest) (*ProtectionsResponse, error)
-	// InstitutionCodes lists the codes under which institutions are known.
+	// InstitutionCodes returns the directory of institution codes.
 	InstitutionCodes(context.Context, *InstitutionCodesRequest) (*InstitutionCodesResponse, error)
 	// Revocations lists the certificates that the hub has revoked.
 	Revocations(context.Context, *RevocationsRequest) (*RevocationsResponse, error)
@@ -961,18 +961,20 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Overrides are an institution's own expiring exceptions. They stay on its nodes, which
-// bring each other up to date. An answer lists 10,000 at most; ExportOverrides gives all.
+// Overrides manages an institution's own expiring exceptions. They are stored only on its nodes,
+// which synchronize them with each other. A response contains at most 10,000 exceptions; use
+// ExportOverrides to get them all.
 type OverridesClient interface {
 	PutOverride(ctx context.Context, in *Override, opts ...grpc.CallOption) (*OverridesResponse, error)
 	RemoveOverride(ctx context.Context, in *Override, opts ...grpc.CallOption) (*OverridesResponse, error)
 	ListOverrides(ctx context.Context, in *OverridesRequest, opts ...grpc.CallOption) (*OverridesResponse, error)
 	ExportOverrides(ctx context.Context, in *OverridesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[OverridesResponse], error)
-	// CopyOverrides is for a program that keeps a copy. It gives what holds now, for those of
-	// the sums that are not as the caller has them, and the new sums with the last part.
-	// Without sums nothing has changed.
+	// CopyOverrides is for programs that keep a local copy of the exceptions. For each checksum in
+	// sums that differs from the node's, it returns the current exceptions. The last part contains the
+	// new checksums. If no checksums are returned, nothing has changed.
 	CopyOverrides(ctx context.Context, in *ExceptionsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ExceptionsPart], error)
-	// PutOverrides and RemoveOverrides take up to 1,024 at a time, all or none.
+	// PutOverrides and RemoveOverrides accept up to 1,024 exceptions per call, and apply either all or
+	// none of them.
 	PutOverrides(ctx context.Context, in *OverrideBatch, opts ...grpc.CallOption) (*OverrideBatchResponse, error)
 	RemoveOverrides(ctx context.Context, in *OverrideBatch, opts ...grpc.CallOption) (*OverrideBatchResponse, error)
 }
@@ -1077,18 +1079,20 @@ func (c *overridesClient) RemoveOverrides(ctx context.Context, in *OverrideBatch
 // All implementations must embed UnimplementedOverridesServer
 // for forward compatibility.
 //
-// Overrides are an institution's own expiring exceptions. They stay on its nodes, which
-// bring each other up to date. An answer lists 10,000 at most; ExportOverrides gives all.
+// Overrides manages an institution's own expiring exceptions. They are stored only on its nodes,
+// which synchronize them with each other. A response contains at most 10,000 exceptions; use
+// ExportOverrides to get them all.
 type OverridesServer interface {
 	PutOverride(context.Context, *Override) (*OverridesResponse, error)
 	RemoveOverride(context.Context, *Override) (*OverridesResponse, error)
 	ListOverrides(context.Context, *OverridesRequest) (*OverridesResponse, error)
 	ExportOverrides(*OverridesRequest, grpc.ServerStreamingServer[OverridesResponse]) error
-	// CopyOverrides is for a program that keeps a copy. It gives what holds now, for those of
-	// the sums that are not as the caller has them, and the new sums with the last part.
-	// Without sums nothing has changed.
+	// CopyOverrides is for programs that keep a local copy of the exceptions. For each checksum in
+	// sums that differs from the node's, it returns the current exceptions. The last part contains the
+	// new checksums. If no checksums are returned, nothing has changed.
 	CopyOverrides(*ExceptionsRequest, grpc.ServerStreamingServer[ExceptionsPart]) error
-	// PutOverrides and RemoveOverrides take up to 1,024 at a time, all or none.
+	// PutOverrides and RemoveOverrides accept up to 1,024 exceptions per call, and apply either all or
+	// none of them.
 	PutOverrides(context.Context, *OverrideBatch) (*OverrideBatchResponse, error)
 	RemoveOverrides(context.Context, *OverrideBatch) (*OverrideBatchResponse, error)
 	mustEmbedUnimplementedOverridesServer()
@@ -1309,17 +1313,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Cluster says how the network's nodes are.
+// Cluster reports the status of the network's nodes.
 type ClusterClient interface {
-	// NodeStatus is this node's own row.
+	// NodeStatus returns this node's status.
 	NodeStatus(ctx context.Context, in *NodeStatusRequest, opts ...grpc.CallOption) (*NodeStatusResponse, error)
-	// Status has a row for each configured node, also one that is down.
+	// Status returns the status of every configured node, including nodes that are down.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
-	// Backup streams an archive of this node's state and ledger. It is for the
-	// node's own institution alone.
+	// Backup streams an archive of this node's state and ledger. It is available only to the node's
+	// own institution.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupPart], error)
-	// ConfirmBackup tells the node that its backup was read back whole. The node remembers
-	// the time of the last one, for monitoring.
+	// ConfirmBackup notifies the node that its backup was read back in full. The node records the time
+	// of the last such backup for monitoring.
 	ConfirmBackup(ctx context.Context, in *ConfirmBackupRequest, opts ...grpc.CallOption) (*ConfirmBackupResponse, error)
 }
 
@@ -1384,17 +1388,17 @@ func (c *clusterClient) ConfirmBackup(ctx context.Context, in *ConfirmBackupRequ
 // All implementations must embed UnimplementedClusterServer
 // for forward compatibility.
 //
-// Cluster says how the network's nodes are.
+// Cluster reports the status of the network's nodes.
 type ClusterServer interface {
-	// NodeStatus is this node's own row.
+	// NodeStatus returns this node's status.
 	NodeStatus(context.Context, *NodeStatusRequest) (*NodeStatusResponse, error)
-	// Status has a row for each configured node, also one that is down.
+	// Status returns the status of every configured node, including nodes that are down.
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
-	// Backup streams an archive of this node's state and ledger. It is for the
-	// node's own institution alone.
+	// Backup streams an archive of this node's state and ledger. It is available only to the node's
+	// own institution.
 	Backup(*BackupRequest, grpc.ServerStreamingServer[BackupPart]) error
-	// ConfirmBackup tells the node that its backup was read back whole. The node remembers
-	// the time of the last one, for monitoring.
+	// ConfirmBackup notifies the node that its backup was read back in full. The node records the time
+	// of the last such backup for monitoring.
 	ConfirmBackup(context.Context, *ConfirmBackupRequest) (*ConfirmBackupResponse, error)
 	mustEmbedUnimplementedClusterServer()
 }

@@ -31,12 +31,12 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// OwnLists is for the institution that runs the node. Its entries only make an advice stricter, or fill a named
-// list that own rules read.
+// OwnLists manages the own lists of the institution that runs the node. An entry can only make the
+// advice stricter, or belong to a named list that own rules read.
 type OwnListsClient interface {
-	// ImportOwnList puts a whole import in force, or nothing.
+	// ImportOwnList applies an import atomically.
 	ImportOwnList(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[OwnListPart, OwnListsResponse], error)
-	// UndoOwnList takes an import back. The imports that it has replaced return.
+	// UndoOwnList undoes an import, and restores the imports that it replaced.
 	UndoOwnList(ctx context.Context, in *UndoOwnListRequest, opts ...grpc.CallOption) (*OwnListsResponse, error)
 	ListOwnLists(ctx context.Context, in *ListOwnListsRequest, opts ...grpc.CallOption) (*OwnListsResponse, error)
 	// ListOwnListEntries returns the tokens of an import, so that a new file can be compared with it.
@@ -107,12 +107,12 @@ type OwnLists_ListOwnListEntriesClient = grpc.ServerStreamingClient[OwnListPart]
 // All implementations must embed UnimplementedOwnListsServer
 // for forward compatibility.
 //
-// OwnLists is for the institution that runs the node. Its entries only make an advice stricter, or fill a named
-// list that own rules read.
+// OwnLists manages the own lists of the institution that runs the node. An entry can only make the
+// advice stricter, or belong to a named list that own rules read.
 type OwnListsServer interface {
-	// ImportOwnList puts a whole import in force, or nothing.
+	// ImportOwnList applies an import atomically.
 	ImportOwnList(grpc.ClientStreamingServer[OwnListPart, OwnListsResponse]) error
-	// UndoOwnList takes an import back. The imports that it has replaced return.
+	// UndoOwnList undoes an import, and restores the imports that it replaced.
 	UndoOwnList(context.Context, *UndoOwnListRequest) (*OwnListsResponse, error)
 	ListOwnLists(context.Context, *ListOwnListsRequest) (*OwnListsResponse, error)
 	// ListOwnListEntries returns the tokens of an import, so that a new file can be compared with it.

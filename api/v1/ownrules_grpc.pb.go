@@ -29,12 +29,13 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// OwnRules is for the institution that runs the node. The id of a set is the first 16 hex digits of the
-// SHA-256 of its text.
+// OwnRules manages the own rules of the institution that runs the node. A rule set's id is the
+// first 16 hex digits of the SHA-256 hash of its text.
 type OwnRulesClient interface {
-	// GetOwnRules returns the history, the text of one set, and the state of the brake.
+	// GetOwnRules returns the history, the text of one rule set, and the brake's status.
 	GetOwnRules(ctx context.Context, in *GetOwnRulesRequest, opts ...grpc.CallOption) (*OwnRulesStatus, error)
-	// ChangeOwnRules publishes a set, or switches its brake, at all nodes of the institution.
+	// ChangeOwnRules publishes a rule set, or turns its brake on or off, on all of the institution's
+	// nodes.
 	ChangeOwnRules(ctx context.Context, in *ChangeOwnRulesRequest, opts ...grpc.CallOption) (*OwnRulesStatus, error)
 }
 
@@ -70,12 +71,13 @@ func (c *ownRulesClient) ChangeOwnRules(ctx context.Context, in *ChangeOwnRulesR
 // All implementations must embed UnimplementedOwnRulesServer
 // for forward compatibility.
 //
-// OwnRules is for the institution that runs the node. The id of a set is the first 16 hex digits of the
-// SHA-256 of its text.
+// OwnRules manages the own rules of the institution that runs the node. A rule set's id is the
+// first 16 hex digits of the SHA-256 hash of its text.
 type OwnRulesServer interface {
-	// GetOwnRules returns the history, the text of one set, and the state of the brake.
+	// GetOwnRules returns the history, the text of one rule set, and the brake's status.
 	GetOwnRules(context.Context, *GetOwnRulesRequest) (*OwnRulesStatus, error)
-	// ChangeOwnRules publishes a set, or switches its brake, at all nodes of the institution.
+	// ChangeOwnRules publishes a rule set, or turns its brake on or off, on all of the institution's
+	// nodes.
 	ChangeOwnRules(context.Context, *ChangeOwnRulesRequest) (*OwnRulesStatus, error)
 	mustEmbedUnimplementedOwnRulesServer()
 }

@@ -37,27 +37,29 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Holds are requests to keep the money of one order back. The institution that has the money decides.
+// Holds manages requests to withhold the funds from one order. The institution that has the funds
+// decides.
 type HoldsClient interface {
-	// AskHold asks for one. Asking again for an order whose hold is open gives that hold.
+	// AskHold requests a hold. If the order already has an open hold, the call returns that hold.
 	AskHold(ctx context.Context, in *AskHoldRequest, opts ...grpc.CallOption) (*Hold, error)
-	// AskHolds asks for several holds. If one request is wrong, none is sent. Orders of one merchant form a
-	// group, which the partner allows or refuses as a whole.
+	// AskHolds requests several holds. If any request is invalid, none is sent. Orders from the same
+	// merchant form a group, which the partner approves or refuses as a whole.
 	AskHolds(ctx context.Context, in *AskHoldsRequest, opts ...grpc.CallOption) (*AskHoldsResponse, error)
-	// ChangeHold is for the institution that has asked.
+	// ChangeHold lets the requesting institution change a hold.
 	ChangeHold(ctx context.Context, in *ChangeHoldRequest, opts ...grpc.CallOption) (*Hold, error)
-	// AnswerHold is for the institution that has the money. Saying the same again changes nothing.
+	// AnswerHold lets the institution that has the funds respond to a hold. The call is idempotent.
 	AnswerHold(ctx context.Context, in *AnswerHoldRequest, opts ...grpc.CallOption) (*Hold, error)
-	// AnswerHoldGroup allows or refuses all waiting holds of a group. Saying the same again changes nothing.
+	// AnswerHoldGroup approves or refuses all pending holds in a group. The call is idempotent.
 	AnswerHoldGroup(ctx context.Context, in *AnswerHoldGroupRequest, opts ...grpc.CallOption) (*AnswerHoldGroupResponse, error)
-	// WithdrawConcededHolds withdraws holds after the institution has lost a complaint about their merchant.
-	// The node does that by itself within seconds. This call does it at once, and returns the result.
+	// WithdrawConcededHolds withdraws holds after the institution has lost a complaint about their
+	// merchant. The node does this automatically within seconds. This call does it immediately, and
+	// returns the result.
 	WithdrawConcededHolds(ctx context.Context, in *WithdrawConcededHoldsRequest, opts ...grpc.CallOption) (*WithdrawConcededHoldsResponse, error)
-	// ListHolds gives those that have changed behind a cursor.
+	// ListHolds returns the holds that have changed after a cursor.
 	ListHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (*ListHoldsResponse, error)
-	// WatchHolds gives the same, and waits for more.
+	// WatchHolds is like ListHolds, but continues to stream new changes.
 	WatchHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Hold], error)
-	// GetHoldNotice gives what the merchant is to be told.
+	// GetHoldNotice returns the notice for the merchant.
 	GetHoldNotice(ctx context.Context, in *GetHoldNoticeRequest, opts ...grpc.CallOption) (*HoldNotice, error)
 }
 
@@ -172,27 +174,29 @@ func (c *holdsClient) GetHoldNotice(ctx context.Context, in *GetHoldNoticeReques
 // All implementations must embed UnimplementedHoldsServer
 // for forward compatibility.
 //
-// Holds are requests to keep the money of one order back. The institution that has the money decides.
+// Holds manages requests to withhold the funds from one order. The institution that has the funds
+// decides.
 type HoldsServer interface {
-	// AskHold asks for one. Asking again for an order whose hold is open gives that hold.
+	// AskHold requests a hold. If the order already has an open hold, the call returns that hold.
 	AskHold(context.Context, *AskHoldRequest) (*Hold, error)
-	// AskHolds asks for several holds. If one request is wrong, none is sent. Orders of one merchant form a
-	// group, which the partner allows or refuses as a whole.
+	// AskHolds requests several holds. If any request is invalid, none is sent. Orders from the same
+	// merchant form a group, which the partner approves or refuses as a whole.
 	AskHolds(context.Context, *AskHoldsRequest) (*AskHoldsResponse, error)
-	// ChangeHold is for the institution that has asked.
+	// ChangeHold lets the requesting institution change a hold.
 	ChangeHold(context.Context, *ChangeHoldRequest) (*Hold, error)
-	// AnswerHold is for the institution that has the money. Saying the same again changes nothing.
+	// AnswerHold lets the institution that has the funds respond to a hold. The call is idempotent.
 	AnswerHold(context.Context, *AnswerHoldRequest) (*Hold, error)
-	// AnswerHoldGroup allows or refuses all waiting holds of a group. Saying the same again changes nothing.
+	// AnswerHoldGroup approves or refuses all pending holds in a group. The call is idempotent.
 	AnswerHoldGroup(context.Context, *AnswerHoldGroupRequest) (*AnswerHoldGroupResponse, error)
-	// WithdrawConcededHolds withdraws holds after the institution has lost a complaint about their merchant.
-	// The node does that by itself within seconds. This call does it at once, and returns the result.
+	// WithdrawConcededHolds withdraws holds after the institution has lost a complaint about their
+	// merchant. The node does this automatically within seconds. This call does it immediately, and
+	// returns the result.
 	WithdrawConcededHolds(context.Context, *WithdrawConcededHoldsRequest) (*WithdrawConcededHoldsResponse, error)
-	// ListHolds gives those that have changed behind a cursor.
+	// ListHolds returns the holds that have changed after a cursor.
 	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
-	// WatchHolds gives the same, and waits for more.
+	// WatchHolds is like ListHolds, but continues to stream new changes.
 	WatchHolds(*ListHoldsRequest, grpc.ServerStreamingServer[Hold]) error
-	// GetHoldNotice gives what the merchant is to be told.
+	// GetHoldNotice returns the notice for the merchant.
 	GetHoldNotice(context.Context, *GetHoldNoticeRequest) (*HoldNotice, error)
 	mustEmbedUnimplementedHoldsServer()
 }
@@ -468,14 +472,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Warnings point out orders that look wrong. They stop nothing.
+// Warnings notifies other institutions of suspicious orders. A warning does not stop anything.
 type WarningsClient interface {
 	SendWarning(ctx context.Context, in *SendWarningRequest, opts ...grpc.CallOption) (*OrderWarning, error)
-	// AnswerWarning is for the institution that got it. Saying the same again changes nothing.
+	// AnswerWarning lets the receiving institution respond to a warning. The call is idempotent.
 	AnswerWarning(ctx context.Context, in *AnswerWarningRequest, opts ...grpc.CallOption) (*OrderWarning, error)
-	// ListWarnings gives those that have changed behind a cursor.
+	// ListWarnings returns the warnings that have changed after a cursor.
 	ListWarnings(ctx context.Context, in *ListWarningsRequest, opts ...grpc.CallOption) (*ListWarningsResponse, error)
-	// WatchWarnings gives the same, and waits for more.
+	// WatchWarnings is like ListWarnings, but continues to stream new changes.
 	WatchWarnings(ctx context.Context, in *ListWarningsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[OrderWarning], error)
 }
 
@@ -540,14 +544,14 @@ type Warnings_WatchWarningsClient = grpc.ServerStreamingClient[OrderWarning]
 // All implementations must embed UnimplementedWarningsServer
 // for forward compatibility.
 //
-// Warnings point out orders that look wrong. They stop nothing.
+// Warnings notifies other institutions of suspicious orders. A warning does not stop anything.
 type WarningsServer interface {
 	SendWarning(context.Context, *SendWarningRequest) (*OrderWarning, error)
-	// AnswerWarning is for the institution that got it. Saying the same again changes nothing.
+	// AnswerWarning lets the receiving institution respond to a warning. The call is idempotent.
 	AnswerWarning(context.Context, *AnswerWarningRequest) (*OrderWarning, error)
-	// ListWarnings gives those that have changed behind a cursor.
+	// ListWarnings returns the warnings that have changed after a cursor.
 	ListWarnings(context.Context, *ListWarningsRequest) (*ListWarningsResponse, error)
-	// WatchWarnings gives the same, and waits for more.
+	// WatchWarnings is like ListWarnings, but continues to stream new changes.
 	WatchWarnings(*ListWarningsRequest, grpc.ServerStreamingServer[OrderWarning]) error
 	mustEmbedUnimplementedWarningsServer()
 }
@@ -697,14 +701,15 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Partners are the other institutions that have a node.
+// Partners are the other institutions that run a node.
 type PartnersClient interface {
-	// ListPartners gives how requests from and to each of them have ended, and what is accepted.
+	// ListPartners returns, for each partner, the results of the requests sent and received, and which
+	// holds are approved automatically.
 	ListPartners(ctx context.Context, in *ListPartnersRequest, opts ...grpc.CallOption) (*ListPartnersResponse, error)
-	// SetAcceptance says which holds of a partner need no person.
+	// SetAcceptance specifies which of a partner's holds are approved automatically.
 	SetAcceptance(ctx context.Context, in *SetAcceptanceRequest, opts ...grpc.CallOption) (*Partner, error)
-	// ListMessages gives the signed messages of holds and warnings with their receipts, for the
-	// institution and for auditors.
+	// ListMessages returns the signed hold and warning messages with their receipts. It is available
+	// to the institution and to auditors.
 	ListMessages(ctx context.Context, in *ListMessagesRequest, opts ...grpc.CallOption) (*ListMessagesResponse, error)
 }
 
@@ -750,14 +755,15 @@ func (c *partnersClient) ListMessages(ctx context.Context, in *ListMessagesReque
 // All implementations must embed UnimplementedPartnersServer
 // for forward compatibility.
 //
-// Partners are the other institutions that have a node.
+// Partners are the other institutions that run a node.
 type PartnersServer interface {
-	// ListPartners gives how requests from and to each of them have ended, and what is accepted.
+	// ListPartners returns, for each partner, the results of the requests sent and received, and which
+	// holds are approved automatically.
 	ListPartners(context.Context, *ListPartnersRequest) (*ListPartnersResponse, error)
-	// SetAcceptance says which holds of a partner need no person.
+	// SetAcceptance specifies which of a partner's holds are approved automatically.
 	SetAcceptance(context.Context, *SetAcceptanceRequest) (*Partner, error)
-	// ListMessages gives the signed messages of holds and warnings with their receipts, for the
-	// institution and for auditors.
+	// ListMessages returns the signed hold and warning messages with their receipts. It is available
+	// to the institution and to auditors.
 	ListMessages(context.Context, *ListMessagesRequest) (*ListMessagesResponse, error)
 	mustEmbedUnimplementedPartnersServer()
 }

@@ -29,13 +29,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Permits says which acquirer may use which product for its merchants. The hub grants, refuses
-// and revokes by commands.
+// Permits shows which products each acquirer may offer to its merchants. The hub grants, refuses
+// and revokes permissions by submitting commands.
 type PermitsClient interface {
-	// ListPermits gives the products, and what was decided of each for each acquirer.
+	// ListPermits returns the products, and each acquirer's permission status for each product.
 	ListPermits(ctx context.Context, in *ListPermitsRequest, opts ...grpc.CallOption) (*ListPermitsResponse, error)
-	// CheckPermit says whether a merchant may take payments by a product: if its acquirer may, and
-	// its own listings bear less than hold_funds. No rule runs, and the question counts nowhere.
+	// CheckPermit returns whether a merchant may accept payments through a product. It may if its
+	// acquirer has permission, and the merchant's listings lead to advice milder than hold_funds. The
+	// call runs no rules and updates no counters.
 	CheckPermit(ctx context.Context, in *CheckPermitRequest, opts ...grpc.CallOption) (*CheckPermitResponse, error)
 }
 
@@ -71,13 +72,14 @@ func (c *permitsClient) CheckPermit(ctx context.Context, in *CheckPermitRequest,
 // All implementations must embed UnimplementedPermitsServer
 // for forward compatibility.
 //
-// Permits says which acquirer may use which product for its merchants. The hub grants, refuses
-// and revokes by commands.
+// Permits shows which products each acquirer may offer to its merchants. The hub grants, refuses
+// and revokes permissions by submitting commands.
 type PermitsServer interface {
-	// ListPermits gives the products, and what was decided of each for each acquirer.
+	// ListPermits returns the products, and each acquirer's permission status for each product.
 	ListPermits(context.Context, *ListPermitsRequest) (*ListPermitsResponse, error)
-	// CheckPermit says whether a merchant may take payments by a product: if its acquirer may, and
-	// its own listings bear less than hold_funds. No rule runs, and the question counts nowhere.
+	// CheckPermit returns whether a merchant may accept payments through a product. It may if its
+	// acquirer has permission, and the merchant's listings lead to advice milder than hold_funds. The
+	// call runs no rules and updates no counters.
 	CheckPermit(context.Context, *CheckPermitRequest) (*CheckPermitResponse, error)
 	mustEmbedUnimplementedPermitsServer()
 }

@@ -26,10 +26,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Subjects is for people who look an identifier up.
+// Subjects lets people look up an identifier.
 type SubjectsClient interface {
-	// PreviewAdvice says what listings, exceptions and own lists advise now. It runs no rule, and records and
-	// counts nothing, so it is no check of a payment. A stale node answers UNAVAILABLE.
+	// PreviewAdvice returns the current advice from listings, exceptions and own lists. It is not a
+	// payment check: it runs no rules, records nothing and updates no counters. A stale node returns
+	// UNAVAILABLE.
 	PreviewAdvice(ctx context.Context, in *PreviewAdviceRequest, opts ...grpc.CallOption) (*PreviewAdviceResponse, error)
 }
 
@@ -55,10 +56,11 @@ func (c *subjectsClient) PreviewAdvice(ctx context.Context, in *PreviewAdviceReq
 // All implementations must embed UnimplementedSubjectsServer
 // for forward compatibility.
 //
-// Subjects is for people who look an identifier up.
+// Subjects lets people look up an identifier.
 type SubjectsServer interface {
-	// PreviewAdvice says what listings, exceptions and own lists advise now. It runs no rule, and records and
-	// counts nothing, so it is no check of a payment. A stale node answers UNAVAILABLE.
+	// PreviewAdvice returns the current advice from listings, exceptions and own lists. It is not a
+	// payment check: it runs no rules, records nothing and updates no counters. A stale node returns
+	// UNAVAILABLE.
 	PreviewAdvice(context.Context, *PreviewAdviceRequest) (*PreviewAdviceResponse, error)
 	mustEmbedUnimplementedSubjectsServer()
 }

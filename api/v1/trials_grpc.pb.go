@@ -34,28 +34,29 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Trials runs rules over the answers that an institution's nodes keep (see Decisions). A member
-// gets exact figures about its own payments. The hub asks the members, which answer with
-// counts alone: see AnswerHub.
+// Trials backtests rules on the decisions that an institution's nodes have stored (see Decisions).
+// A member gets exact figures for its own payments. The hub queries the members, which return only
+// counts; see AnswerHub.
 type TrialsClient interface {
-	// TryRules says which payments a rule set would have stopped that the set in force lets
-	// through, and the other way round. It says the same of a policy.
+	// TryRules returns the payments that a rule set would have stopped but the active set allows, and
+	// vice versa. It can compare a policy in the same way.
 	TryRules(ctx context.Context, in *TryRulesRequest, opts ...grpc.CallOption) (*TrialResult, error)
-	// CountHits says what each rule of the set in force did.
+	// CountHits returns statistics for each rule in the active set.
 	CountHits(ctx context.Context, in *CountHitsRequest, opts ...grpc.CallOption) (*HitsResult, error)
-	// AskMembers puts the hub's question to a node of each member, and adds up what they say.
+	// AskMembers sends the hub's query to one node of each member, and totals the results.
 	AskMembers(ctx context.Context, in *HubQuestion, opts ...grpc.CallOption) (*MembersAnswer, error)
-	// AnswerHub is how the hub's node asks a member's. No count that it gives shows a single
-	// payment or payee; see package trials.
+	// AnswerHub is used by the hub's node to query a member's node. None of the returned counts
+	// reveals an individual payment or payee; see package trials.
 	AnswerHub(ctx context.Context, in *HubQuestion, opts ...grpc.CallOption) (*MembersAnswer, error)
-	// ListQuestions gives what the hub has asked this institution, and what it was told.
+	// ListQuestions returns the hub's queries to this institution, and the responses that the hub
+	// received.
 	ListQuestions(ctx context.Context, in *ListQuestionsRequest, opts ...grpc.CallOption) (*ListQuestionsResponse, error)
-	// CountRefusals counts the refused payments of the institution by the reason that decided, and how they
-	// ended. A payment was refused if the advice was step_up or a stricter one.
+	// CountRefusals counts the institution's stopped payments by deciding reason and by outcome. A
+	// payment was stopped if the advice was step_up or stricter.
 	CountRefusals(ctx context.Context, in *CountRefusalsRequest, opts ...grpc.CallOption) (*RefusalsResult, error)
-	// AnswerHubDaily counts refusals for a node of the hub, which adds up the counts of all members once a day. Nobody
-	// signs these requests. Instead, a request contains the last signed question of the hub. Its signature shows that the
-	// hub has sent it.
+	// AnswerHubDaily counts stopped payments for a hub node, which totals all members' counts once a
+	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
+	// signature shows that the hub sent it.
 	AnswerHubDaily(ctx context.Context, in *HubQuestion, opts ...grpc.CallOption) (*RefusalsResult, error)
 }
 
@@ -141,28 +142,29 @@ func (c *trialsClient) AnswerHubDaily(ctx context.Context, in *HubQuestion, opts
 // All implementations must embed UnimplementedTrialsServer
 // for forward compatibility.
 //
-// Trials runs rules over the answers that an institution's nodes keep (see Decisions). A member
-// gets exact figures about its own payments. The hub asks the members, which answer with
-// counts alone: see AnswerHub.
+// Trials backtests rules on the decisions that an institution's nodes have stored (see Decisions).
+// A member gets exact figures for its own payments. The hub queries the members, which return only
+// counts; see AnswerHub.
 type TrialsServer interface {
-	// TryRules says which payments a rule set would have stopped that the set in force lets
-	// through, and the other way round. It says the same of a policy.
+	// TryRules returns the payments that a rule set would have stopped but the active set allows, and
+	// vice versa. It can compare a policy in the same way.
 	TryRules(context.Context, *TryRulesRequest) (*TrialResult, error)
-	// CountHits says what each rule of the set in force did.
+	// CountHits returns statistics for each rule in the active set.
 	CountHits(context.Context, *CountHitsRequest) (*HitsResult, error)
-	// AskMembers puts the hub's question to a node of each member, and adds up what they say.
+	// AskMembers sends the hub's query to one node of each member, and totals the results.
 	AskMembers(context.Context, *HubQuestion) (*MembersAnswer, error)
-	// AnswerHub is how the hub's node asks a member's. No count that it gives shows a single
-	// payment or payee; see package trials.
+	// AnswerHub is used by the hub's node to query a member's node. None of the returned counts
+	// reveals an individual payment or payee; see package trials.
 	AnswerHub(context.Context, *HubQuestion) (*MembersAnswer, error)
-	// ListQuestions gives what the hub has asked this institution, and what it was told.
+	// ListQuestions returns the hub's queries to this institution, and the responses that the hub
+	// received.
 	ListQuestions(context.Context, *ListQuestionsRequest) (*ListQuestionsResponse, error)
-	// CountRefusals counts the refused payments of the institution by the reason that decided, and how they
-	// ended. A payment was refused if the advice was step_up or a stricter one.
+	// CountRefusals counts the institution's stopped payments by deciding reason and by outcome. A
+	// payment was stopped if the advice was step_up or stricter.
 	CountRefusals(context.Context, *CountRefusalsRequest) (*RefusalsResult, error)
-	// AnswerHubDaily counts refusals for a node of the hub, which adds up the counts of all members once a day. Nobody
-	// signs these requests. Instead, a request contains the last signed question of the hub. Its signature shows that the
-	// hub has sent it.
+	// AnswerHubDaily counts stopped payments for a hub node, which totals all members' counts once a
+	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
+	// signature shows that the hub sent it.
 	AnswerHubDaily(context.Context, *HubQuestion) (*RefusalsResult, error)
 	mustEmbedUnimplementedTrialsServer()
 }

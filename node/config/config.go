@@ -25,22 +25,21 @@ import (
 //
 // docs/reference/settings.md and example.yaml are generated from the field comments.
 type Config struct {
-	// The name of the node, such as n1. It appears in logs and in `cluster status`.
+	// The node's name, such as n1. It appears in logs and in `cluster status`.
 	Name string `yaml:"name"`
-	// The id of the node, 32 hex digits, as registered in the ledger.
+	// The node's id, 32 hex digits, as registered in the ledger.
 	ID string `yaml:"id"`
-	// The id of the network, 64 hex digits. It is the hash of the command that founded the network.
-	// The node refuses a data directory that belongs to another network.
+	// The network's id, 64 hex digits. It is the hash of the command that created the network. The
+	// node rejects a data directory that belongs to another network.
 	Network string `yaml:"network"`
-	// Directory of the node's state, the ledger and the Raft log. No other program is allowed to
-	// write to it.
+	// Directory for the node's state, the ledger and the Raft log. No other program may write to it.
 	Data string `yaml:"data"`
 	// Directory in which the node records the size of its data. The node uses this record to detect
 	// an old or copied data directory. The anchor directory must therefore be outside `data`, and
 	// must never be backed up together with it.
 	Anchor string `yaml:"anchor"`
-	// File containing the keys that hash identifiers into tokens. It must have mode 0600. Each line
-	// is "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
+	// File containing the keys that hash identifiers into tokens. It must have mode 0600. Each line is
+	// "EPOCH HEX": the key's number, then the key. The hub provides the keys.
 	TokenKeys string `yaml:"token_keys"`
 	// File containing the Ed25519 key (PEM, PKCS#8) that signs the node's checkpoints. A checkpoint
 	// is the size and hash of the ledger.
@@ -50,27 +49,26 @@ type Config struct {
 	// applies the commands, writes FILE.done next to the file, and ignores the file from then on.
 	Founding string `yaml:"founding"`
 	// Other institutions (guests) whose programs may use this node as their own. Write each as
-	// `NAME=ID`, with its reporting id, so that the node applies the guest's stage and purposes. If
-	// an entry is only a name, the node warns at its start. The node always serves its own
+	// `NAME=ID`, where ID is its reporter id, so that the node applies the guest's stage and purposes.
+	// If an entry has no id, the node logs a warning at startup. The node always serves its own
 	// institution and the hub.
 	Serves []string `yaml:"serves"`
-	// The reporting id, 32 hex digits, of the institution that runs this node. The node uses it to
-	// find out whether the institution is live, that is, fully admitted. Until the institution is
-	// live, answers contain `"unenforced": true`. The command line shows this as
-	// `"enforced": false`. If the id is missing, the node raises an alarm. The node does not send
-	// the id to anybody.
+	// The reporter id (32 hex digits) of the institution that runs this node. The node uses it to
+	// determine whether the institution is live, that is, fully onboarded. Until the institution is
+	// live, responses contain `"unenforced": true`. The command line shows this as `"enforced":
+	// false`. If the id is missing, the node raises an alarm. The node never sends the id to anyone.
 	Reporter string `yaml:"reporter"`
-	// The names in the certificates that may change exceptions and own rules, as given to
-	// `risknet ca issue --name`. Set it on each of your nodes. Without it, every member, hub or
-	// operator certificate of your institution may change exceptions.
+	// Certificate names that may change exceptions and own rules, as passed to `risknet ca issue
+	// --name`. Set it on each of your nodes. If it is empty, any of your institution's member, hub or
+	// operator certificates may change exceptions.
 	Editors []string `yaml:"editors,omitempty"`
-	// The names in the certificates of your institution that may read all its decisions and outcomes
-	// from this node, such as that of [risknet-export](../integrate/warehouse.md). Without it, the
-	// feed is off.
+	// Names of your institution's certificates that may read all its decisions and outcomes from this
+	// node, such as the certificate for [risknet-export](../integrate/warehouse.md). If it is empty,
+	// the feed is disabled.
 	FeedReaders []string `yaml:"feed_readers,omitempty"`
-	// Turns gRPC reflection on. Leave it off in production.
+	// Enables gRPC reflection. Leave it off in production.
 	Development bool `yaml:"development"`
-	// Unix socket through which a test network disconnects this node. Leave it empty in production.
+	// Unix socket that a test network uses to disconnect this node. Leave it empty in production.
 	FaultControl string `yaml:"fault_control"`
 
 	Listen  Listen  `yaml:"listen"`
@@ -92,35 +90,35 @@ type Config struct {
 	ResponseCodes ResponseCodes `yaml:"response_codes"`
 }
 
-// Velocity: velocity counters (指标). The node remembers the payments that it has checked, so
-// that a rule can count, for example, a payer's payments in the last hour.
+// Velocity: velocity counters (指标). The node tracks the payments that it has checked, so that a
+// rule can count, for example, a payer's payments in the last hour.
 type Velocity struct {
-	// Memory for counts, in bytes. It is taken as payments arrive. A payment needs up to 44 bytes for each
-	// counted subject, and a busy subject 8 KiB in all. 0 means a sixteenth
-	// of the node's memory, unless `dynamics.subjects` is changed.
+	// Memory for velocity counters, in bytes. It is allocated as payments arrive. A payment uses up to
+	// 44 bytes per counted subject, and a busy subject uses 8 KiB in total. 0 means one sixteenth of
+	// the node's memory, unless you change `dynamics.subjects`.
 	Bytes int64 `yaml:"bytes"`
-	// With 0, nothing is counted, and rules see all payment counts as zero. If `dynamics.bytes` is
-	// 0, any other change gives the counts 1,600 bytes of memory for each subject.
+	// 0 disables counting, so rules see all payment counts as zero. Any other non-default value sizes
+	// the counters' memory at 1,600 bytes per subject, provided that `dynamics.bytes` is 0.
 	Subjects int `yaml:"subjects"`
-	// Number of payments that the node remembers, so that a payment counts only once if it is
-	// checked again within a day. A payment needs one entry for each counted subject, and an entry
-	// takes 17 bytes. For an eighth as many payments, the node also remembers payer, amounts and
-	// approval. With 0, the table starts at 32 times `dynamics.subjects`, and grows as needed to one entry
-	// for each 45 bytes of `dynamics.bytes`.
+	// Number of payments in the deduplication table, which ensures that a payment counts only once if
+	// it is checked again within a day. A payment uses one 17-byte entry per counted subject. For one
+	// eighth as many payments, the node also stores the payer, the amounts and the approval. If set to
+	// 0, the table starts at 32 times `dynamics.subjects`, and grows as needed up to one entry per 45
+	// bytes of `dynamics.bytes`.
 	Payments int `yaml:"payments"`
-	// Number of habits that the node remembers for half a year, in addition to `dynamics.subjects`.
-	// A habit holds the usual amounts of one identifier in one currency, and needs 44 bytes. With 0,
-	// the node picks the number itself. It takes an eighth of its memory, subtracts what the counts
-	// and `dynamics.payments` may need, and uses the rest. If you set `dynamics.bytes`, habits get at least a
-	// quarter of that eighth.
+	// Number of habits (spending profiles) that the node keeps for six months, in addition to
+	// `dynamics.subjects`. A habit holds the usual amounts of one identifier in one currency, and uses
+	// 44 bytes. If set to 0, habits get one eighth of the node's memory, minus what the counters and
+	// `dynamics.payments` may need. If you set `dynamics.bytes`, habits still get at least a quarter
+	// of that eighth.
 	Habits int `yaml:"habits"`
 	// Saves subjects and payments in `data`, so that a restart loses at most one minute of history.
-	// The files take up to a few times the memory in use. With `false`, all counts start at 0 after
-	// each start.
+	// The files take up to a few times the memory in use. If `false`, all counts are reset to 0 on
+	// every restart.
 	Persist bool `yaml:"persist"`
 }
 
-// Listen: the addresses at which the node listens, as host:port. All except `listen.probe` use
+// Listen: the addresses that the node listens on, as host:port. All except `listen.probe` use
 // mutual TLS.
 type Listen struct {
 	// Address for Raft replication. Only other nodes connect to it.
@@ -138,18 +136,18 @@ type Listen struct {
 
 // Redis: settings for `listen.redis`, the listener for programs that query a Redis set.
 type Redis struct {
-	// Turns TLS off, so that every program on this machine can find out whether an identifier is
-	// listed. The address must then be a loopback address.
+	// Disables TLS, so that any program on this machine can check whether an identifier is listed. The
+	// address must then be a loopback address.
 	Plain bool `yaml:"plain"`
 }
 
-// TLS: PEM files. The node reads them again when they change.
+// TLS: PEM files. The node reloads them when they change.
 type TLS struct {
 	// Certificates of the network's CA.
 	CA string `yaml:"ca"`
 	// This node's certificate.
 	Certificate string `yaml:"certificate"`
-	// The private key of the certificate.
+	// The certificate's private key.
 	Key string `yaml:"key"`
 	// Certificates and revocation lists of the institution's own CAs, if it issues certificates to
 	// its programs itself. A program with a certificate from one of these CAs may use this node on
@@ -159,7 +157,7 @@ type TLS struct {
 	Programs string `yaml:"programs"`
 }
 
-// Stale: how a node answers after it has lost contact with the leader.
+// Stale: how a node responds to checks after it loses contact with the leader.
 type Stale struct {
 	// How often the node asks the leader which entries are committed. In an idle network, this is
 	// roughly the maximum age of the node's data.
@@ -173,52 +171,55 @@ type Stale struct {
 	Advice string `yaml:"advice"`
 }
 
-// Backup: backups that the node makes by itself.
+// Backup: automatic backups.
 type Backup struct {
-	// Folder for the backups of this node, best on another disk. The node saves its own data every hour
-	// and the shared state once a day, and keeps them for seven days. If empty, it makes no backups.
+	// Directory for this node's backups, preferably on a separate disk. The node backs up its own data
+	// hourly and the shared state daily, and keeps the backups for seven days. If it is empty,
+	// automatic backups are disabled.
 	Dir string `yaml:"dir"`
 }
 
 // Disk: the disk that holds the `data` directory.
 type Disk struct {
-	// Bytes that must stay free. With less free space, the node accepts no new commands, but still
-	// answers checks. A full disk would end the process in the middle of a write. With less than twice
-	// as much, newly recorded checks replace the oldest.
+	// Minimum free disk space, in bytes. Below this value, the node stops accepting commands, because
+	// a full disk would terminate the process in the middle of a write. It still serves checks. Below
+	// twice this value, newly recorded checks replace the oldest.
 	Reserve int64 `yaml:"reserve"`
-	// How often the node reads its whole state, to find a damaged listing before a check needs it.
+	// How often the node scans its entire state, to detect a damaged listing before a check needs it.
 	VerifyEvery time.Duration `yaml:"verify_every"`
 }
 
 // Journal: a record of the institution's past checks. If a listing changes later, the institution
 // gets an alert about the affected payments. Setting either value to 0 turns the journal off.
 type Journal struct {
-	// How long a check and an alert are kept.
+	// How long checks and alerts are kept.
 	Keep time.Duration `yaml:"keep"`
-	// Approximate disk space for the journal, in bytes. It is added to `decisions.bytes`. If the sum is
-	// exceeded, the oldest checks are deleted early.
+	// Approximate disk space for the journal, in bytes. It is added to `decisions.bytes`. If the
+	// combined limit is exceeded, the oldest checks are deleted early.
 	Bytes int64 `yaml:"bytes"`
 }
 
-// Imports: lists that the institution imports. All nodes of the institution need the same settings.
+// Imports: lists that the institution imports. Use the same settings on all of the institution's
+// nodes.
 type Imports struct {
-	// Applies when a script runs `risknet list import`, and unusually many subjects of the list
-	// were paid recently. With `true`, the import fails and sends nothing. With `false`, it
-	// continues, and the inbox gets an entry.
+	// Applies when a script runs `risknet list import`, and an unusually large number of the list's
+	// subjects have recently received payments. If `true`, the import fails and sends nothing. If
+	// `false`, it continues, and an entry is added to the inbox.
 	Stop bool `yaml:"stop"`
 }
 
-// Raft: timing and log of Raft. The defaults suit nodes within one country. 0 means the default.
+// Raft: Raft timeouts and log retention. The defaults are suitable for nodes within one country. 0
+// means the default.
 type Raft struct {
 	// How long a follower waits for a message from the leader before it starts an election. If the
 	// leader fails, commands are delayed by about twice this value.
 	Heartbeat time.Duration `yaml:"heartbeat"`
-	// How long a candidate without a majority waits before it tries again. The time that the voters
-	// need to store their votes does not count. At least `raft.heartbeat`, which it follows
-	// if that is longer than the default.
+	// How long a candidate without a quorum waits before it retries, excluding the time that voters
+	// need to store their votes. Must be at least `raft.heartbeat`. If `raft.heartbeat` is longer than
+	// this setting's default, it becomes the default.
 	Election time.Duration `yaml:"election"`
-	// How long a leader may go without hearing from a majority before it steps down. At most
-	// `raft.heartbeat`. With 0, it is equal to `raft.heartbeat`.
+	// How long a leader can be out of contact with a quorum before it steps down. Must not exceed
+	// `raft.heartbeat`. 0 means the same as `raft.heartbeat`.
 	Lease time.Duration `yaml:"lease"`
 	// How often an idle leader resends its commit index to the followers, in case a message was
 	// lost. The actual interval can be up to twice as long. Shorter values cost CPU time on every
@@ -227,8 +228,8 @@ type Raft struct {
 	// Number of log entries kept for lagging nodes. A node that falls further behind gets a
 	// snapshot of the whole state.
 	TrailingLogs uint64 `yaml:"trailing_logs"`
-	// Bytes of log that a leader keeps while no node is behind. Other nodes keep up to four times
-	// as much. The log is removed in files of 64 MiB.
+	// Amount of log, in bytes, that a leader keeps while no node is lagging. Other nodes keep up to
+	// four times as much. The log is deleted one 64 MiB file at a time.
 	TrailingBytes uint64 `yaml:"trailing_bytes"`
 	// Number of new entries after which the log is truncated.
 	SnapshotThreshold uint64 `yaml:"snapshot_threshold"`
@@ -238,11 +239,11 @@ type Raft struct {
 
 // Limits: limits for callers.
 type Limits struct {
-	// Maximum number of simultaneous calls on one connection.
+	// Maximum number of concurrent calls per connection.
 	Streams uint32 `yaml:"streams"`
-	// Maximum number of open connections on each listener.
+	// Maximum number of open connections per listener.
 	Connections int `yaml:"connections"`
-	// Maximum number of open connections with one certificate, on all listeners together.
+	// Maximum number of open connections per certificate, across all listeners.
 	ConnectionsEach int `yaml:"connections_each"`
 	// Maximum size of a request in bytes.
 	Message int `yaml:"message"`
@@ -250,8 +251,8 @@ type Limits struct {
 	SubmitWait time.Duration `yaml:"submit_wait"`
 	// How long a check with `min_size` may wait for the node's ledger to reach that size.
 	SizeWait time.Duration `yaml:"size_wait"`
-	// How long a check may be queued under load. A check that would wait longer is refused at once
-	// (RESOURCE_EXHAUSTED), so that the other checks are answered in time.
+	// How long a check may be queued under load. A check that would wait longer is rejected
+	// immediately (RESOURCE_EXHAUSTED), so that the other checks are served in time.
 	CheckWait time.Duration `yaml:"check_wait"`
 }
 
@@ -259,7 +260,7 @@ type Limits struct {
 type Log struct {
 	// The lowest level that is logged: debug, info, warn or error.
 	Level string `yaml:"level"`
-	// Format of the lines: text or json.
+	// The log format: text or json.
 	Format string `yaml:"format"`
 }
 

@@ -6,33 +6,34 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// Decisions: the answers that the node stores for its own institution and for those listed in the
-// `serves` setting. Stored answers have tokens instead of identifiers. If `decisions.keep` or
-// `decisions.bytes` is 0, the node stores none. A check is recorded once for these settings and for
-// `journal`. The record stays as long as one of the two wants it, in the sum of their bytes. So
-// with 0 here, earlier answers are deleted after `journal.keep`.
+// Decisions: the decisions that the node stores for its own institution and for those listed in
+// the `serves` setting. Stored decisions contain tokens instead of identifiers. If
+// `decisions.keep` or `decisions.bytes` is 0, the node stores none. Decisions and the `journal`
+// share one record per check. It is kept for the longer of their retention periods, within their
+// combined disk space. If you set 0 here, existing decisions are therefore deleted after
+// `journal.keep`.
 type Decisions struct {
-	// How long an answer is kept, 1h to 87600h. A chargeback can arrive four months after the
+	// How long a decision is kept, from 1h to 87600h. A chargeback can arrive four months after the
 	// payment.
 	Keep time.Duration `yaml:"keep"`
-	// How long `allow` answers are kept. Most answers are `allow`. 0 means as long as
+	// How long `allow` decisions are kept. Most decisions are `allow`. 0 means the same as
 	// `decisions.keep`.
 	KeepAllowed time.Duration `yaml:"keep_allowed"`
-	// Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded, the
-	// oldest answers are deleted early. `allow` answers never displace other answers. See [Earlier
-	// answers](../desk/decisions.md#how-long-answers-are-kept) for how many bytes you need.
+	// Approximate disk space for decisions, in bytes; at least 64 MiB. If it is exceeded, the oldest
+	// decisions are deleted early. `allow` decisions never displace other decisions. To size it, see
+	// [decision retention](../desk/decisions.md#how-long-answers-are-kept).
 	Bytes int64 `yaml:"bytes"`
-	// Rate limit for storing answers whose advice is `allow`, in answers per second. 1000000 means no
-	// limit, and 0 stores none. Look-ups report the number of skipped answers. These checks still get
-	// look-back alerts.
+	// Maximum number of `allow` decisions stored per second. 1000000 means no limit, and 0 stores
+	// none. Searches report the number of skipped decisions. Skipped checks still get look-back
+	// alerts.
 	Allowed int `yaml:"allowed"`
 }
 
-// ResponseCodes: the response code (ISO 8583, data element 39) that an answer carries for each
-// advice. A code is two digits or capital letters. A payment host that reads only this code can
-// neither verify a payer nor hold money back. So by default, all advice except `allow` and
-// `observe` stops the payment. If your host also reads the advice, you can set every code except
-// `deny` to `00`.
+// ResponseCodes: the response code (ISO 8583, data element 39) that a response contains for each
+// advice. A code is two characters, each a digit or an uppercase letter. A payment host that reads
+// only this code can neither verify a payer nor withhold funds. By default, all advice except
+// `allow` and `observe` therefore stops the payment. If your host also reads the advice, you can
+// set every code except `deny` to `00`.
 type ResponseCodes struct {
 	// Approved.
 	Allow string `yaml:"allow"`

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Words: custom values that your institution uses in payments, in addition to the documented values
-// and ISO codes. You need not list values that appear in the active rules.
+// Words: custom values that your institution uses in payments, in addition to the documented
+// values and ISO codes. You do not need to list values that appear in the active rules.
 type Words struct {
 	// Custom payment channels. Case is ignored.
 	Channel []string `yaml:"channel"`

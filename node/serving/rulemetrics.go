@@ -53,7 +53,7 @@ type RuleAnswers struct {
 }
 
 var ruleAnswersDesc = prometheus.NewDesc("risknet_rule_answers_total",
-	"Answers to checks, per rule in the active set. mode=on counts the answers that the rule decided. mode=shadow counts matches that did not affect the answer.",
+	"Decisions per rule in the active set. mode=on counts the decisions that the rule determined. mode=shadow counts matches that did not affect the decision.",
 	[]string{"rule", "mode"}, nil)
 
 // Describe implements [prometheus.Collector].

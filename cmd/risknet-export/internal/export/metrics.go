@@ -11,9 +11,9 @@ import (
 
 var (
 	lagDesc = prometheus.NewDesc("risknet_export_lag_seconds",
-		"The target has all that the node had recorded this long ago, except for gaps.", []string{"node"}, nil)
+		"Export lag: all of the node's records older than this have been exported, except for gaps.", []string{"node"}, nil)
 	lastGapDesc = prometheus.NewDesc("risknet_export_last_gap_timestamp_seconds",
-		"When the export last found records missing.", []string{"node", "cause"}, nil)
+		"When the exporter last detected missing records.", []string{"node", "cause"}, nil)
 )
 
 // Metrics is a prometheus.Collector. It computes the lag when it is asked, so that grows while the export stalls.
@@ -33,10 +33,10 @@ type gapKind struct{ node, cause string }
 func NewMetrics(positions *Positions) *Metrics {
 	m := &Metrics{positions: positions, followedSince: map[string]time.Time{}, lastGaps: map[gapKind]time.Time{}}
 	m.rows = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "risknet_export_rows_total", Help: "Rows that the target has got.",
+		Name: "risknet_export_rows_total", Help: "Rows written to the target.",
 	}, []string{"table"})
 	m.gaps = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "risknet_export_gaps_total", Help: "Spans of time in which records are missing.",
+		Name: "risknet_export_gaps_total", Help: "Time ranges with missing records.",
 	}, []string{"node", "cause"})
 	m.addRows(0, 0)
 	for node, p := range positions.All() {

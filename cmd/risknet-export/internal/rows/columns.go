@@ -12,102 +12,107 @@ const (
 	OutcomesTable  = "outcomes"
 )
 
-// Decision is one answer to a check. A payment that was checked twice has two rows.
+// Decision is the decision for one check. A payment that was checked twice has two rows.
 type Decision struct {
-	// The `decision_id` of the answer. A row that comes twice has the same id.
+	// The `decision_id` from the response. Duplicate rows have the same id.
 	ID string `json:"id" parquet:"id"`
-	// When the node answered. It decides the row's day.
+	// When the node made the decision. This determines which day the row belongs to.
 	Time time.Time `json:"time" parquet:"time,timestamp(millisecond)"`
-	// The name of that node.
+	// The name of the node that made the decision.
 	Node string `json:"node" parquet:"node,dict"`
-	// The name in the certificate of the program that asked.
+	// The certificate name of the program that sent the check.
 	Program string `json:"program" parquet:"program,dict"`
-	// Your id of the payment.
+	// Your transaction id for the payment.
 	TransactionID string `json:"transaction_id" parquet:"transaction_id"`
-	// When the payment was made. Null if that is not known.
+	// When the payment was made. Null if unknown.
 	PaymentTime *time.Time `json:"payment_time" parquet:"payment_time,optional,timestamp(millisecond)"`
-	// In minor units: 1 yuan is 100. Zero if the check had none.
+	// The amount in minor units: 1 yuan is 100. Zero if the check had no amount.
 	Amount int64 `json:"amount" parquet:"amount"`
-	// Such as `CNY`.
+	// The currency, such as `CNY`.
 	Currency string `json:"currency" parquet:"currency,dict"`
-	// Such as `qr_static`.
+	// The payment method, such as `qr_static`.
 	Channel string `json:"channel" parquet:"channel,dict"`
-	// Such as `domestic`.
+	// The business scenario, such as `domestic`.
 	Scene string `json:"scene" parquet:"scene,dict"`
 	// The merchant category code.
 	MCC string `json:"mcc" parquet:"mcc,dict"`
-	// Where the payment was accepted.
+	// The country where the payment was accepted.
 	Country string `json:"country" parquet:"country,dict"`
-	// Where the payer's account is held.
+	// The country where the payer's account is held.
 	PayerCountry string `json:"payer_country" parquet:"payer_country,dict"`
 	// `pre`, `in` or `post`.
 	Phase string `json:"phase" parquet:"phase,dict"`
-	// Such as `transaction_screening` or `onboarding`.
+	// The purpose of the check, such as `transaction_screening` or `onboarding`.
 	Purpose string `json:"purpose" parquet:"purpose,dict"`
-	// The check was that of a refund, which may have its payment's transaction id.
+	// True if the check was for a refund. A refund may have the same transaction id as the original
+	// payment.
 	Refund bool `json:"refund" parquet:"refund"`
-	// The final advice, as your program got it.
+	// The final advice, as returned to your program.
 	Advice string `json:"advice" parquet:"advice,dict"`
-	// The advice before your own rules.
+	// The advice before your own rules were applied.
 	NetworkAdvice string `json:"network_advice" parquet:"network_advice,dict"`
-	// The advice for the payee's money, if it is not settled as usual.
+	// The advice for the payee's funds, if they are not settled as usual.
 	Settlement string `json:"settlement" parquet:"settlement,dict"`
-	// False if your institution was not live, so that the advice was not to be followed.
+	// False if your institution was not live, so the advice was for information only.
 	Enforced bool `json:"enforced" parquet:"enforced"`
-	// The node answered from data that were too old.
+	// True if the node's data was too old.
 	Stale bool `json:"stale" parquet:"stale"`
 	// The version of the network's rule set.
 	RulesVersion int64 `json:"rules_version" parquet:"rules_version,dict"`
-	// The id of your own rule set, if it has run.
+	// The id of your own rule set, if it ran.
 	OwnRuleSet string `json:"own_rule_set" parquet:"own_rule_set,dict"`
-	// The rules that matched, the network's and your own. Built-in reasons such as `stale` or `input` are here too.
+	// The network rules and own rules that matched. Also includes built-in reasons, such as `stale` or
+	// `input`.
 	Rules []string `json:"rules" parquet:"rules,list"`
-	// The rules in shadow that matched.
+	// The shadow mode rules that matched.
 	ShadowRules []string `json:"shadow_rules" parquet:"shadow_rules,list"`
 	// The strictest advice of the listings that matched.
 	ListingAdvice string `json:"listing_advice" parquet:"listing_advice,dict"`
 	// The [risk codes](codes.md) of those listings.
 	RiskCodes []int32 `json:"risk_codes" parquet:"risk_codes,list"`
-	// How many institutions had reported the subjects.
+	// The number of institutions that had reported the subjects.
 	Reporters int32 `json:"reporters" parquet:"reporters"`
-	// Your [own facts](../integrate/facts.md) by name. A missing or unreadable one is empty.
+	// Your [own facts](../integrate/facts.md) by name. A missing or unreadable fact is empty.
 	Facts map[string]string `json:"facts" parquet:"facts"`
 	// One entry for each identifier and each token key that was in use.
 	Subjects []Subject `json:"subjects" parquet:"subjects,list"`
-	// From the header `traceparent` of the check.
+	// The trace id from the check's `traceparent` header.
 	TraceID string `json:"trace_id" parquet:"trace_id"`
 }
 
-// Subject is an identifier of a payment under one token key.
+// Subject is one of a payment's identifiers, hashed with one token key.
 type Subject struct {
 	// `payer`, `payee` or `other`.
 	Role string `json:"role" parquet:"role,dict"`
-	// Such as `merchant` or `card`.
+	// The kind of identifier, such as `merchant` or `card`.
 	Kind string `json:"kind" parquet:"kind,dict"`
 	// The number of the token key; 0 if there is no token.
 	Epoch int32 `json:"epoch" parquet:"epoch,dict"`
-	// 32 hex digits. Empty if the node has recorded none, as for an identifier that it could not read.
+	// 32 hex digits. Empty if the node recorded no token, for example because the identifier was
+	// unreadable.
 	Token string `json:"token" parquet:"token"`
-	// Of an address, the bits that the token covers; of a domain, the labels. A node records the longest that is listed
-	// or counted. Otherwise 0.
+	// The number of bits (for an IP address) or labels (for a domain) that the token covers; 0 for
+	// other kinds. A node records the longest prefix that is listed or counted.
 	Prefix int32 `json:"prefix" parquet:"prefix,dict"`
 }
 
-// Outcome says how a payment ended. A payment with several decisions has a row for each. Of a decision's results, the
-// latest authorization and the latest finding count, except that a chargeback does not replace `confirmed_fraud`.
+// Outcome describes how a payment ended. A payment with several decisions has a row for each. If a
+// decision has several results, the latest authorization and the latest finding apply, except that
+// a chargeback does not replace `confirmed_fraud`.
 type Outcome struct {
-	// 32 hex digits. A row that comes twice has the same id.
+	// 32 hex digits. Duplicate rows have the same id.
 	ID string `json:"id" parquet:"id"`
-	// When the node was told. It decides the row's day.
+	// When the node received the outcome. This determines which day the row belongs to.
 	RecordedAt time.Time `json:"recorded_at" parquet:"recorded_at,timestamp(millisecond)"`
-	// When it happened.
+	// When the outcome occurred.
 	Time time.Time `json:"time" parquet:"time,timestamp(millisecond)"`
-	// The name of the node that has the decision.
+	// The name of the node that stores the decision.
 	Node string `json:"node" parquet:"node,dict"`
 	// The `id` of the decision.
 	DecisionID string `json:"decision_id" parquet:"decision_id"`
-	// As in the decision.
+	// The decision's transaction id.
 	TransactionID string `json:"transaction_id" parquet:"transaction_id"`
-	// The authorization `approved` or `declined`, or the finding `charged_back`, `confirmed_fraud` or `confirmed_good`.
+	// An authorization (`approved` or `declined`), or a finding (`charged_back`, `confirmed_fraud` or
+	// `confirmed_good`).
 	Result string `json:"result" parquet:"result,dict"`
 }
