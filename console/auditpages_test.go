@@ -250,7 +250,7 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.get(200, "then?size=12"), `value="12"`)
-	wantTexts(t, web.post(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size”: required", `value="203.0.113.9"`)
+	wantTexts(t, web.post(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size” is required", `value="203.0.113.9"`)
 	wantTexts(t, web.post(400, "then", "size", "12", "at", "2026-01-31T12:00", "kind", "ip", "value", "203.0.113.9"), "enter either a ledger size or a time, not both")
 	for i, size := range []string{"12", "12", "13"} {
 		web.post(200, "then", "size", size, "kind", "ip", "value", "203.0.113.9")

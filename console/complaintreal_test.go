@@ -131,7 +131,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	decision := network.stopPayment(badMerchant, "T-1")
 	wantTexts(t, acquirer.get(200, "decisions/"+decision), "complaints/new?decision="+decision)
 	wantTexts(t, acquirer.get(200, "complaints/new?decision="+decision), "High-risk merchant")
-	wantTexts(t, acquirer.postWithDocument(400, "complaints/papers", "", "", "do", "object", "decision", decision, "note", "not so"), "“What is wrong”: required", "not so")
+	wantTexts(t, acquirer.postWithDocument(400, "complaints/papers", "", "", "do", "object", "decision", decision, "note", "not so"), "“What is wrong” is required", "not so")
 	page := acquirer.postWithDocument(200, "complaints/papers", `C:\papers\lease.pdf`, "a lease", "do", "object", "decision", decision, "ground", "wrong_facts", "note", "The terminal changed hands.")
 	wantTexts(t, page, "The reported facts are wrong", "The terminal changed hands.", ">lease.pdf<", "Send to hub")
 	wantTexts(t, acquirer.post(200, "complaints/objected/1"), "The hub has received the objection", `class="receipt"`)
@@ -164,7 +164,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	auditor := openLink(t, network.startConsole("auditor"), "")
 	auditor.post(200, "complaints/key")
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "only other institutions can read it", "Only the hub can share the encrypted texts")
-	wantTexts(t, hub.post(400, "complaints/share/"+complaint), "“Share with another institution”: required")
+	wantTexts(t, hub.post(400, "complaints/share/"+complaint), "“Share with another institution” is required")
 	hub.post(200, "complaints/share/"+complaint, "reader", textBetween(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "Text shared with more institutions")
 

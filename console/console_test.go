@@ -220,7 +220,7 @@ func TestCheckFormKeepsInvalidInput(t *testing.T) {
 		fields        []string
 	}{
 		{"no subject", "subject: required", []string{"transaction_id", "T-7"}},
-		{"an amount without its currency", "“Currency”: required", []string{"transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"}},
+		{"an amount without its currency", "“Currency” is required", []string{"transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"}},
 		{"an invalid category code", "“Merchant category code”: ", []string{"transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"}},
 		{"an invalid identifier", "ip: ", []string{"transaction_id", "T-7", "kind", "ip", "value", "nowhere"}},
 	} {

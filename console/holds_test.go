@@ -82,7 +82,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	if strings.Contains(page, "Mark as held") || strings.Contains(page, "Mark as released") {
 		t.Error("the page offers answers that are not possible yet")
 	}
-	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason”: required", `value="sorry"`)
+	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is required", `value="sorry"`)
 	web.post(200, holdPage, "act", "allow")
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
 	// The next form confirms the hold. Its field "held-whole" is the total amount of the order.
@@ -91,7 +91,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 		name, wantErr string
 		fields        []string
 	}{
-		{"no payer", "“Whose customer paid the order?”: required", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
+		{"no payer", "“Whose customer paid the order?” is required", []string{"held-amount", "1,250.00", "held-whole", "2000"}},
 		{"a payer at another institution", "must not be held", []string{"held-amount", "1,250.00", "held-whole", "2000", "held-payer", "another"}},
 		{"more than the requested amount", "the requested amount (1,250.00 CNY)", []string{"held-amount", "1,250.01", "held-whole", "2000", "held-payer", "theirs"}},
 		{"more than the amount of the order", "the order amount (3.00 CNY)", []string{"held-amount", "2000", "held-whole", "3", "held-payer", "theirs"}},
@@ -162,7 +162,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 		t.Error("merely viewing the warning sent an answer")
 	}
 	web.post(200, warningPage, "act", "seen")
-	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done”: required; select what was done", `value="we look"`)
+	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done” is required; select what was done", `value="we look"`)
 	web.post(200, warningPage, "result", "3", "words", "closed")
 	web.post(200, warningPage, "result", "not_confirmed")
 	for i, want := range []*apiv1.AnswerWarningRequest{{Id: warningID, Answer: "seen"}, {Id: warningID, Answer: "done", Result: 3, Words: "closed"}, {Id: warningID, Answer: "not_confirmed"}} {
@@ -170,7 +170,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 			t.Errorf("got request %v, want %v", node.requests[i], want)
 		}
 	}
-	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders (one per line, up to 10)”: required; enter the order number")
+	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders (one per line, up to 10)” is required; enter the order number")
 	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
 	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
 		t.Errorf("unexpected requests %v", node.requests[3])

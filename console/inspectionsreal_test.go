@@ -11,7 +11,7 @@ import (
 func TestPassedInspectionEndsWatchListing(t *testing.T) {
 	member, _ := startRealNodes(t)
 	web := openConsole(t, member, "inspections")
-	wantTexts(t, web.postFile(400, "inspections", "", nil, "result", "failed"), "“File with the columns merchant, result, next and note”: required")
+	wantTexts(t, web.postFile(400, "inspections", "", nil, "result", "failed"), "“File with the columns merchant, result, next and note” is required")
 	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed"), "next: required; enter the next inspection date")
 	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", "2099-01-15"), "next: the date is more than five years away")
 	next := dateInAMonth()

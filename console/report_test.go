@@ -106,8 +106,8 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 		{"a file and an identifier", "a.csv", "x", "“Single identifier”: both an identifier and a file were provided", []string{"value", "13800138000"}},
 		{"an invalid level", "a.txt", "13800138000", "“Risk level”: ", []string{"kind", "phone", "level", "9"}},
 		{"an expiry in the past", "a.txt", "13800138000", "“Listed through”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
-		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind”: required; choose it under", []string{"kind", ""}},
-		{"an authority without a name", "a.txt", "13800138000", "“Name of the authority or list”: required; enter the name", []string{"kind", "phone", "origin", "authority"}},
+		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind” is required; choose it under", []string{"kind", ""}},
+		{"an authority without a name", "a.txt", "13800138000", "“Name of the authority or list” is required; enter the name", []string{"kind", "phone", "origin", "authority"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			wantTexts(t, web.postReport(400, tc.file, tc.text, append(tc.fields, "reference", "case 17")...), tc.wantErr, `value="case 17"`)

@@ -87,7 +87,7 @@ func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
 	wantTexts(t, web.post(400, "alerts/41.7", "result", "", "transaction", "T-1"), "select at least one payment and an outcome")
-	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“Action your institution took on this listing”: required")
+	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“Action your institution took on this listing” is required")
 }
 
 // Two payments share the transaction id T-2, and the alert concerns only one of them.
@@ -179,7 +179,7 @@ func TestListingSearchKeepsIdentifierOutOfURL(t *testing.T) {
 		t.Errorf("URL %s or its page leaks the identifier, or the URL has no subject", address)
 	}
 	wantTexts(t, page, "41.7", `"listings?subject=phone~3.`)
-	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier”: required")
+	wantTexts(t, web.post(400, "listings", "kind", "phone", "value", ""), "“Identifier” is required")
 }
 
 // withdrawingNode has a listing that the next command withdraws.
@@ -285,7 +285,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < time.Now().AddDate(0, 0, 20).UnixMilli() || len(node.endedOverrides) != 1 {
 		t.Errorf("got saved %v and ended %v; want 1 extended and 1 ended", node.savedOverrides, node.endedOverrides)
 	}
-	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Reason”: required", `value="13800138000"`)
+	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Reason” is required", `value="13800138000"`)
 }
 
 func TestPrintedNoticeHidesReporter(t *testing.T) {

@@ -28,7 +28,7 @@ func TestClaimingEntryNeedsUserName(t *testing.T) {
 		t.Errorf("got updates %v, want 2 by Chen Jie", node.handledEntries)
 	}
 	wantTexts(t, web.post(200, "inbox-name", "name", "Wang Fang"), "Your name, as colleagues see it: <bdi>Wang Fang")
-	wantTexts(t, web.post(400, "inbox-name", "name", " "), "“Name”: required; enter your name")
+	wantTexts(t, web.post(400, "inbox-name", "name", " "), "“Name” is required; enter your name")
 }
 
 func TestStartPageShowsWhoClaimedEntries(t *testing.T) {
@@ -53,7 +53,7 @@ func TestErrorsUseFieldLabels(t *testing.T) {
 	wantTexts(t, web.get(400, "today?since=soon"), "“Start date” must be today or earlier")
 	wantTexts(t, web.get(400, "decisions?from=2026-02-01T00:00&to=2026-01-01T00:00"), "“Until” must be later than the start time")
 	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"), "“Merchant category code”: ")
-	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"), "“Currency”: required")
+	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"), "“Currency” is required")
 	web.get(200, "ask?lang=zh-CN")
 	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"), `role="alert"><p>商户类别码：`, "例如 5411</p></div>")
 }

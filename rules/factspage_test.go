@@ -116,7 +116,7 @@ The following also applies to counts:
 - A placeholder counts neither as a subject nor as a counterparty. An IP address is counted by its /32 or /64, and a domain by its last ten labels.
 - A payer's counts and totals are the maximum across their identifiers, including the device but not the IP address. Their habit comes from a device only if nothing else identifies them.
 - A payee's counterparties are its payers, and a payer's counterparties are their payees. For a subject without a role, such as a device or an IP address, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
-- To recognize repeated checks, a node keeps recent payments in a deduplication table. By default, the number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot uses 8 bytes. A payment takes one slot per counted subject: two if rules count both payer and payee. When the table is full, the node evicts the oldest payments. If an evicted payment is checked again, it counts twice.
+- To recognize repeated checks, a node keeps recent payments in a deduplication table. The [setting](settings.md) ` + "`dynamics.payments`" + ` controls its size. A payment takes one entry per counted subject: two if rules count both payer and payee. When the table is full, the node evicts the oldest payments. If an evicted payment is checked again, it counts twice.
 `
 
 func writeWords(page *strings.Builder) {

@@ -123,14 +123,14 @@ func dial(profilePath string) (*client.Client, error) {
 
 func lockDir(dir string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("dir: %w; name a folder that this user may write", err)
+		return nil, fmt.Errorf("dir: %w; specify a directory that this user can write to", err)
 	}
 	lock, err := durable.Lock(dir, time.Second)
 	if errors.Is(err, durable.ErrLocked) {
-		return nil, fmt.Errorf("dir: another risknet-export uses %s; stop it, or name another folder", filepath.Dir(dir))
+		return nil, fmt.Errorf("dir: another risknet-export uses %s; stop it, or specify another directory", filepath.Dir(dir))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dir: %w; name a folder that this user may write", err)
+		return nil, fmt.Errorf("dir: %w; specify a directory that this user can write to", err)
 	}
 	return lock, nil
 }

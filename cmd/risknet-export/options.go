@@ -16,8 +16,8 @@ import (
 )
 
 const usage = `Copy your institution's decisions and outcomes from all its nodes to a folder of Parquet
-files, or to Kafka. It goes on where it has stopped. The setting feed_readers of each node
-must name the profile's certificate. See docs/integrate/warehouse.md.
+files, or to Kafka. It resumes where it stopped. The feed_readers setting of each node
+must list the profile's certificate. See docs/integrate/warehouse.md.
 
 Usage:
   risknet-export --profile FILE --dir FOLDER [--until-now]
@@ -53,17 +53,17 @@ func (o *options) flags() *pflag.FlagSet {
 	flags.Usage = func() {}
 	flags.SetOutput(io.Discard)
 	flags.StringVar(&o.profile, "profile", "", "the `file` with your node's address and the certificate (default $"+client.ProfileEnv+")")
-	flags.StringVar(&o.dir, "dir", "", "the `folder` of the tables; with --kafka, it has only the position")
-	flags.BoolVar(&o.untilNow, "until-now", false, "end when all that was recorded before the start is exported")
+	flags.StringVar(&o.dir, "dir", "", "output `folder` for the tables; with --kafka, it stores only the position")
+	flags.BoolVar(&o.untilNow, "until-now", false, "exit after exporting everything that was recorded before the start")
 	flags.DurationVar(&o.every, "every", 0, "how often to complete the files and save the position (default 5m; with --kafka 1s)")
 	flags.StringVar(&o.metrics, "metrics", "", "serve /metrics for Prometheus at this `address`, such as 127.0.0.1:7010")
-	flags.StringSliceVar(&o.kafka.Brokers, "kafka", nil, "send JSON to these `brokers`, in place of files")
+	flags.StringSliceVar(&o.kafka.Brokers, "kafka", nil, "send JSON to these `brokers`, instead of files")
 	flags.StringVar(&o.topics, "kafka-topics", "risknet", "write the topics `NAME`.decisions and NAME.outcomes; or two whole names, as DECISIONS,OUTCOMES")
 	flags.StringVar(&o.kafka.CA, "kafka-ca", "", "PEM `file` of the brokers' CA (default: the system's CAs)")
 	flags.BoolVar(&o.kafka.IsCAOnly, "kafka-ca-only", false, "accept any certificate signed by --kafka-ca, even if its host name does not match")
 	flags.BoolVar(&o.kafka.IsPlaintext, "kafka-plaintext", false, "connect without TLS")
-	flags.StringVar(&o.kafka.User, "kafka-user", "", "sign in with this `name`, by SASL")
-	flags.StringVar(&o.kafka.PasswordFile, "kafka-password-file", "", "the `file` with that user's password")
+	flags.StringVar(&o.kafka.User, "kafka-user", "", "SASL user `name`")
+	flags.StringVar(&o.kafka.PasswordFile, "kafka-password-file", "", "`file` that contains the SASL password")
 	flags.StringVar(&o.kafka.Mechanism, "kafka-mechanism", kafka.ScramSHA512, "`name` of the SASL mechanism; or "+kafka.ScramSHA256+", or "+kafka.Plain+" over TLS")
 	flags.BoolVar(&o.wantsVersion, "version", false, "print the version")
 	return flags
@@ -89,13 +89,13 @@ func parseOptions(args []string) (*options, error) {
 	}
 	switch {
 	case flags.NArg() > 0:
-		return nil, fmt.Errorf("%q is not a flag; name the folder with --dir", flags.Arg(0))
+		return nil, fmt.Errorf("%q is not a flag; specify the directory with --dir", flags.Arg(0))
 	case o.profile == "":
 		return nil, errors.New("profile: required; use --profile, or set " + client.ProfileEnv)
 	case o.dir == "":
 		return nil, errors.New("dir: required; specify the directory for the tables and the position")
 	case strings.Contains(o.dir, "://"):
-		return nil, fmt.Errorf("dir: %q is a URL; name a folder of this machine, and copy its files from there", o.dir)
+		return nil, fmt.Errorf("dir: %q is a URL; specify a local directory, and copy its files from there", o.dir)
 	case o.every < time.Second || o.every > maxInterval:
 		return nil, fmt.Errorf("every: %s is out of range; use 1s to 20m", o.every)
 	}
@@ -111,17 +111,17 @@ func (o *options) validateKafka(flags *pflag.FlagSet) (err error) {
 	case hasKafkaFlag && !o.usesKafka():
 		return errors.New("kafka: required; specify the brokers as HOST:PORT,HOST:PORT")
 	case k.IsPlaintext && k.CA != "":
-		return errors.New("kafka-ca: it has no effect with --kafka-plaintext; leave out one of the two")
+		return errors.New("kafka-ca: has no effect with --kafka-plaintext; remove one of the two")
 	case k.IsCAOnly && k.CA == "":
-		return errors.New("kafka-ca-only: requires --kafka-ca, because a public CA signs certificates for anyone; name the brokers' own CA")
+		return errors.New("kafka-ca-only: requires --kafka-ca, because a public CA signs certificates for anyone; specify the brokers' own CA")
 	case k.IsPlaintext && k.Mechanism == kafka.Plain:
 		return errors.New("kafka-mechanism: PLAIN would send the password unencrypted; remove --kafka-plaintext, or use SCRAM")
 	case (k.User == "") != (k.PasswordFile == ""):
-		return errors.New("kafka-user: --kafka-user and --kafka-password-file belong together; pass both or neither")
+		return errors.New("kafka-user: --kafka-user and --kafka-password-file must be used together; pass both or neither")
 	case k.User == "" && k.Mechanism == kafka.Plain:
 		return errors.New("kafka-user: required for PLAIN; add --kafka-user and --kafka-password-file")
 	case slices.ContainsFunc(k.Brokers, func(broker string) bool { return strings.Contains(broker, "://") }):
-		return errors.New("kafka: a broker's address has no scheme; use HOST:PORT")
+		return errors.New("kafka: a broker's address must not have a scheme; use HOST:PORT")
 	case !slices.Contains([]string{kafka.ScramSHA512, kafka.ScramSHA256, kafka.Plain}, k.Mechanism):
 		return fmt.Errorf("kafka-mechanism: %q is not supported; use %s, %s or %s", k.Mechanism, kafka.ScramSHA512, kafka.ScramSHA256, kafka.Plain)
 	}

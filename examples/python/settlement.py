@@ -69,7 +69,7 @@ def main():
     tls, file, addresses = sys.argv[1], sys.argv[2], sys.argv[3:]
     for needed in (f"{tls}/ca.pem", f"{tls}/tls.pem", f"{tls}/tls.key", file):
         if not os.path.exists(needed):
-            sys.exit(f"{needed}: is missing")
+            sys.exit(f"{needed}: required")
     nodes = Client(mode="enforce", tls=tls, nodes=addresses)
     cursor = 0
     while True:

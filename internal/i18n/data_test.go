@@ -64,6 +64,8 @@ var englishThatIsData = map[string][]string{
 		"reporter: is missing in node.yaml",
 		"token_keys: the key of epoch",
 	},
+	"node/answers/outcomes.go":  {" cannot be reached"}, // the Java library looks for it
+	"node/answers/service.go":   {"this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml"},
 	"node/trials/anonymizer.go": {`"a node"`},
 	"node/serving/answer.go":    {"scopes_version: "},
 	"node/wire/codec.go":        {"fields that this node does not know"},

@@ -170,6 +170,9 @@ func withLabel(message string, labels map[string]string, isChinese bool) string 
 		if isChinese && strings.ContainsFunc(fault, isHan) { // InField has put the field before a Chinese text
 			return label + "：" + fault
 		}
+		if strings.HasPrefix(fault, "required") {
+			fault = "is " + fault
+		}
 		if firstWord, _, _ := strings.Cut(fault, " "); slices.Contains(verbsAfterField, firstWord) {
 			return "“" + label + "” " + fault
 		}

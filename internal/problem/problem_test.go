@@ -85,7 +85,7 @@ func TestLabelsReplaceOnlyTheirFields(t *testing.T) {
 	for _, field := range FieldsOf(err) {
 		labels[field] = "The " + field
 	}
-	want := "“The reason”: required; choose one\n“The amount” must be a number\n“The file”: EOF\nnote: typed by a user"
+	want := "“The reason” is required; choose one\n“The amount” must be a number\n“The file”: EOF\nnote: typed by a user"
 	if got := WithLabels(err.Error(), labels, false); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -60,7 +60,7 @@ const (
 	nodesInterval = time.Minute
 )
 
-var errTargetStalls = fmt.Errorf("the target has taken no rows for %s; the next run sends them again", patience)
+var errTargetStalls = fmt.Errorf("the target has accepted no rows for %s; the next run sends them again", patience)
 
 type exporter struct {
 	Config
@@ -244,7 +244,7 @@ func (e *exporter) incompleteError() error {
 	}
 	if e.UntilNow && len(e.readers) > 0 {
 		unfinished := slices.Sorted(maps.Keys(e.readers))
-		errs = append(errs, fmt.Errorf("interrupted before the end of %s; the next run goes on from here", strings.Join(unfinished, ", ")))
+		errs = append(errs, fmt.Errorf("interrupted before the end of %s; the next run resumes from here", strings.Join(unfinished, ", ")))
 	}
 	return errors.Join(errs...)
 }

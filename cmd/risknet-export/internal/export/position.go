@@ -87,11 +87,11 @@ func OpenPositions(path string) (*Positions, error) {
 		return &Positions{path: path, nodes: map[string]Position{}}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dir: %w; give the folder and its files to the user who runs the export", err)
+		return nil, fmt.Errorf("dir: %w; make the user who runs the exporter the owner of the directory and its files", err)
 	}
 	var file positionsFile
 	if json.Unmarshal(text, &file) != nil || file.Nodes == nil {
-		return nil, fmt.Errorf("dir: %s is damaged; delete it to export again all that the nodes still have", path)
+		return nil, fmt.Errorf("dir: %s is damaged; delete it to re-export everything that the nodes still store", path)
 	}
 	return &Positions{path: path, nodes: file.Nodes}, nil
 }

@@ -91,7 +91,7 @@ func (c *Config) readCA() (roots *x509.CertPool, err error) {
 	}
 	text, err := os.ReadFile(c.CA)
 	if err != nil {
-		return nil, fmt.Errorf("kafka-ca: %w; name the PEM file of the brokers' CA", err)
+		return nil, fmt.Errorf("kafka-ca: %w; specify the PEM file of the brokers' CA", err)
 	}
 	roots = x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
@@ -103,7 +103,7 @@ func (c *Config) readCA() (roots *x509.CertPool, err error) {
 func (c *Config) readPassword() (sasl.Mechanism, error) {
 	text, err := os.ReadFile(c.PasswordFile)
 	if err != nil {
-		return nil, fmt.Errorf("kafka-password-file: %w; name a file that has only the password", err)
+		return nil, fmt.Errorf("kafka-password-file: %w; specify a file that contains only the password", err)
 	}
 	password := strings.TrimPrefix(string(text), "\ufeff")
 	auth := scram.Auth{User: c.User, Pass: strings.TrimRight(password, "\r\n")}
@@ -126,7 +126,7 @@ func explainConnection(err error) error {
 	case isOtherHost:
 		return fmt.Errorf("kafka: %w; use the host names in the brokers' certificates, or --kafka-ca with --kafka-ca-only", err)
 	case isUnverified:
-		return fmt.Errorf("kafka-ca: %w; name the PEM file of the CA that signed the brokers' certificates", err)
+		return fmt.Errorf("kafka-ca: %w; specify the PEM file of the CA that signed the brokers' certificates", err)
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return fmt.Errorf("kafka-user: %w; correct the user, the password or --kafka-mechanism", err)
 	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):

@@ -31,7 +31,7 @@ func ParseTopics(text string) (Topics, error) {
 	case len(names) == 1:
 		return topicsWithPrefix(names[0]), nil
 	case len(names) > 2:
-		return Topics{}, fmt.Errorf("kafka-topics: got %d names; give one prefix, or two topics as DECISIONS,OUTCOMES", len(names))
+		return Topics{}, fmt.Errorf("kafka-topics: got %d names; specify one prefix, or two topics as DECISIONS,OUTCOMES", len(names))
 	case names[0] == names[1]:
 		return Topics{}, fmt.Errorf("kafka-topics: %q is given twice; decisions and outcomes need separate topics", names[0])
 	case len(names[0])+len(names[1]) > maxPairLength:

@@ -283,7 +283,7 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 				cli.Printf(w, "refused: %s\n", total)
 				return
 			}
-			cli.Printf(w, "allowed: %s; your settlement system must now hold the money and confirm each order\n", total)
+			cli.Printf(w, "approved: %s; your settlement system must now hold the funds and confirm each order\n", total)
 		})
 	})
 }

@@ -67,7 +67,7 @@ func printHold(w io.Writer, h *apiv1.Hold) {
 		cli.Printf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
 	}
 	if h.AnswerWords != "" {
-		cli.Printf(w, "  answer: %s\n", cli.OneLine(h.AnswerWords))
+		cli.Printf(w, "  response: %s\n", cli.OneLine(h.AnswerWords))
 	}
 }
 

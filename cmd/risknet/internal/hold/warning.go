@@ -58,7 +58,7 @@ func printWarning(out io.Writer, w *apiv1.OrderWarning) {
 		w.Partner, warningEndText(w))
 	cli.Printf(out, "  orders %s\n  why: %s\n", cli.OneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
 	if w.AnswerWords != "" {
-		cli.Printf(out, "  answer: %s\n", cli.OneLine(w.AnswerWords))
+		cli.Printf(out, "  response: %s\n", cli.OneLine(w.AnswerWords))
 	}
 	if w.Waits != "" { // Waits says why delivery is delayed
 		cli.Printf(out, "  not delivered yet: %s\n", cli.OneLine(w.Waits))

@@ -110,7 +110,7 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 		}
 		out := stageJSON{o.reporter, request.To.String(), receipt.Leaf + 1}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "{institution}%s is now %s\n", cmp.Or(o.name, out.Reporter), cli.GlossedStages.Text(out.Stage))
+			cli.Printf(w, "{institution}%s is now in stage %s\n", cmp.Or(o.name, out.Reporter), cli.GlossedStages.Text(out.Stage))
 		})
 	})
 }
