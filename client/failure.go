@@ -172,7 +172,7 @@ var refusalHints = map[risk.Refusal]error{
 	risk.EpochClosed:   problem.Errorf("{refusal}the command's token key is no longer in use; run the import again"),
 	risk.TooMany:       problem.Errorf("{refusal}a network limit has been reached"),
 	risk.BodyMismatch:  problem.Errorf("{body mismatch}the content differs from what was signed; try again"),
-	risk.Unsupported:   problem.Errorf("{unsupported}the network's protocol version does not support this command yet; ask the hub to raise it"),
+	risk.Unsupported:   problem.Errorf("{unsupported}the command specifies a protocol version that the node does not support; choose a supported version"),
 	risk.NothingToDo:   problem.Errorf("{refusal}there is nothing to do"),
 	risk.Cleared: problem.Errorf("the listing was lifted as an error; to list the subject again, %s; otherwise remove it from the file",
 		problem.Remedy("import this record alone with the reference or date of the new evidence (--reference, --occurred-to)",

@@ -207,7 +207,7 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = append(parts, cli.Tr("{inbox}response due by %s", j.Due))
 	}
 	if j.Due != "" && j.What == "complaint_late" {
-		parts = append(parts, cli.Tr("the listing will be lifted at %s", j.Due))
+		parts = append(parts, cli.Tr("the listing will expire at %s", j.Due))
 	}
 	if j.Due != "" && j.What == "hold_ending" {
 		parts = append(parts, cli.Tr("{hold}expires at %s", j.Due))

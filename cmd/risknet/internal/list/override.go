@@ -76,7 +76,7 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 		}
 	}
 	if unneeded > 0 {
-		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was withdrawn; to remove an exception, use risknet override remove",
+		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was lifted or undone; to remove an exception, use risknet override remove",
 			i18n.Count(unneeded, "exception"))
 	}
 	return nil
@@ -142,7 +142,7 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 		case o.EpochClosed:
 			advice = cli.Tr("no effect (was %s)", cli.GlossedAction(o.Advice))
 		case o.ListingWithdrawnAt != "":
-			advice = cli.Tr("%s (listing withdrawn)", advice)
+			advice = cli.Tr("%s (listing lifted or undone)", advice)
 		}
 		lines = append(lines, table.Row{
 			cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment, o.author, o.ChangedAt,
