@@ -1,16 +1,16 @@
-# The starter rule set. Amounts are minor units (fen) and are guarded by the
-# currency. Codes are the risk types of the Payment & Clearing
-# Association of China (PCAC); those of persons begin at 1001. A rule that asks for a listing advises no more than
-# the network's policy lets the listings bear: see risknet policy show.
-# All rules run in phase pre: many institutions ask only then, before the authorization.
-# Also advice that is for later, such as delay_settlement, has to reach them with that answer.
-# No rule stops a payment on counters or habits alone: such thresholds differ between institutions.
-# risknet rules suggest finds them in an institution's own history.
-# A watch listing only observes. The facts listed, level and codes include watch listings,
-# so a rule that can stop a payment because of a listing also asks for black or hint.
+# The starter rule set. Amounts are in minor units (fen), so each amount condition also tests the currency.
+# Codes are the risk types of the Payment & Clearing Association of China (PCAC). Codes for persons start at 1001.
+# If a rule depends on a listing, the network's policy caps its advice (see risknet policy show).
+#
+# All rules run in the pre phase, because many institutions check payments only before authorization.
+# That decision must therefore also include advice that applies later, such as delay_settlement.
+# No rule stops a payment on counters or habits alone, because good thresholds differ between institutions.
+# To find yours from your payment history, run risknet rules suggest.
+# A watch listing never stops a payment. The facts "listed", "level" and "codes" include watch listings,
+# so a rule that can stop a payment because of a listing also tests "black" or "hint".
 name: industry-starter
 utc_offset: "+08:00"
-# What a rule advises that fails at run time. Never allow.
+# The advice to return if a rule fails at run time. It must not be allow.
 on_error: {pre: step_up, in: step_up, post: observe}
 
 rules:
@@ -218,7 +218,7 @@ rules:
       en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
-  # -- across the border ----------------------------------------------------
+  # -- cross-border payments ------------------------------------------------
 
   - id: cross-border-large
     phase: [pre, in]
@@ -320,7 +320,7 @@ rules:
       en: Risk information is on record for a party to this payment.
       zh: 交易相关方存在风险信息记录。
 
-  # -- on trial --------------------------------------------------------------
+  # -- in shadow mode --------------------------------------------------------
 
   - id: unusual-amount-after-sign
     phase: [pre, in]
