@@ -149,7 +149,7 @@ var measureTexts = map[string]i18n.Text{
 	"limit":            i18n.Textf("{notice}the amount was limited"),
 	"delay_settlement": i18n.Textf("{notice}settlement was delayed"),
 	"hold_funds":       i18n.Textf("{notice}the funds were held"),
-	"deny":             i18n.Textf("{notice}it was declined"),
+	"deny":             i18n.Textf("{notice}the payment was declined"),
 }
 
 func measureText(advice string) i18n.Text {
@@ -185,13 +185,13 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	measures := describeAdvice(d.Answer)
 	switch {
 	case amount != "" && transactionID != "":
-		return w.text(i18n.Textf("{notice}The payment on %s for %s (%s): %s.", timestamp, amount, transactionID, measures))
+		return w.text(i18n.Textf("{notice}This notice concerns a payment on %s for %s (%s). After a risk check, %s.", timestamp, amount, transactionID, measures))
 	case amount != "":
-		return w.text(i18n.Textf("{notice}The payment on %s for %s: %s.", timestamp, amount, measures))
+		return w.text(i18n.Textf("{notice}This notice concerns a payment on %s for %s. After a risk check, %s.", timestamp, amount, measures))
 	case transactionID != "":
-		return w.text(i18n.Textf("{notice}The payment on %s (%s): %s.", timestamp, transactionID, measures))
+		return w.text(i18n.Textf("{notice}This notice concerns a payment on %s (%s). After a risk check, %s.", timestamp, transactionID, measures))
 	}
-	return w.text(i18n.Textf("{notice}The payment on %s: %s.", timestamp, measures))
+	return w.text(i18n.Textf("{notice}This notice concerns a payment on %s. After a risk check, %s.", timestamp, measures))
 }
 
 // describeReasons returns one line per distinct reason.

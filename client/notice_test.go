@@ -22,7 +22,7 @@ func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
 		chinese bool
 		want    []string
 	}{
-		{false, []string{"it was declined", "99.00 CNY", "T-1", "High-risk merchant", "acme made this decision", "Documents: ", "within 7 days", "a person to review this decision"}},
+		{false, []string{"the payment was declined", "99.00 CNY", "T-1", "High-risk merchant", "acme made this decision", "Documents: ", "within 7 days", "a person to review this decision"}},
 		{true, []string{"拒绝交易", "99.00 CNY", "T-1", "高风险商户", "由acme作出", "所需材料：", "7 日内答复", "人工复核"}},
 	} {
 		n, err := NoticeOf(newDenyDecision(listing), "acme", nil, c.chinese)

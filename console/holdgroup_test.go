@@ -21,7 +21,7 @@ func TestGroupOfHoldsIsAnsweredWithOneClick(t *testing.T) {
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "inbox?all=no"), "Hold the funds for 2 orders", "2,500.00 CNY", "respond by", "holds?group="+group)
 	wantTexts(t, web.get(200, "holds?state=all&group="+group), "Approve all 2", "up to 2,500.00 CNY for at most 24 hours", `name="amount" value="250000"`, "A-4")
-	wantTexts(t, web.post(400, "holds/group", "group", group, "act", "refused", "count", "2", "amount", "250000"), "“The reason” is required", "Refuse all 2")
+	wantTexts(t, web.post(400, "holds/group", "group", group, "act", "refused", "count", "2", "amount", "250000"), "“Reason” is required", "Refuse all 2")
 	web.post(200, "holds/group", "group", group, "act", "allow", "count", "2", "amount", "250000")
 	if want := (&apiv1.AnswerHoldGroupRequest{Group: group, Answer: "allow", Count: 2, Amount: 250_000}); len(node.requests) != 1 || !proto.Equal(node.requests[0], want) {
 		t.Errorf("got requests %v, want one that allows the whole group", node.requests)

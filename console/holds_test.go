@@ -82,7 +82,7 @@ func TestAcquirerAnswersHold(t *testing.T) {
 	if strings.Contains(page, "Mark as held") || strings.Contains(page, "Mark as released") {
 		t.Error("the page offers answers that are not possible yet")
 	}
-	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“The reason” is required", `value="sorry"`)
+	wantTexts(t, web.post(400, holdPage, "act", "refused", "refused-words", "sorry"), "“Reason” is required", `value="sorry"`)
 	web.post(200, holdPage, "act", "allow")
 	node.holds[1].AllowedBy, node.holds[1].ToDo = "li", "hold"
 	// The next form confirms the hold. Its field "held-whole" is the total amount of the order.
@@ -135,10 +135,10 @@ func TestHoldRequestIsConfirmedBeforeItIsSent(t *testing.T) {
 	if want := (&apiv1.AskHoldRequest{Partner: "wallet", Order: "W-9", Amount: 1250, Currency: "CNY", Code: 12, Words: "a scam", Hours: 24}); len(node.requests) != 1 || !proto.Equal(node.requests[0], want) {
 		t.Errorf("unexpected requests %v", node.requests)
 	}
-	wantTexts(t, web.post(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Reference of police or court” is missing", `value="2027-01-31"`)
+	wantTexts(t, web.post(400, "holds/ask", append(fields, "until", "2027-01-31")...), "“Police or court reference number” is missing", `value="2027-01-31"`)
 	wantTexts(t, web.post(400, "holds/ask", "partner", "wallet", "order", "W-9", "code", "12", "currency", "CNY", "amount", "1", "hours", "73"), "“Hours (up to 72)”: 73 must be from 1 to 72")
 
-	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“End date in the document” is missing or has passed", `value="No. 7"`)
+	wantTexts(t, web.post(400, "holds/ask", append(fields, "reference", "No. 7", "until", "2020-01-31")...), "“End date in the police or court document” is missing or has passed", `value="No. 7"`)
 
 	node.requestError = &client.CallError{Status: status.New(codes.AlreadyExists, "order: your institution has asked wallet to hold 12.50 CNY of it, and waits for the answer (a1); withdraw that first, to ask otherwise")}
 	web.get(200, "holds?lang=zh-CN")

@@ -54,7 +54,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
 	waitForTextsInOrder("today", "n2 (bank) did not respond at", ", ", "1 alert that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command rejected", ". Also: ", "the rules changed 1 time",
-		"What has happened", "was undone")
+		"Recent events", "was undone")
 }
 
 // While the ledger is loading, the page must not claim that nothing happened.
@@ -79,7 +79,7 @@ func TestHubStartPageShowsComplaintDecisions(t *testing.T) {
 		encodeLeaf(t, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{{Complaint: risk.ID{2}, Act: risk.Concede}}}, risk.Accepted))
 	web := openLink(t, c, "today")
 	page := web.getWhenLoaded("today")
-	wantInOrder(t, page, "What has happened", "Complaint: Hub decision: listing lifted")
+	wantInOrder(t, page, "Recent events", "Complaint: Hub decision: listing lifted")
 	if strings.Contains(page, "Reporter accepted the objection") {
 		t.Error("the page shows an answer of the reporter as a decision of the hub")
 	}

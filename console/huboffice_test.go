@@ -67,7 +67,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	wantTexts(t, page, "activates rule set 2", "case 2026-17", "you")
 	id := textBetween(t, page, `/drafts/`, `"`)
 	page = bea.get(200, "drafts/"+id)
-	wantTexts(t, page, "replacing 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
+	wantTexts(t, page, "replacing rule set 1", "rule large-today advises limit when", "<th>Before</th><th>After</th>", "large-today</td><td>is new")
 	// The action "both" signs and sends. The field "read" holds a hash of the commands that were
 	// shown.
 	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent and recorded in the ledger")

@@ -127,7 +127,7 @@ func (n oldDayNode) Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1
 func TestMerchantPageCountsEachPaymentOnce(t *testing.T) {
 	for _, node := range []console.Node{oneDay(), oldDayNode{oneDay()}} {
 		wantInOrder(t, openConsole(t, node, "").waitForPage("about?subject=merchant~3."+strings.Repeat("ff", 16)),
-			"your institution</dt><dd>164</dd>", "21,860.00", "Stopped</dt><dd>26</dd>", "charged back</dt><dd>9</dd>",
+			"your institution</dt><dd>164</dd>", "21,860.00", "Stopped</dt><dd>26</dd>", "or chargebacks</dt><dd>9</dd>",
 			"or a retry</dt><dd>6</dd><dd>1,200.00", "Payers: 158")
 	}
 }

@@ -16,7 +16,7 @@ func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 	node.counts = &apiv1.CountPaymentsResponse{SinceMs: month.AddDate(0, -2, 0).UnixMilli(), Hours: []*apiv1.PaymentHour{
 		{AtMs: month.AddDate(0, -1, 0).UnixMilli(), Allow: 7000, Deny: 1234}, {AtMs: midnight.AddDate(0, 0, -1).UnixMilli(), Allow: 50, Deny: 7}, {AtMs: midnight.UnixMilli(), Deny: 3}}}
 	web := openConsole(t, node, "inbox")
-	wantTexts(t, web.getWhenLoaded("inbox"), `/decisions">Yesterday and by month</a>`)
+	wantTexts(t, web.getWhenLoaded("inbox"), `/decisions">Totals for yesterday and by month</a>`)
 	page := web.get(200, "decisions")
 	wantInOrder(t, page, "Checks stopped or sent for verification yesterday</dt><dd>7</dd>", "; 57 checks in total", "In "+month.Format("January")+" so far", "In "+month.AddDate(0, -1, 0).Format("January"))
 	if midnight.Day() > 1 {

@@ -102,10 +102,10 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 		name, file, text, wantErr string
 		fields                    []string
 	}{
-		{"no file and no identifier", "", "", ": required; choose a file", nil},
+		{"no file and no identifier", "", "", " is required; choose a file", nil},
 		{"a file and an identifier", "a.csv", "x", "“Single identifier”: both an identifier and a file were provided", []string{"value", "13800138000"}},
 		{"an invalid level", "a.txt", "13800138000", "“Risk level”: ", []string{"kind", "phone", "level", "9"}},
-		{"an expiry in the past", "a.txt", "13800138000", "“Listed through”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
+		{"an expiry in the past", "a.txt", "13800138000", "“Last day of the listing”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
 		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind” is required; choose it under", []string{"kind", ""}},
 		{"an authority without a name", "a.txt", "13800138000", "“Name of the authority or list” is required; enter the name", []string{"kind", "phone", "origin", "authority"}},
 	} {
@@ -168,7 +168,7 @@ func TestChineseFormErrorsUseFieldLabels(t *testing.T) {
 func TestDryRunHidesOverriddenFormValues(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	page := web.postReport(200, "list.csv", "phone,code\n13800138000,12\n", "kind", "", "code", "99", "code_table", "merchant")
-	wantTexts(t, page, "To be listed</dt><dd>1", "Risk level 2; established by an inquiry; black")
+	wantTexts(t, page, "To be listed</dt><dd>1", "Risk level 2; established by an investigation; black")
 	if strings.Contains(page, "Other;") {
 		t.Error("page shows the form's overridden risk type")
 	}

@@ -72,7 +72,7 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 		location = "about?subject=merchant~3." + strings.Repeat("ab", 16)
 		page = web.waitForPage(location)
 	}
-	wantTexts(t, page, "0102/4711", "2 institutions have reported it", "Your institution is not among them", "second report", "Second report.", "12.7", "99.50", "T-1", "report?subject=merchant~3")
+	wantTexts(t, page, "0102/4711", "2 institutions have reported this subject", "Your institution is not among them", "second report", "Second report.", "12.7", "99.50", "T-1", "report?subject=merchant~3")
 	if strings.Contains(location, "4711") || slices.Contains(node.searchedIDs, "0102/4711") {
 		t.Errorf("got URL %s and searched ids %q; want the identifier in neither", location, node.searchedIDs)
 	}
@@ -127,11 +127,11 @@ func TestStepUpIsNeitherRefusedNorPassed(t *testing.T) {
 	subjectPage := "about?subject=merchant~3." + strings.Repeat("ab", 16)
 	page := web.waitForPage(subjectPage)
 	wantTexts(t, page, `<rect class="verify"`, "<dd>–</dd>")
-	if strings.Contains(page, `<rect class="stop"`) || strings.Contains(page, "Passed before it was listed") {
+	if strings.Contains(page, `<rect class="stop"`) || strings.Contains(page, "Passed before the subject was listed") {
 		t.Errorf("the payment counts as refused or as passed:\n%s", page)
 	}
 	node.alerts = append(node.alerts, &apiv1.Alert{Cursor: 2, AtMs: now, What: "listed", Kind: "merchant", Listing: "12.7", TransactionId: "T-2", AdviceThen: "allow", AdviceNow: "deny"})
-	wantTexts(t, web.waitForPage(subjectPage), "Passed before it was listed</dt><dd>1</dd>")
+	wantTexts(t, web.waitForPage(subjectPage), "Passed before the subject was listed</dt><dd>1</dd>")
 }
 
 // Notes, names and order numbers come from other institutions, so they cannot be trusted.
@@ -191,7 +191,7 @@ func TestListingIsFoundByItsID(t *testing.T) {
 		if !strings.HasPrefix(location, "about?subject=merchant~") {
 			t.Errorf("%s: got page %s, want the merchant's", name, location)
 		}
-		wantTexts(t, page, "One institution has reported it", badMerchant, listings[0].Id)
+		wantTexts(t, page, "One institution has reported this subject", badMerchant, listings[0].Id)
 		page, _ = web.searchFor("9999.0")
 		wantTexts(t, page, "No results for")
 		page, _ = web.searchFor("0193f0e2a1b2deadbeef000000000007")

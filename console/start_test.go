@@ -93,7 +93,7 @@ func TestThousandsOfEntriesAreGroupedIntoFewRows(t *testing.T) {
 	if rows := strings.Count(textBetween(t, page, `class="todo"`, "</ol>"), `class="button small"`); rows > 8 {
 		t.Errorf("the page has %d rows, want at most 8", rows)
 	}
-	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,004 open", "38 min", "Li", "Others: Hold the funds for 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
+	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,004 open", "38 min", "Li", "Others: Hold the funds for 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments to them had passed")
 }
 
 func TestFirstWeekHasNoComparison(t *testing.T) {

@@ -25,8 +25,8 @@ func TestStartPageTaskOrderAndPayeeCount(t *testing.T) {
 		node.alerts = append(node.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: node.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
 	}
 	web := openConsole(t, node, "inbox")
-	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "Hold approved", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees to review`)
-	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
+	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "Hold approved", "10 min", "2 payees were listed after payments to them had passed", `/alerts" aria-label`, `/alerts">2 payees to review`)
+	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "2 payees were listed after payments to them had passed")
 	node.inbox = node.inbox[:2]
 	wantInOrder(t, web.getWhenLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee to review")
 }

@@ -95,7 +95,7 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		{&risk.ActivateRules{Version: 2}, "the new set may stop an extra 1% of all payments, compared with rule set 1"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesInShadow}, "runs rule set 2 in shadow mode on every node"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesNotStaged}, "ends the rollout of rule set 2"},
-		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "at acme, bank, replacing 1; all other nodes run it in shadow mode"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "at acme, bank, replacing rule set 1; all other nodes run it in shadow mode"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "the new set may stop an extra 2.5% of all payments"},
 		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "no node belongs to acme, bank"},
 		{&risk.SetRulesStage{Version: 1, Stage: risk.RulesEverywhere, StopLimitPPM: 30_000}, "the active rule set, 1, may stop an extra 3% of all payments"},

@@ -287,7 +287,7 @@ func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params ris
 		return e.explainStage(ctx, effect, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
-		effect.addEffect("rolls back to rule set %d on every node, replacing %d", p.To, p.From)
+		effect.addEffect("rolls back to rule set %d on every node, replacing rule set %d", p.To, p.From)
 		return nil
 	}
 	p, ok := params.(*risk.SwitchRule)

@@ -51,7 +51,7 @@ func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *ri
 	if err != nil {
 		return err
 	}
-	effect.addEffect("activates policy %d, replacing %d: the new policy applies to every check in the network", after.Version, before.Version)
+	effect.addEffect("activates policy %d, replacing policy %d: the new policy applies to every check in the network", after.Version, before.Version)
 	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
 	// In a trial of a policy, e.trial.Set holds the hash of that policy.
 	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {

@@ -98,8 +98,8 @@ func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32
 func (effect *Effect) addRuleSetReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
 	set := i18n.Textf("rule set %d (%q, %s)", p.Version, name, i18n.Count(ruleCount, "rule"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
-		effect.addEffect("activates %[1]s at %[2]s, replacing %[3]d; all other nodes run it in shadow mode", set, institutionList(p.Institutions), previousVersion)
+		effect.addEffect("activates %[1]s at %[2]s, replacing rule set %[3]d; all other nodes run it in shadow mode", set, institutionList(p.Institutions), previousVersion)
 		return
 	}
-	effect.addEffect("activates %s on every node, replacing %d", set, previousVersion)
+	effect.addEffect("activates %s on every node, replacing rule set %d", set, previousVersion)
 }

@@ -40,9 +40,9 @@ var HoldRequestForm = Form[holdRequest]{
 		EnglishLabel: "Message to the partner", ChineseLabel: chineseLabel("Message to the partner"), FlagUsage: "a note that explains your suspicion to the other institution; phone numbers and similar personal data are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
 	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "Hours (up to 72)", ChineseLabel: chineseLabel("Hours (up to 72)"), Type: "number", Default: "72", FlagUsage: "number of hours to hold the money, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
 	{Field: listfile.Field{Name: "reference", Titles: "文书编号 法律文书号 法律文书编号 公安文号 文号 公安机关或法院文书编号 reference_of_police_or_court", FallbackTitles: "case_no case_id 案件编号 案件号"},
-		EnglishLabel: "Reference of police or court", ChineseLabel: chineseLabel("Reference of police or court"), FlagUsage: "`number` of the police or court document; required for holds of more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
+		EnglishLabel: "Police or court reference number", ChineseLabel: chineseLabel("Police or court reference number"), FlagUsage: "`number` of the police or court document; required for holds of more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
 	{Field: listfile.Field{Name: "until", Titles: "截止日期 冻结至 止付至 冻结截止日期 止付截止日期"},
-		EnglishLabel: "End date in the document", ChineseLabel: chineseLabel("End date in the document"), Type: "date", FlagUsage: "end `date` of the hold as stated in the police or court document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
+		EnglishLabel: "End date in the police or court document", ChineseLabel: chineseLabel("End date in the police or court document"), Type: "date", FlagUsage: "end `date` of the hold as stated in the police or court document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
 	{Field: listfile.Field{Name: "direction", Titles: "方向"}, Set: rejectReceivedHold},
 }
 

@@ -87,11 +87,11 @@ func TestEveryFigureMatchesTheBooks(t *testing.T) {
 
 	for i, order := range orders[:bookedMerchants] {
 		own := all.where(func(p bookedPayment) bool { return p.order.merchant() == order.merchant() })
-		page := browser.Await(browser.Post(root+"search", "q", order.merchant()).URL.String(), "Fraud or charged back")
+		page := browser.Await(browser.Post(root+"search", "q", order.merchant()).URL.String(), "Fraud or chargebacks")
 		a.expectOnPage(page, "Payments at your institution", len(own))
 		a.expectOnPage(page, "Payment amount", own.total().yuan)
 		a.expectOnPage(page, "Stopped", len(own.where(isStopped)))
-		a.expectOnPage(page, "Fraud or charged back", len(own.where(bookedPayment.isFraud)))
+		a.expectOnPage(page, "Fraud or chargebacks", len(own.where(bookedPayment.isFraud)))
 		a.expectOnPage(page, "Payers:", (len(orders)-i+bookedMerchants-1)/bookedMerchants)
 		a.expectCounters(order.merchant(), own)
 	}

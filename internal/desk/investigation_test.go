@@ -50,7 +50,7 @@ func TestPageOfAnUnlistedMerchantShowsItsRing(t *testing.T) {
 	officer.Await("inbox?all=no", desktest.ShopName)
 
 	page := openMerchant(officer, desktest.Shop).Want(200, desktest.ShopName, "1 of its 12 payments were confirmed as fraud", "3,600.00", "8.33%",
-		"Payers: 12", "Devices: 12", "Excluded because they are widely shared: 1.", "holds/"+hold.Id, "Open tasks")
+		"Payers: 12", "Devices: 12", "Large payees and widely shared payers or devices left out: 1.", "holds/"+hold.Id, "Open tasks")
 	others := page.Find(`(?s)id="others"(.*?)</section>`)
 	if second, third := strings.Index(others, desktest.SecondName), strings.Index(others, desktest.ThirdName); second < 0 || third < second {
 		t.Errorf("want both other merchants, that with more payers first:\n%s", others)
@@ -61,7 +61,7 @@ func TestPageOfAnUnlistedMerchantShowsItsRing(t *testing.T) {
 	}
 	payment := officer.Get(page.Find(`(decisions/\w+)">` + desktest.FraudOrder + "<"))
 	payment.Want(200, "Other payments by this payer", "R-2-5", desktest.SecondName, "M-5")
-	wantNotOn(t, openMerchant(viewer, desktest.Shop).Want(200, "Payers: 12"), desktest.SecondName, "Other payees of")
+	wantNotOn(t, openMerchant(viewer, desktest.Shop).Want(200, "Payers: 12"), desktest.SecondName, "Other payees with the same")
 	wantNotOn(t, viewer.Get(payment.Path).Want(200, "R-2-5"), desktest.SecondName)
 
 	reportOne(officer, desktest.Third)

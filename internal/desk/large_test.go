@@ -60,7 +60,7 @@ func TestPagesOfALargeAndASmallMerchant(t *testing.T) {
 	for merchant, want := range map[string]string{large: "Only the latest 5,000 checks were read", small: "institution</dt><dd>5</dd>"} {
 		for range 3 {
 			began := time.Now()
-			openMerchant(officer, merchant).Want(200, want, "Other payees of")
+			openMerchant(officer, merchant).Want(200, want, "Other payees with the same")
 			t.Logf("the search for %s and its page take %s", merchant, time.Since(began).Round(time.Millisecond))
 		}
 	}

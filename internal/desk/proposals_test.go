@@ -186,7 +186,7 @@ func TestUploadAndUndoNeedTwoPersons(t *testing.T) {
 	colleague.Post("undo", "range", entries, "act", "suspend").Want(400, "only the hub suspends")
 	undo := colleague.Post("undo", "range", entries)
 	wantStopped(site, "member-2", "0102/A-1", true)
-	release(approver, undo, "New listings to be ended</dt><dd><bdi>2<")
+	release(approver, undo, "New listings to be undone</dt><dd><bdi>2<")
 	wantStopped(site, "member-2", "0102/A-1", false)
 }
 

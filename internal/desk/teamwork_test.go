@@ -65,7 +65,7 @@ func TestTrailAnswersAnInspector(t *testing.T) {
 	approver = site.SignIn("arno", "approvers")
 	readers := approver.Get(approver.Get(payment).Find(`desk/(trail\?about=[^"]+)"`)).Want(200, "<bdi>olga</bdi>", "View")
 	wantNotOn(t, readers, "<bdi>rita</bdi>")
-	approver.Get("trail?act=task&who=person%2Fid-of-olga").Want(200, "inbox/"+task, "it was wrong")
+	approver.Get("trail?act=task&who=person%2Fid-of-olga").Want(200, "inbox/"+task, "Found to be incorrect")
 	approver.Get("trail?act=changes&day="+inDays(0)).Want(200, "Close a day", "Days: <bdi>"+inDays(-1))
 	approver.Get("trail?day="+inDays(-1)).Want(200, "No matches in the audit log")
 	approver.Get("trail?day=yesterday").Want(400, "invalid date")

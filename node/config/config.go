@@ -203,7 +203,7 @@ type Journal struct {
 // nodes.
 type Imports struct {
 	// Applies when a script runs `risknet list import`, and an unusually large number of the list's
-	// subjects have recently received payments. If `true`, the import fails and sends nothing. If
+	// subjects have appeared in recent payments. If `true`, the import fails and sends nothing. If
 	// `false`, it continues, and an entry is added to the inbox.
 	Stop bool `yaml:"stop"`
 }

@@ -93,12 +93,18 @@ func allCommandKinds() (kinds []risk.CommandKind) {
 	return kinds
 }
 
-// englishCommandTexts replaces some command descriptions from package risk. The originals need an
-// institution's name in front of them, whereas these can stand alone.
+// englishCommandTexts replaces some command descriptions from package risk. These can stand alone,
+// without an institution's name in front of them, and use the console's terms.
 var englishCommandTexts = map[string]string{
-	risk.KindSetSealingKey.String():  "set a sealing key",
-	risk.KindReplaceHubKeys.String(): "replace the hub's lost keys",
-	risk.KindFindings.String():       "report findings about listings",
+	risk.KindSetSealingKey.String():    "set a sealing key",
+	risk.KindReplaceHubKeys.String():   "replace the hub's lost keys",
+	risk.KindFindings.String():         "report findings about listings",
+	risk.KindFoundNetwork.String():     "create the network",
+	risk.KindAdmit.String():            "onboard institutions",
+	risk.KindListings.String():         "report or lift listings",
+	risk.KindFeedback.String():         "report actions taken on listings",
+	risk.KindAnswerComplaints.String(): "respond to complaints",
+	risk.KindErase.String():            "erase the content of listings",
 }
 
 // commandText describes a kind of command in words.

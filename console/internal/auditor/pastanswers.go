@@ -40,7 +40,7 @@ func momentForm(values url.Values) []web.Field {
 			Example: "1200",
 			Value:   strings.TrimSpace(values.Get("size")),
 		},
-		{Name: "at", Label: "Or a time", Type: "datetime-local", Value: strings.TrimSpace(values.Get("at"))},
+		{Name: "at", Label: "Or a date and time", Type: "datetime-local", Value: strings.TrimSpace(values.Get("at"))},
 	}
 }
 

@@ -246,7 +246,7 @@ func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub
 			for strictest := risk.HoldFunds; strictest >= risk.Allow; strictest-- {
 				answers = append(answers, web.Option{
 					Value: act.String() + " " + strictest.String(),
-					Text:  pc.Translate("Uphold the listing, but cap its advice at: %s", pc.TermLabel(strictest.String())),
+					Text:  pc.Translate("Uphold the listing, but cap its advice at “%s”", pc.TermLabel(strictest.String())),
 				})
 			}
 			answers = append(answers, web.Option{

@@ -145,8 +145,8 @@ func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []
 			Explanation: l.Translate("A hold longer than %d hours requires a police or court order. A person at %s decides.",
 				partner.MaxHoldHours, hold.Partner),
 			Fields: prefixFields(l, partner.Extend, values,
-				web.Field{Name: "reference", Label: "Reference of police or court"},
-				web.Field{Name: "until", Label: "End date in the document", Type: "date"}),
+				web.Field{Name: "reference", Label: "Police or court reference number"},
+				web.Field{Name: "until", Label: "End date in the police or court document", Type: "date"}),
 		})
 	}
 	return append(forms, holdForm{
@@ -160,7 +160,7 @@ func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []
 func reasonField(l web.Locale, reasons fields.EnumValues) web.Field {
 	return web.Field{
 		Name:    "reason",
-		Label:   "The reason",
+		Label:   "{field}Reason",
 		Options: l.EnumOptions(reasons, web.Option{Value: "", Text: l.Translate("Select one")}),
 	}
 }

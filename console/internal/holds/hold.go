@@ -206,7 +206,7 @@ func (h *Handlers) describeTrackRecord(pc *web.Page, institution string) (string
 		return "", err
 	}
 	r := partners[index].Received
-	return pc.Translate("proved right: %d, proved wrong: %d, not their customer or no such order: %d", r.GetRight(),
+	return pc.Translate("proved right: %d, proved wrong: %d, order not found or not paid by the partner's customer: %d", r.GetRight(),
 		r.GetWrong(), r.GetNotTheirs()), err
 }
 

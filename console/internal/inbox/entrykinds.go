@@ -154,7 +154,7 @@ var entryKinds = []entryKind{
 	{
 		name: "payments_passed", topic: lookBackTopic,
 		singular: web.Phrase("%d payments passed before the payee was listed"),
-		plural:   web.Phrase("%d payees were listed after payments had passed"),
+		plural:   web.Phrase("%d payees were listed after payments to them had passed"),
 		button:   viewButton, defaultDeadline: threeHours,
 	},
 	{

@@ -74,8 +74,8 @@ type inboxEntry struct {
 // resultOptions returns the results that the user can record when closing an entry.
 func resultOptions(l web.Locale) []web.Option {
 	options := []web.Option{
-		{Value: "confirmed", Text: l.Translate("it was right")},
-		{Value: "wrong", Text: l.Translate("it was wrong")},
+		{Value: "confirmed", Text: l.Translate("Found to be correct")},
+		{Value: "wrong", Text: l.Translate("Found to be incorrect")},
 	}
 	for _, r := range risk.HandlingResults() {
 		options = append(options, web.Option{Value: strconv.Itoa(int(r.Code)), Text: l.Localize(r.English, r.Chinese)})

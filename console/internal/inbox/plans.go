@@ -19,7 +19,7 @@ func (h *Handlers) planWatch(pc *web.Page) (*web.Plan, error) {
 	plan := &web.Plan{Upload: pc.WholeForm()}
 	plan.Add(pc.Translate("Kind"), pc.KindTitle(kind.String()))
 	if pc.PostForm.Get("none") != "" {
-		plan.Add(pc.Translate("{proposal}Change"), pc.Translate("Stop watching this kind"))
+		plan.Add(pc.Translate("{proposal}Change"), pc.Translate("Stop watching this kind of identifier"))
 		return plan, nil
 	}
 	identifiers, _, err := h.readCustomers(pc, kind)

@@ -89,7 +89,7 @@ var labels = web.Labels{
 	"institutions/new": {
 		"name":        "Name",
 		"key":         "Public key",
-		"same":        "Same name",
+		"same":        "Name (as in the application)",
 		"application": "Signed application",
 		"file":        "Signed application",
 		"role":        "Institution's role",

@@ -95,7 +95,7 @@ func describePreview(pc *web.Page, kind string, preview *apiv1.PreviewAdviceResp
 	}
 	verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("Rules can make the advice for a payment stricter."))
 	if slices.Contains([]string{"ip", "domain", "url", "email"}, kind) {
-		verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("Ranges and parent domains are not looked up here; check a payment to include them."))
+		verdict.Explanation = pc.JoinSentences(verdict.Explanation, pc.Translate("This page does not look up IP ranges or parent domains. To include them, run a payment check."))
 	}
 	return verdict
 }
@@ -115,7 +115,7 @@ func causeOf(pc *web.Page, preview *apiv1.PreviewAdviceResponse) string {
 		return pc.Translate("Your institution has set this advice until %s: %s", pc.FormatDay(time.UnixMilli(reason.ExpiresAtMs), pc.Now()), text)
 	}
 	if len(preview.Reasons) == 0 {
-		return pc.Translate("No listing currently affects its payments.")
+		return pc.Translate("No listing currently affects payments that involve this subject.")
 	}
-	return pc.Translate("This is the current advice from its listings, based on the number and weight of independent reports.")
+	return pc.Translate("This is the current advice from the listings for this subject, based on the number and weight of independent reports.")
 }

@@ -171,7 +171,7 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 		pc.Translate("The listing expires on %s. If you extend it, it stays in force at all institutions until the date you choose. Its content does not change.", web.FormatTime(listing.ExpiresAtMs)),
 	}, Fields: []web.Field{{
 		Name:  "until",
-		Label: "Listed through",
+		Label: "Last day of the listing",
 		Type:  "date",
 		Value: until.Format(time.DateOnly),
 	}},

@@ -83,7 +83,7 @@ func (h *Handlers) planExtension(pc *web.Page) (*web.Plan, error) {
 	}
 	plan, err := planOfListing(pc, listing)
 	plan.Fields = []string{"until"}
-	plan.Add(pc.Translate("Listed through"), pc.PostForm.Get("until"))
+	plan.Add(pc.Translate("Last day of the listing"), pc.PostForm.Get("until"))
 	return plan, err
 }
 
@@ -94,7 +94,7 @@ func (h *Handlers) planLift(pc *web.Page) (*web.Plan, error) {
 	}
 	plan, err := planOfListing(pc, lift.Listings[0])
 	plan.Fields, plan.Notes = []string{"reason"}, []string{"note"}
-	plan.Add(pc.Translate("The reason"), liftReasonText(pc.Locale, lift.Reason))
+	plan.Add(pc.Translate("{field}Reason"), liftReasonText(pc.Locale, lift.Reason))
 	plan.Add(pc.Translate("Note"), pc.PostForm.Get("note"))
 	plan.Lines = []string{pc.Translate("The listing is lifted at all institutions.")}
 	plan.Lines = append(plan.Lines, pc.WarningLines(slices.Concat(lift.Warnings, lift.Afterwards))...)

@@ -39,15 +39,15 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 			Label: "Strength of evidence",
 			Value: "2",
 			Options: []web.Option{
-				{Value: "0", Text: l.Translate("suspicion")},
+				{Value: "0", Text: l.Translate("suspected")},
 				{Value: "1", Text: l.Translate("probable")},
-				{Value: "2", Text: l.Translate("established by an inquiry")},
-				{Value: "3", Text: l.Translate("judged or confessed")},
+				{Value: "2", Text: l.Translate("established by an investigation")},
+				{Value: "3", Text: l.Translate("established by a court ruling or confession")},
 			},
 		},
 		{
 			Name:  "expires",
-			Label: "Listed through",
+			Label: "Last day of the listing",
 			Type:  "date",
 			Value: now.Add(defaultListingPeriod).Format(time.DateOnly),
 		},
@@ -71,7 +71,7 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 			Name:  "code_table",
 			Label: "Risk type codes in the file",
 			Options: []web.Option{
-				{Value: "", Text: l.Translate("ask me if the file lists individuals")},
+				{Value: "", Text: l.Translate("ask me when the file lists individuals")},
 				{Value: risk.MerchantTable.String(), Text: l.Translate("merchant codes")},
 				{Value: risk.PersonTable.String(), Text: l.Translate("codes for individuals")},
 			},
@@ -117,7 +117,7 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 func listOptions(l web.Locale) []web.Option {
 	return []web.Option{
 		{Value: "black", Text: l.Translate("blacklist")},
-		{Value: "hint", Text: l.Translate("hint: verify the person again")},
+		{Value: "hint", Text: l.Translate("hint list: verify the person again")},
 		{Value: "watch", Text: l.Translate("watch list: observe")},
 	}
 }

@@ -103,7 +103,7 @@ var labels = web.Labels{
 		"note":     "Note (visible to all institutions)",
 		"file":     "{field}File with the columns merchant, result, next and note",
 	},
-	"listings": {"kind": "Kind", "list": "List", "until": "Listed through"},
+	"listings": {"kind": "Kind", "list": "List", "until": "Last day of the listing"},
 	"report":   {"file": "{field}File", "value": "{field}Single identifier", "note": "{field}Note"},
 }
 

@@ -115,7 +115,7 @@ func (h *Handlers) planUndo(pc *web.Page) (*web.Plan, error) {
 
 func describeUndo(pc *web.Page, undo *usecase.UndoPlan) *web.Plan {
 	plan := &web.Plan{Fields: []string{"range"}, Lines: pc.WarningLines(slices.Concat(undo.Warnings, undo.Skips))}
-	plan.Add(pc.Translate("New listings to be ended"), strconv.Itoa(undo.NewListings.Total()))
+	plan.Add(pc.Translate("New listings to be undone"), strconv.Itoa(undo.NewListings.Total()))
 	plan.Add(pc.Translate("Listings to be reverted"), strconv.Itoa(undo.RevisedListings.Total()))
 	plan.Add(pc.Translate("Lifted listings to be reinstated"), strconv.Itoa(undo.LiftedListings.Total()))
 	if !undo.IsEstimate {
@@ -132,7 +132,7 @@ func describeUndo(pc *web.Page, undo *usecase.UndoPlan) *web.Plan {
 		plan.Lines = append(plan.Lines, pc.Translate("A later upload repeated %d of them. These will also end; if that upload was correct, send it again afterward.", undo.RepeatedReports))
 	}
 	if undo.Precision != undo.PrecisionAfter {
-		plan.Add(pc.Translate("Weight of its reports"), fmt.Sprintf("%.1f%% → %.1f%%", float64(undo.Precision)/10, float64(undo.PrecisionAfter)/10))
+		plan.Add(pc.Translate("Weight of the reporter"), fmt.Sprintf("%.1f%% → %.1f%%", float64(undo.Precision)/10, float64(undo.PrecisionAfter)/10))
 	}
 	if undo.Silenced > 0 {
 		plan.Lines = append(plan.Lines, pc.Translate("Other listings that will no longer stop payments at the lower weight: %d.", undo.Silenced))

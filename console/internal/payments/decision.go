@@ -344,19 +344,19 @@ func reportersText(l web.Locale, institutions int, subjectName string, types []s
 	case institutions == 1 && len(types) == 0:
 		return l.Translate("One institution has reported %s.", subjectName)
 	case institutions == 1:
-		return l.Translate("One institution has reported %s: %s.", subjectName, typeList)
+		return l.Translate("One institution has reported %s. Risk type: %s.", subjectName, typeList)
 	case len(types) == 0:
 		return l.Translate("%d institutions have reported %s.", institutions, subjectName)
 	}
-	return l.Translate("%d institutions have reported %s: %s.", institutions, subjectName, typeList)
+	return l.Translate("%d institutions have reported %s. Risk type: %s.", institutions, subjectName, typeList)
 }
 
 // adviceLimitText explains how strict the advice can be, given the number of independent reports about a
 // subject. A single report justifies only mild advice.
 func adviceLimitText(l web.Locale, w *apiv1.AnswerWeight) string {
-	text := l.Translate("With %d independent reports, the strictest possible advice is: %s.", w.Origins, l.TermLabel(w.AtMost))
+	text := l.Translate("With %d independent reports, the advice can be as strict as “%s”.", w.Origins, l.TermLabel(w.AtMost))
 	if w.Origins == 1 {
-		text = l.Translate("With only one report, the strictest possible advice is: %s.", l.TermLabel(w.AtMost))
+		text = l.Translate("With only one report, the advice can be no stricter than “%s”.", l.TermLabel(w.AtMost))
 	}
 	if w.Authority {
 		text = l.JoinSentences(text, l.Translate("An authority is among the reporters."))

@@ -285,7 +285,7 @@ func DecisionFilterForm() []web.Field {
 		{Name: "outcome", Label: "Outcome", Terms: append([]string{"none"}, client.PaymentResults...)},
 		{Name: "phase", Label: "Phase", Terms: phases},
 		{Name: "rule", Label: "Matched rule (including shadow mode)"},
-		{Name: "listing", Label: "Listing among the reasons", Example: "41.7"},
+		{Name: "listing", Label: "Listing cited as a reason", Example: "41.7"},
 	}
 }
 

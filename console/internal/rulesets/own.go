@@ -131,7 +131,7 @@ func (h *Handlers) planOwnRules(pc *web.Page) (*web.Plan, error) {
 		plan.Add(pc.Translate("Rule set"), set)
 	}
 	if limit := change.Call.MayStop; limit != 0 {
-		plan.Add(pc.Translate("Additional payments it may stop (percent)"), explain.FormatMillionths(limit))
+		plan.Add(pc.Translate("Limit on additional stopped payments (percent of all payments)"), explain.FormatMillionths(limit))
 	}
 	for _, warning := range change.RuleWarnings() {
 		plan.Lines = append(plan.Lines, pc.Translate("Warning on line %d: %s", warning.Line, warning))

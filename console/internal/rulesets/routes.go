@@ -79,7 +79,7 @@ var labels = web.Labels{
 		"to":       "To rule set",
 		"hours":    "Hours",
 		"fact":     "What to compare",
-		"may_stop": "Additional payments it may stop (percent)",
+		"may_stop": "Limit on additional stopped payments (percent of all payments)",
 		"days":     "Days of past payments",
 		"file":     "{field}File to use instead of this text",
 		"source":   "{field}Enter a whole rule set, or single rules to add to the set in force.",

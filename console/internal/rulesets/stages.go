@@ -78,7 +78,7 @@ func stopLimitField(values url.Values, version uint32, staged *apiv1.StagedRules
 	if staged.GetVersion() == version {
 		suggested = cmp.Or(staged.MayStop, suggested)
 	}
-	field := web.Field{Name: "may_stop", Label: "Additional payments it may stop (percent)"}
+	field := web.Field{Name: "may_stop", Label: "Limit on additional stopped payments (percent of all payments)"}
 	field.Value = cmp.Or(values.Get(field.Name), strings.TrimSuffix(explain.FormatMillionths(suggested), "%"))
 	return field
 }

@@ -104,7 +104,7 @@ func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
 		}
 		return stat
 	}
-	fraudulent := part(pc.Translate("Fraud or charged back"), frauds)
+	fraudulent := part(pc.Translate("Fraud or chargebacks"), frauds)
 	fraudulent.IsProblem = frauds.count > 0
 	return []web.Stat{
 		{Label: pc.Translate("Payments at your institution"), Number: explain.FormatNumber(all.count)},
@@ -275,10 +275,10 @@ func newOtherPayees(pc *web.Page, a *apiv1.SubjectActivity) *otherPayees {
 		view.Rows = append(view.Rows, otherPayee{party, pc.LinkSubject(party.Subject.GetKind(), party.Subject.GetTokens()...)})
 	}
 	if hidden := int(a.OtherPayees.Count) - len(view.Rows); hidden > 0 {
-		view.Method = pc.JoinSentences(view.Method, pc.Translate("Other payees with less in common: %d.", hidden))
+		view.Method = pc.JoinSentences(view.Method, pc.Translate("Payees not shown because they have less in common: %d.", hidden))
 	}
 	if leftOut := a.LargePayees + a.SharedLinks; leftOut > 0 {
-		view.Method = pc.JoinSentences(view.Method, pc.Translate("Excluded because they are widely shared: %d.", leftOut))
+		view.Method = pc.JoinSentences(view.Method, pc.Translate("Large payees and widely shared payers or devices left out: %d.", leftOut))
 	}
 	return view
 }

@@ -117,7 +117,7 @@ func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*ap
 		}
 		alert := payments.NewAlertView(pc, &passedGroup, 0)
 		figure := web.Stat{
-			Label:  pc.Translate("Passed before it was listed"),
+			Label:  pc.Translate("Passed before the subject was listed"),
 			Number: explain.FormatNumber(alert.PaymentCount),
 			Link:   pc.AbsoluteURL("alerts/" + alert.ID),
 			Note:   pc.Translate("look-back alert"),

@@ -175,7 +175,7 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 		return web.Verdict{
 			Badge:       l.Translate("{searchfind}not listed"),
 			Text:        l.Translate("Not listed."),
-			Explanation: l.Translate("No institution has reported it in the last six months."),
+			Explanation: l.Translate("No institution has reported this subject in the last six months."),
 		}
 	}
 	var reporters []string
@@ -190,9 +190,9 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 		Badge: l.Translate("listed"),
 		Tone:  "bad",
 	}
-	result.Text = l.Translate("One institution has reported it: %s", summarizeRiskTypes(l, suspectListings))
+	result.Text = l.Translate("One institution has reported this subject. Risk type: %s", summarizeRiskTypes(l, suspectListings))
 	if len(reporters) > 1 {
-		result.Text = l.Translate("%d institutions have reported it: %s", len(reporters), summarizeRiskTypes(l, suspectListings))
+		result.Text = l.Translate("%d institutions have reported this subject. Risk type: %s", len(reporters), summarizeRiskTypes(l, suspectListings))
 		result.Explanation = l.Translate("Your institution is not among them.")
 		if slices.Contains(reporters, ownReporter) {
 			result.Explanation = l.Translate("Your institution is among them.")

@@ -222,7 +222,7 @@ type benefitView struct {
 
 func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 	if b == nil {
-		return &benefitView{IsLoading: true, Period: pc.Translate("Reading payments.")}
+		return &benefitView{IsLoading: true, Period: pc.Translate("Loading payments.")}
 	}
 	if b.err != nil {
 		return &benefitView{Error: pc.ExplainError(b.err)}

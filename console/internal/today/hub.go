@@ -216,7 +216,7 @@ func eventText(l web.Locale, params risk.Params, names web.NamesByReporter) stri
 	case *risk.Admit:
 		return l.Translate("%s was onboarded.", names.DisplayName(p.Reporter.String()))
 	case *risk.ChangeStage:
-		return l.Translate("%s has reached the stage: %s.", names.DisplayName(p.Reporter.String()), l.StageTitle(p.To))
+		return l.Translate("%s has reached the “%s” stage.", names.DisplayName(p.Reporter.String()), l.StageTitle(p.To))
 	case *risk.SetPurposes:
 		return l.Translate("%s may use the data for: %s.", names.DisplayName(p.Reporter.String()), l.PurposesText(p.To))
 	case *risk.AnswerComplaints:

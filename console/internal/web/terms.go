@@ -241,10 +241,10 @@ func (l Locale) KindTitle(kind string) string {
 // TierText describes the strength of a listing's evidence.
 func (l Locale) TierText(tier uint32) string {
 	names := []string{
-		l.Translate("suspicion"),
+		l.Translate("suspected"),
 		l.Translate("probable"),
-		l.Translate("established by an inquiry"),
-		l.Translate("judged or confessed"),
+		l.Translate("established by an investigation"),
+		l.Translate("established by a court ruling or confession"),
 	}
 	return names[min(int(tier), len(names)-1)]
 }

@@ -105,7 +105,7 @@ func (d *Desk) ActTitle(l Locale, act string) string {
 // detailLabels has the details of the trail and the fields of proposals. An empty label hides one.
 var detailLabels = map[string]Phrase{
 	"kind": Phrase("Kind"), "advice": Phrase("Advice"), "until": Phrase("Valid through"), "days": Phrase("{detail}Days"),
-	"comment": Phrase("Why"), "note": Phrase("Note"), "words": Phrase("Message to the partner"), "reason": Phrase("The reason"),
+	"comment": Phrase("Why"), "note": Phrase("Note"), "words": Phrase("Message to the partner"), "reason": Phrase("{field}Reason"),
 	"act": Phrase("{detail}Response"), "choice": Phrase("{detail}Response"), "decision": Phrase("{detail}Response"),
 	"state": Phrase("State"), "result": Phrase("{inbox}Result"), "action": Phrase("What was done"), "to": Phrase("Assign to"),
 	"partner": Phrase("Partner"), "currency": Phrase("Currency"), "amount": Phrase("Amount"),
@@ -136,7 +136,7 @@ var choiceLabels = map[string]Phrase{
 	"allow": Phrase("Approve the hold"), "refused": Phrase("Refuse"), "held": Phrase("Mark as held"),
 	"released": Phrase("Release the funds"), "returned": Phrase("Return funds to the payer"),
 	"extend": Phrase("Extend the hold"), "withdraw": Phrase("Withdraw the request"),
-	"confirmed": Phrase("it was right"), "wrong": Phrase("it was wrong"), "noted": Phrase("{detail}added a note"),
+	"confirmed": Phrase("Found to be correct"), "wrong": Phrase("Found to be incorrect"), "noted": Phrase("{detail}added a note"),
 }
 
 func (l Locale) detailText(name, value string) string {

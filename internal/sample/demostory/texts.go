@@ -19,13 +19,13 @@ var (
 
 // The notes that people in the story write. They have no character that HTML escapes.
 var (
-	GoodsDelivered = explain.Textf("The goods were delivered, and the payer has confirmed it.", "货物已送达，付款方已确认收货。")
+	GoodsDelivered = explain.Textf("The goods were delivered, and the payer has confirmed receipt.", "货物已送达，付款方已确认收货。")
 	OtherCompany   = explain.Textf("The shop belongs to another company of the same name.", "该店铺属于另一家同名公司。")
-	MoneyReturned  = explain.Textf("The violations have ended, and all payers have their money back.", "违规行为已停止，款项已全部退还付款方。")
+	MoneyReturned  = explain.Textf("The violations have stopped, and all payers have been refunded.", "违规行为已停止，款项已全部退还付款方。")
 	NumbersMixedUp = explain.Textf("Two merchant numbers were mixed up.", "两个商户号填混了。")
-	NothingArrived = explain.Textf("Our customer has paid, but nothing has arrived.", "我方客户已付款，但始终没有收到货。")
-	PapersInOrder  = explain.Textf("The licence and the papers are in order.", "牌照和申请材料齐全。")
-	PrintedCodes   = explain.Textf("Many complaints about printed codes this month.", "本月涉及静态条码的投诉较多。")
+	NothingArrived = explain.Textf("Our customer paid but never received the goods.", "我方客户已付款，但始终没有收到货。")
+	PapersInOrder  = explain.Textf("The license and application documents are in order.", "牌照和申请材料齐全。")
+	PrintedCodes   = explain.Textf("We have had many complaints about static QR codes this month.", "本月涉及静态条码的投诉较多。")
 
 	notes = []explain.Text{GoodsDelivered, OtherCompany, MoneyReturned, NumbersMixedUp, NothingArrived, PapersInOrder, PrintedCodes}
 )

@@ -117,7 +117,7 @@ node:
     means: "Only these two voters are up, and one of the clocks is wrong"
     cure: "Synchronize both clocks with NTP, or start a third voter"
   - says: "`this node has too few file descriptors: …`"
-    means: "The node's files have used up the descriptors reserved for storage. The node behaves as if its disk were full"
+    means: "The node's open files have started to use the descriptors reserved for storage. The node behaves as if its disk were full"
     cure: "[Raise the open file limit](../operate/faults.md) to four times the value of `process_open_fds` (`LimitNOFILE=` in systemd)"
   - says: "`the disk hangs`, `the log cannot be written`"
     means: "The disk is slow or failing. The node leaves Raft or stops"

@@ -37,7 +37,7 @@ var ReportFlags = []struct{ Name, Value, Usage string }{
 		"own",
 		"where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (someone else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list",
 	},
-	{"tier", "2", "strength of the evidence: 0 suspicion, 1 probable, 2 established by an inquiry, 3 judged or confessed"},
+	{"tier", "2", "strength of the evidence: 0 suspected, 1 probable, 2 established by an investigation, 3 established by a court ruling or confession"},
 	{"role", "suspect", "role of the listed party in the case: suspect, victim or linked"},
 	{"category", "", "category of the risk, as short free text"},
 	{
