@@ -138,7 +138,7 @@ journal:
 # nodes.
 imports:
   # Applies when a script runs risknet list import, and an unusually large number of the
-  # list's subjects have recently received payments. If true, the import fails and sends
+  # list's subjects have appeared in recent payments. If true, the import fails and sends
   # nothing. If false, it continues, and an entry is added to the inbox.
   #stop: false
 

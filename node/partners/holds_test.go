@@ -78,7 +78,7 @@ func TestPersonCanCorrectRefusal(t *testing.T) {
 	}
 	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Refused, Reason: "no_balance"})
-	answer("it was allowed and then refused", newHeldAnswer())
+	answer("was approved and then refused", newHeldAnswer())
 	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	unknownPayer := newHeldAnswer()
 	unknownPayer.PaidBy = "nobody"

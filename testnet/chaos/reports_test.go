@@ -33,8 +33,8 @@ func TestWhatOtherRoomsMeasureStandsOnThePage(t *testing.T) {
 	}
 	page := Page(append(sim, damage...), nil)
 	for _, want := range []string{
-		"48.0 hours, 3 violations.",
-		"43 files, 1 violations.",
+		"48.0 hours on a simulated network and clock, with 3 violations.",
+		"43 state files were truncated or had a bit flipped, with 1 violations.",
 	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
