@@ -8,6 +8,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -231,9 +232,9 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		if r.Exit == nil { // Exit holds the instructions for an appeal
 			continue
 		}
-		exit := *r.Exit
+		exit := appealtext.English(*r.Exit)
 		if w.chinese {
-			exit = ExitInChinese(exit)
+			exit = ExitInChinese(*r.Exit)
 		}
 		for _, line := range []string{exit.How, w.text(i18n.Textf("{notice}Documents: %s", exit.Papers))} {
 			if line != "" && !slices.Contains(lines, line) {

@@ -297,7 +297,7 @@ func TestPrintedNoticeHidesReporter(t *testing.T) {
 	wantTexts(t, web.get(200, "decisions/"+decisionID), "decisions/"+decisionID+"/appeal")
 	chinese, english := web.get(200, "decisions/"+decisionID+"/appeal?in=zh-CN"), web.get(200, "decisions/"+decisionID+"/appeal?in=en")
 	wantTexts(t, chinese, `lang="zh-CN">`, "异议申诉", "请提出复核申请", "7 日", "41.7", "acme")
-	wantTexts(t, english, "If you object", "Ask for the report", "7 days", "complaints/new?decision="+decisionID)
+	wantTexts(t, english, "If you object", "Request a review of the report", "7 days", "complaints/new?decision="+decisionID)
 	for _, page := range []string{chinese, english} {
 		if strings.Contains(page, "0badcafe") || strings.Contains(page, "secret") {
 			t.Errorf("notice leaks the reporter or the report's text: %s", page)

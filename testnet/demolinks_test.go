@@ -159,7 +159,7 @@ func (v visitor) wantAdviceNow() {
 			}
 		}
 	}
-	want("deny", "This is the current advice from the listings")
+	want("deny", "reflects the number and weight of independent reports")
 	_, err = c.PutOverrides(v.ctx, []*apiv1.Override{{Kind: "merchant", Advice: "allow", Comment: "<known>",
 		ExpiresAtMs: time.Now().Add(time.Hour).UnixMilli(), Tokens: []*apiv1.AskedListing{{Epoch: token.Epoch, Token: token.Token}}}})
 	v.must(err)

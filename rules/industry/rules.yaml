@@ -4,7 +4,7 @@
 #
 # All rules run in the pre phase, because many institutions check payments only before authorization.
 # That decision must therefore also include advice that applies later, such as delay_settlement.
-# No rule stops a payment on counters or habits alone, because good thresholds differ between institutions.
+# No rule stops a payment based only on velocity counters or spending habits, because the right thresholds vary by institution.
 # To find yours from your payment history, run risknet rules suggest.
 # A watch listing never stops a payment. The facts "listed", "level" and "codes" include watch listings,
 # so a rule that can stop a payment because of a listing also tests "black" or "hint".

@@ -189,15 +189,15 @@ func missingAnswerText(l web.Locale, complaint *apiv1.Complaint) string {
 	switch complaint.State {
 	case risk.Open.String():
 		if complaint.Late {
-			return l.Translate("The reporter's response is overdue. The listing now advises identity verification at most, and adds no weight to other listings. Without a response, the listing will be lifted on %s.",
+			return l.Translate("The reporter's response is overdue. The listing now advises nothing stricter than identity verification, and adds no weight to other listings. Without a response, the listing will be lifted on %s.",
 				web.FormatTime(complaint.EndsMs))
 		}
-		return l.Translate("If the reporter does not respond by %s, the listing will advise identity verification at most. If there is still no response, the listing will be lifted on %s.",
+		return l.Translate("If the reporter does not respond by %s, the listing will advise nothing stricter than identity verification. If there is still no response, the listing will be lifted on %s.",
 			web.FormatTime(complaint.DueMs), web.FormatTime(complaint.EndsMs))
 	case risk.AwaitingDocuments.String():
 		return l.Translate("The reporter's deadline is paused for up to 7 days. If no documents arrive, the reporter responds without them.")
 	case risk.Confirmed.String(), risk.Referred.String():
-		return l.Translate("The listing is unchanged. If the hub's decision is %d days overdue, the listing will advise identity verification at most.", risk.HubLateDays)
+		return l.Translate("The listing is unchanged. If the hub's decision is %d days overdue, the listing will advise nothing stricter than identity verification.", risk.HubLateDays)
 	}
 	return ""
 }

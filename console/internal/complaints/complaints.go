@@ -171,7 +171,7 @@ func (h *Handlers) complaintFilterLinks(pc *web.Page) (links []web.ViewLink) {
 	current := pc.URL.Query().Get("view")
 	for _, view := range []struct{ name, title string }{
 		{"", pc.Translate("Open")},
-		{"all", pc.Translate("Open at all institutions")},
+		{"all", pc.Translate("Open (all institutions)")},
 		{viewClosed, pc.Translate("Closed")},
 		{viewLate, pc.Translate("{complaints}Overdue")},
 	} {

@@ -117,5 +117,5 @@ func causeOf(pc *web.Page, preview *apiv1.PreviewAdviceResponse) string {
 	if len(preview.Reasons) == 0 {
 		return pc.Translate("No listing currently affects payments that involve this subject.")
 	}
-	return pc.Translate("This is the current advice from the listings for this subject, based on the number and weight of independent reports.")
+	return pc.Translate("This advice is based on the subject's current listings, and reflects the number and weight of independent reports.")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
@@ -107,7 +108,7 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit holds the appeal instructions
 		page.Appeals = []payments.AppealView{{
 			Listings: []string{listing.Id},
-			EN:       *appeal,
+			EN:       appealtext.English(*appeal),
 			ZH:       client.ExitInChinese(*appeal),
 		}}
 	}

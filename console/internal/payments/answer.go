@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -162,10 +163,11 @@ func (a *AnswerView) addAppeal(r *apiv1.AnswerReason) {
 	if r.Exit == nil { // Exit holds the appeal instructions
 		return
 	}
-	index := slices.IndexFunc(a.Appeals, func(e AppealView) bool { return e.EN == *r.Exit })
+	english := appealtext.English(*r.Exit)
+	index := slices.IndexFunc(a.Appeals, func(e AppealView) bool { return e.EN == english })
 	if index < 0 {
 		index = len(a.Appeals)
-		a.Appeals = append(a.Appeals, AppealView{EN: *r.Exit, ZH: client.ExitInChinese(*r.Exit)})
+		a.Appeals = append(a.Appeals, AppealView{EN: english, ZH: client.ExitInChinese(*r.Exit)})
 	}
 	a.Appeals[index].Listings = append(a.Appeals[index].Listings, r.Listing)
 }

@@ -35,7 +35,7 @@ func (h *Handlers) newEditView(source []byte) *editView {
 		CanChangeRules: h.Node.Profile().Role() == web.RoleHub,
 		TrialDays: web.Field{
 			Name:  "days",
-			Label: "Days of past payments",
+			Label: "Period to test (days)",
 			Terms: trialDayOptions,
 			Value: trialDayOptions[0],
 		},

@@ -29,7 +29,7 @@ var newRuleForm = []web.Field{
 	{Name: "reason_zh", Label: "Reason in Chinese"},
 	{Name: "reason_en", Label: "Reason in English"},
 	{Name: "currency", Label: "Amount currency", Value: "CNY"},
-	{Name: "days", Label: "Days of past payments", Terms: trialDayOptions, Value: trialDayOptions[0]},
+	{Name: "days", Label: "Period to test (days)", Terms: trialDayOptions, Value: trialDayOptions[0]},
 }
 
 type newRuleView struct {

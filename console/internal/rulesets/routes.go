@@ -80,8 +80,8 @@ var labels = web.Labels{
 		"hours":    "Hours",
 		"fact":     "What to compare",
 		"may_stop": "Limit on additional stopped payments (percent of all payments)",
-		"days":     "Days of past payments",
+		"days":     "Period to test (days)",
 		"file":     "{field}File to use instead of this text",
-		"source":   "{field}Enter a whole rule set, or single rules to add to the set in force.",
+		"source":   "{field}Enter a complete rule set, or enter individual rules to add them to the active set.",
 	},
 }

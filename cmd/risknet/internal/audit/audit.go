@@ -147,9 +147,9 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 
 With BACKUP, the audit contacts no node. It replays the ledger in a file from "risknet node backup
 --shared-only", and compares the result with the records in that file. The backup must belong to the
-network in your profile, and must begin with the entries of the --checkpoint. Later entries are
-unconfirmed: their signatures are verified, but some could have been removed or reordered. The backup
-is unpacked and replayed in the temporary directory ($TMPDIR).`,
+network in your profile, and its ledger must begin with the entries that the --checkpoint file
+covers. Later entries are unconfirmed: their signatures are verified, but some could have been
+removed or reordered. The backup is unpacked and replayed in the temporary directory ($TMPDIR).`,
 		Example: "  risknet --profile auditor.yaml audit verify --state\n  risknet --profile auditor.yaml audit verify --keep /var/lib/audit\n" +
 			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json\n" +
 			"  risknet --profile auditor.yaml audit verify april.backup --checkpoint march.checkpoint",

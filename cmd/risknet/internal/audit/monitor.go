@@ -63,8 +63,8 @@ Each alarm is printed once. If the problem can be proven to a third party, the m
 an evidence file of up to 10 KiB. Anyone can verify that file offline with "risknet audit evidence".
 The exit code is 1 if there was an alarm, or if no check could be completed.
 
-If another node cannot be reached, that is not an alarm. The monitor says so once, and tries again at
-every check. Its last line names the nodes that were NOT CHECKED in the last check.`,
+If another node cannot be reached, that is not an alarm. The monitor says so once, and tries again
+at every check. Its last line marks any nodes that were missed in the latest round as NOT CHECKED.`,
 		Example: "  risknet --profile acme.yaml audit monitor --keep /var/lib/audit --evidence evidence\n  risknet --profile acme.yaml audit monitor --once -o ndjson",
 		Args:    cobra.NoArgs,
 	}

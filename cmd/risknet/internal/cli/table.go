@@ -51,7 +51,7 @@ func AddTableFlags(cmd *cobra.Command, formats string) *TableFlags {
 // AddCodeFlag adds --institution-code.
 func (f *TableFlags) AddCodeFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.institutionCode, "institution-code", "",
-		"`code` of the acquirer or bank, such as 0102, for the file's merchants or accounts whose number has none")
+		"`code` of the acquirer or bank, such as 0102, to use for merchant and account numbers that do not include one")
 }
 
 // RefuseUnusedZone rejects --zone if no file is given. The flag applies only to times in a file,

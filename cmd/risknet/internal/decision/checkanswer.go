@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
@@ -147,6 +148,8 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 		listings := listingsByAppeal[appeal]
 		if cli.IsChineseLocale() {
 			appeal = client.ExitInChinese(appeal)
+		} else {
+			appeal = appealtext.English(appeal)
 		}
 		if len(listings) == 1 {
 			cli.Printf(w, "how to appeal listing %s: %s\n", listings[0], appeal.How)

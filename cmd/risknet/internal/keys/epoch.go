@@ -23,7 +23,7 @@ import (
 )
 
 func NewEpochCommand() *cobra.Command {
-	return cli.NewCommandGroup("epoch", "Rotate the token key, the secret with which identifiers are hashed",
+	return cli.NewCommandGroup("epoch", "Rotate the token key (the secret used to hash identifiers)",
 		newEpochNewCommand(),
 		cli.WithDraftFlag(newEpochOpenCommand()),
 		cli.WithDraftFlag(newEpochCloseCommand()),

@@ -15,17 +15,17 @@ func newListAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add --kind KIND VALUE",
 		Short: "Report one identifier to the network",
-		Long: `Reports one identifier to the network, as your own case. The identifier is validated as in an
-import, and the command prints how to undo the report. A later "risknet list import --sync" does not
-lift the listing. For a file, or for information from an authority or from someone else's list, use
-"risknet list import".
+		Long: `Reports one identifier to the network, with your institution as the source. The identifier is
+validated as in an import, and the command prints how to undo the report. A later "risknet list
+import --sync" does not lift the listing. For a file, or for information from an authority or from
+someone else's list, use "risknet list import".
 
 If only one institution has listed an identifier, the strictest advice for its payments is step_up
 (verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
 Your nodes then deny them until the listing expires or is lifted.
 
-Victims are only warned, so --here skips them. It does apply to a counterfeit, stolen or undelivered
-card (code 1003, 1004 or 1005), because the thief has the card.
+--here does not apply to victims, who only receive a warning. A counterfeit, stolen or undelivered
+card (code 1003, 1004 or 1005) is an exception, because the fraudster is using the card.
 
 The command then prints when the listing expires, and what a check at your node now advises.
 Rules can make the advice for a payment stricter.

@@ -39,9 +39,9 @@ standard input. Invalid lines are rejected with their line number and the reason
 lines are imported. One line can have several identifiers, such as a merchant and its phone
 number. Such identifiers form a case: they count as one report, and their listings end together.
 
-You can safely run an interrupted import again, because listings with the same data stay
-unchanged. The undo command that it then prints also covers the interrupted run, if that was less
-than 20 hours ago. A later import renews the listings that are still in the file.
+You can safely run an interrupted import again, because listings with the same data stay unchanged.
+If you rerun the import within 20 hours, the undo command in the output covers both runs. A later
+import renews the listings that are still in the file.
 
 Dates without a time zone are read in this machine's zone. A listing that expires on a date
 stays in force until the end of that day.
@@ -78,10 +78,10 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	flags.BoolVar(&o.request.Anyway, "yes", false,
 		"do not ask for confirmation, and allow --sync to lift more than half of the source's listings")
 	flags.StringVar(&o.request.Source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
-	flags.BoolVar(&o.request.IsConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
+	flags.BoolVar(&o.request.IsConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if an unusually large number of its identifiers appeared in your recent payments")
 	flags.BoolVar(&o.request.Sync, "sync", false,
 		"also lift your earlier listings from this source (see --source) if their identifiers are no longer in the file")
-	flags.StringVar(&o.onlyHere, "only-here", "", "report nothing, and only make your own nodes give at least this `advice`, or with list:NAME fill a list that your own rules read; needs no signing key, and works at every stage")
+	flags.StringVar(&o.onlyHere, "only-here", "", "apply this minimum `advice` at your own nodes only, without reporting anything; with list:NAME, fill a list for your own rules instead; needs no signing key, and works at every onboarding stage")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		flags.String(f.Name, f.Value, f.Usage)

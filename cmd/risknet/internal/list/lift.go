@@ -42,8 +42,8 @@ func newListLiftCommand() *cobra.Command {
 lift your own listings of that identifier. Identifiers that were reported together, on one line of a
 file, form a case. Lifting one listing lifts its whole case, unless you add --alone.
 
-At a terminal, the command asks for confirmation in two situations: when it would lift more than 20
-listings, and when your listings of the identifier come from several imports.
+When run interactively, the command asks for confirmation in two situations: when it would lift more
+than 20 listings, and when your listings of the identifier come from several imports.
 
 If you lift a listing with the default reason, "withdrawn", you can restore it within 7 days: the
 output shows the "risknet list undo" command to run. A listing that you lift with "--reason error"

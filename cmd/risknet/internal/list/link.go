@@ -161,9 +161,9 @@ func newLinkEnterCommand() *cobra.Command {
 the id of a request from "risknet link list". Only the hub can run this command, and one of its
 signing keys is enough.
 
-The new listing is linked to the original case, and ends when that case ends. If the merchant number
-has no other listing, the strictest advice is "step_up" (extra verification). If the listing is
-wrong, lift it with "risknet list lift".`,
+The new listing is linked to the original case, and ends when that case ends. Unless the merchant
+number has another listing, the advice is never stricter than "step_up" (extra verification). If the
+listing is wrong, lift it with "risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7",
 	}, (*client.Client).EnterLink)
 }

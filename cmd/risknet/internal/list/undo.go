@@ -38,7 +38,8 @@ in the last 7 days. If you extended an expiry date, the extension is not undone.
 ended by a complaint, by the hub or by an erasure stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
-again. If it cannot undo everything, it does the rest, lists what you have to report again, and fails.
+again. If some changes cannot be undone, it undoes the others, lists what you must report again, and
+exits with an error.
 
 The hub can undo another institution's changes with --reporter. The command must be signed with the
 required number of hub keys (usually two). In an emergency, the hub can add --suspend, which needs
@@ -60,7 +61,7 @@ or when the import is undone.`,
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
 	f.BoolVar(&o.resume, "resume", false,
 		"hub only: resume the listings that were suspended with --suspend and this range")
-	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "lift the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
+	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "lift the new listings as false reports; only for networks below protocol version 8, which do not support undo")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")

@@ -166,7 +166,7 @@ func commandMap() []commandGroup {
 			{keys.NewCACommand, map[string]string{hub: "new sign issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},
 		}},
-		{"Try and measure", []commandEntry{
+		{"Demos and benchmarks", []commandEntry{
 			{try.NewDemoCommand, nil},
 			{
 				try.NewTestnetCommand,

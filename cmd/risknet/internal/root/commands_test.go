@@ -72,7 +72,7 @@ func TestHelpIsOrderedByRole(t *testing.T) {
 		profile string
 		groups  []string
 	}{
-		{"", []string{"Payments:", "Lists and complaints:", "Other institutions:", "Run the network:", "Verify:", "Run a node:", "Try and measure:"}},
+		{"", []string{"Payments:", "Lists and complaints:", "Other institutions:", "Run the network:", "Verify:", "Run a node:", "Demos and benchmarks:"}},
 		{brokenProfile, []string{"Payments:"}},
 		{filepath.Join(t.TempDir(), "none.yaml"), []string{"Payments:"}},
 		{plan.Profiles["member-1"], []string{"Payments:", "Lists and complaints:"}},

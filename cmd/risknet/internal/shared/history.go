@@ -51,7 +51,7 @@ func AddHistoryFlags(cmd *cobra.Command) *HistoryFlags {
 	f.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
 	flags := cmd.Flags()
 	flags.Lookup("zone").Usage = "time `zone` to assume if a time in the file has no zone, such as Asia/Shanghai or +08:00 (default: UTC for a column that you map, otherwise this machine's zone)"
-	flags.Var(&f.Outcomes, "outcomes", "take the labels from this `file`, by transaction_id; if it has no results, each row is a fraud; may be repeated")
+	flags.Var(&f.Outcomes, "outcomes", "take the labels from this `file`, by transaction_id; if it has no result column, every row counts as fraud; may be repeated")
 	flags.StringVar(&f.currency, "currency", "", "currency of the payments that have none, as a `code` such as CNY")
 	flags.StringVar(&f.amounts, "amounts", "", "`unit` of the amounts: yuan for major units or fen for minor units, in any currency")
 	return f

@@ -36,14 +36,14 @@ no node, and changes nothing.
 The files use the same format as "risknet check --file", and may be gzipped. Rows may come in any
 order. Identifiers may be any text. These additional fields are supported:
 
-  payer, payee   hashed identifiers; the payee is an online merchant, and a terminal is a place
+  payer, payee   hashed identifiers; use payee for an online merchant, and terminal for a physical location
   fraud          1 or 0, or an outcome such as Chargeback, Settled or Refused
   reported       when the fraud became known; otherwise after --delay
   institution    who checked the payment; otherwise payers are divided among --institutions
   old_decision   what your old system did: approved or declined
 
-A row with a negative amount, or with true in the column is_refund, is a refund. Rules can read the
-refunds before a payment, but the tables count only payments.
+A row with a negative amount, or with true in the column is_refund, is a refund. Rules can take
+earlier refunds into account, but the result tables count only payments.
 
 A label takes effect only once it is known. Then the payer's institution reports the payee, as
 "risknet decision report" does. The backtest assumes that a stopped fraud still gets its label. The
@@ -59,8 +59,9 @@ first table compares these policies, whose JSON keys are in parentheses:
 "First stop after" is the median time from a payee's report to the first fraud stopped at that
 payee.
 
-Columns that you map are read in major units and in UTC, as are the Fraud Detection Handbook's
-columns, such as tx_amount and tx_datetime. The output shows the unit and the zone.`
+In columns that you map, amounts are read in major units and times in UTC. The same applies to
+columns from the Fraud Detection Handbook dataset, such as tx_amount and tx_datetime. The output
+shows the unit and the zone.`
 
 // NewReplayCommand returns "risknet replay".
 func NewReplayCommand() *cobra.Command {
@@ -78,12 +79,12 @@ func NewReplayCommand() *cobra.Command {
 	o.input = shared.AddHistoryFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&o.rules, "rules", shared.StarterName, "`file` with the network's rule set")
-	flags.StringVar(&o.ownRules, "own-rules", "", "`file` with an own rule set; the payments are then one institution's, unless you or the table say otherwise")
-	flags.StringArrayVar(&o.listFlags, "list", nil, "a named list that the own rules read, as `name:kind=file`, such as vip:merchant=vip.txt, with one identifier in each line; may be repeated")
+	flags.StringVar(&o.ownRules, "own-rules", "", "`file` with your own rule set; all payments then belong to one institution, unless you set --institutions or the table has an institution column")
+	flags.StringArrayVar(&o.listFlags, "list", nil, "a named list that your own rules read, as `name:kind=file`, such as vip:merchant=vip.txt, with one identifier in each line; may be repeated")
 	flags.StringVar(&o.code, "code", "", "report the payee of every fraud with this risk `type`, as \"risknet decision report --code\" does")
 	flags.StringVar(&o.answers, "answers", "", "write the decision on each payment to this CSV `file`")
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
-	flags.StringVar(&o.since, "since", "", "count only the payments from this `time` on, such as 2026-07-01; earlier ones still fill the counters and the lists")
+	flags.StringVar(&o.since, "since", "", "count only the payments from this `time` on, such as 2026-07-01; earlier payments still update the counters and lists")
 	o.life = cli.PeriodFlag(cmd, "life", simulation.DefaultLife,
 		"how long a payee stays on a plain blacklist")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "omit the rule that stops amounts above 220, which runs only on simulated payments")

@@ -28,7 +28,7 @@ type listFile struct {
 
 type listFiles []listFile
 
-// readListFiles reads the files of --list. They must cover exactly the lists that the own rules read.
+// readListFiles reads the files of --list. They must cover exactly the lists that your own rules read.
 func readListFiles(cmd *cobra.Command, flags []string, ownRules []byte) (files listFiles, err error) {
 	program, _ := rules.CompileOwn(ownRules) // nil without --own-rules
 	needed := program.ListNames()
