@@ -65,6 +65,10 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 			hasSecret = true
 			continue
 		}
+		if r.Advice != answer.Advice && r.Advice != answer.Settlement {
+			r.PublicText = "" // it may describe a measure that was not taken
+		}
+		r.IsOwn = r.IsOwn || r.Rule == risk.ReasonOverride
 		reasons = append(reasons, r)
 	}
 	if len(reasons) == 0 && hasSecret {
@@ -205,7 +209,8 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 	return lines
 }
 
-// describeReason never uses the text of a rule, which may reveal its thresholds.
+// describeReason never uses the text of a rule, which may reveal its thresholds, or the comment of an exception,
+// which is an internal note.
 func (w noticeWriter) describeReason(r *apiv1.AnswerReason) string {
 	riskType, hasType := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
 	typeName := w.choose(riskType.English, riskType.Chinese)
@@ -215,8 +220,9 @@ func (w noticeWriter) describeReason(r *apiv1.AnswerReason) string {
 		return w.text(i18n.Textf("{notice}Risk information is on record: %s (record %s).", typeName, r.Listing))
 	case r.Listing != "":
 		return w.text(i18n.Textf("{notice}Risk information is on record (record %s).", r.Listing))
-	case r.Rule == risk.ReasonOverride, r.Rule == risk.ReasonStale, r.Rule == risk.ReasonDamage,
-		r.Rule == risk.ReasonInput && isAboutSubject:
+	case r.Rule == risk.ReasonOverride:
+		return w.text(i18n.Textf("{notice}The institution has its own risk information on record."))
+	case r.Rule == risk.ReasonStale, r.Rule == risk.ReasonDamage, r.Rule == risk.ReasonInput && isAboutSubject:
 		return w.choose(r.Text, cmp.Or(r.TextZH, r.Text))
 	case r.PublicText != "":
 		return w.choose(r.PublicText, r.PublicTextZH)

@@ -69,3 +69,29 @@ func TestNoticeNeverHasTheTextOfARule(t *testing.T) {
 		}
 	}
 }
+
+func TestNoticeHidesTheCommentOfAnException(t *testing.T) {
+	exception := &apiv1.Reason{Rule: risk.ReasonOverride, Advice: "deny", Text: "suspect owner, case 17", TextZh: "嫌疑人 case 17"}
+	for isChinese, want := range map[bool]string{false: "under its own risk rules", true: "本机构自有的风险记录"} {
+		notice, err := NoticeOf(newDenyDecision(exception), "Bank", nil, isChinese)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if text := notice.String(); !strings.Contains(text, want) || strings.Contains(text, "case 17") {
+			t.Errorf("want %q, and not the comment, in:\n%s", want, text)
+		}
+	}
+}
+
+func TestNoticeOfADeniedPaymentDoesNotMentionMilderMeasures(t *testing.T) {
+	notice, err := NoticeOf(newDenyDecision(
+		&apiv1.Reason{Rule: "verify", Advice: "step_up", PublicText: "This payment required verification."},
+		&apiv1.Reason{Rule: "block", Advice: "deny", PublicText: "The payee is blocked."},
+	), "Bank", nil, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := notice.String(); !strings.Contains(text, "The payee is blocked.") || strings.Contains(text, "verification") {
+		t.Errorf("want only the public text of the rule that denied the payment in:\n%s", text)
+	}
+}

@@ -31,8 +31,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Brakes manages the brake (automatic rollback) for the staff and programs of the institution that
-// runs the node. Other institutions' nodes use it to notify the hub's nodes.
+// Brakes lets the staff and applications of the node's institution manage the brake (automatic
+// rollback). Members' nodes also use it to notify the hub of rollbacks.
 type BrakesClient interface {
 	// GetBrake returns whether the node is monitoring the active rule set, and which rules it has
 	// rolled back.
@@ -87,8 +87,8 @@ func (c *brakesClient) NoteBraked(ctx context.Context, in *NoteBrakedRequest, op
 // All implementations must embed UnimplementedBrakesServer
 // for forward compatibility.
 //
-// Brakes manages the brake (automatic rollback) for the staff and programs of the institution that
-// runs the node. Other institutions' nodes use it to notify the hub's nodes.
+// Brakes lets the staff and applications of the node's institution manage the brake (automatic
+// rollback). Members' nodes also use it to notify the hub of rollbacks.
 type BrakesServer interface {
 	// GetBrake returns whether the node is monitoring the active rule set, and which rules it has
 	// rolled back.

@@ -374,9 +374,9 @@ type Payment struct {
 	Mcc string `protobuf:"bytes,5,opt,name=mcc,proto3" json:"mcc,omitempty"`
 	// The payment method: qr_static, qr_dynamic, app, web, mini_program, pos, ecny, transfer,
 	// netsunion, quick_pay or direct_debit. Any other value is reported in an "input" reason, unless
-	// it appears in an active rule or in words.channel in node.yaml. If the value is unknown and a
-	// rule would match with a different channel, the advice is at least as strict as the rule set's
-	// on_error advice.
+	// it appears in an active rule or in words.channel in node.yaml. If the channel is not
+	// recognized, and a rule would have matched had the channel been different, the advice is at
+	// least as strict as the rule set's on_error advice.
 	Channel string `protobuf:"bytes,6,opt,name=channel,proto3" json:"channel,omitempty"`
 	// Whether the payment is domestic or cross-border, based on the countries of the wallet and the
 	// merchant: domestic, inbound or outbound. Other values are handled in the same way as for
@@ -522,9 +522,10 @@ func (x *Payment) GetRefund() bool {
 	return false
 }
 
-// Subject is one identifier in a payment, sent as a raw value or as tokens. If a subject is
-// unreadable or has neither, the other subjects are still checked. An "input" reason then
-// identifies that subject, and the advice is at least as strict as the rule set's on_error advice.
+// Subject is one identifier in a payment, sent as a raw value or as tokens. If a subject cannot be
+// parsed, or has neither a value nor tokens, the other subjects are still checked. An "input"
+// reason then identifies that subject, and the advice is at least as strict as the rule set's
+// on_error advice.
 // If no subject is readable, the check fails with INVALID_ARGUMENT.
 type Subject struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -716,9 +717,9 @@ type CheckRequest struct {
 	// Confirms that the payment intentionally has no subjects, so only rules are evaluated. Ignored if
 	// the request has subjects.
 	NoSubjects bool `protobuf:"varint,7,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
-	// Marks the payment as a row from a file of past payments. It is counted at payment.time, but
-	// never later than the current time. All other checks are counted at the node's time. From
-	// protocol 9 on.
+	// Marks the payment as a row from a file of past payments. Velocity counters use payment.time as
+	// its timestamp, or the current time if that is earlier. All other checks are counted at the
+	// node's time. From protocol 9 on.
 	Past bool `protobuf:"varint,8,opt,name=past,proto3" json:"past,omitempty"`
 	// Up to 64 facts for the institution's own rules, by name. Each value is an integer, a word (enum
 	// value) or a boolean, and may also be sent as a string. A missing, unreadable or undeclared fact
@@ -861,8 +862,9 @@ type CheckResponse struct {
 	// In a batch, set if this individual check failed.
 	Error string `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`
 	// True if the caller's institution is not live. The decision is computed, but must not be
-	// enforced. For a suspended member that was previously live, this field is omitted if an own rule,
-	// list or exception is stricter than observe. The decision then contains only their advice.
+	// enforced. If a previously live member is suspended, this field is omitted when one of its own
+	// rules, lists or exceptions gives advice stricter than observe. The decision then reflects only
+	// the member's own rules, lists and exceptions.
 	Unenforced bool `protobuf:"varint,14,opt,name=unenforced,proto3" json:"unenforced,omitempty"`
 	// The combined weight of the listings, for each listed subject.
 	Weights []*Weight `protobuf:"bytes,15,rep,name=weights,proto3" json:"weights,omitempty"`
@@ -871,8 +873,8 @@ type CheckResponse struct {
 	ErrorCode uint32 `protobuf:"varint,16,opt,name=error_code,json=errorCode,proto3" json:"error_code,omitempty"`
 	// After RESOURCE_EXHAUSTED, how long to wait before retrying on this node.
 	RetryAfterMs int64 `protobuf:"varint,17,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// Set if this node belongs to another institution and does not host the caller's. In that case, no
-	// institution's exceptions are applied to the decision.
+	// Set if this node belongs to another institution and does not host the caller's institution. In
+	// that case, no institution's exceptions are applied to the decision.
 	OtherInstitution *OtherInstitution `protobuf:"bytes,18,opt,name=other_institution,json=otherInstitution,proto3" json:"other_institution,omitempty"`
 	// The decision's id, 32 hex digits. Use it to retrieve the decision from the Decisions service.
 	// The first twelve digits are the time in milliseconds since the Unix epoch, and the next eight
@@ -898,15 +900,15 @@ type CheckResponse struct {
 	// goods or services. It reveals neither the reporter nor the report.
 	PayerWarning   string `protobuf:"bytes,24,opt,name=payer_warning,json=payerWarning,proto3" json:"payer_warning,omitempty"`
 	PayerWarningZh string `protobuf:"bytes,25,opt,name=payer_warning_zh,json=payerWarningZh,proto3" json:"payer_warning_zh,omitempty"`
-	// If the advice is limit, the maximum amount allowed, in minor units. It may be 0. Omitted if the
-	// payment is stopped by anything other than rules that specify an amount.
+	// If the advice is limit, the maximum amount allowed, in minor units. It may be 0. It is present
+	// only if every reason that stops the payment is a rule that specifies an amount.
 	LimitAmount *int64 `protobuf:"varint,26,opt,name=limit_amount,json=limitAmount,proto3,oneof" json:"limit_amount,omitempty"`
 	// The id of the institution's own rule set, if it ran. network_advice is the advice without that
 	// set.
 	OwnRules      string `protobuf:"bytes,27,opt,name=own_rules,json=ownRules,proto3" json:"own_rules,omitempty"`
 	NetworkAdvice string `protobuf:"bytes,28,opt,name=network_advice,json=networkAdvice,proto3" json:"network_advice,omitempty"`
 	// Set by the client if another institution's node served the check. That node received no facts,
-	// and ran no own rules.
+	// and did not run your own rules.
 	WithoutOwnRules bool `protobuf:"varint,29,opt,name=without_own_rules,json=withoutOwnRules,proto3" json:"without_own_rules,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1153,7 +1155,8 @@ type OtherInstitution struct {
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The rule set's on_error advice for this phase.
 	OnError string `protobuf:"bytes,2,opt,name=on_error,json=onError,proto3" json:"on_error,omitempty"`
-	// If any subject is listed, the reasons that the rules would return if none were.
+	// The reasons that the rules would return if no subject were listed. Set only if at least one
+	// subject is listed.
 	Unlisted []*Reason `protobuf:"bytes,3,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
 	// The current listings for the checked tokens, whether or not they apply to this check.
 	Standing      []*StandingListing `protobuf:"bytes,4,rep,name=standing,proto3" json:"standing,omitempty"`
@@ -1448,7 +1451,7 @@ type Reason struct {
 	// local_override, input, protected, own_controls_old or identity_check. identity_check means that
 	// the step_up reasons are already satisfied, so the remaining reasons determine the overall
 	// advice. own_controls_old does not change the advice. It means that the node may be missing
-	// recent payments, or recent changes to own rules, lists and exceptions.
+	// recent payments, or recent changes to your own rules, lists and exceptions.
 	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
 	// The id of the listing that matched.
 	Listing string `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`

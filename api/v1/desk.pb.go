@@ -35,7 +35,8 @@ type DeskReportRequest struct {
 	Level uint32 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`
 	// black (the default), hint or watch.
 	List string `protobuf:"bytes,5,opt,name=list,proto3" json:"list,omitempty"`
-	// How well it is proven, from 0 (suspicion) to 3 (judged or confessed). The default is 2.
+	// Strength of the evidence, from 0 (suspected) to 3 (court ruling or confession). The default is
+	// 2.
 	Tier *uint32 `protobuf:"varint,6,opt,name=tier,proto3,oneof" json:"tier,omitempty"`
 	// A date, a time of RFC 3339, or a duration such as 90d. The default is 30d.
 	Expires string `protobuf:"bytes,7,opt,name=expires,proto3" json:"expires,omitempty"`

@@ -30,15 +30,15 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Desk is served by `risknet desk run` on its port for programs, and only as JSON. Nodes do not
-// serve it.
+// Desk is served by `risknet desk run` on its API port, as JSON only. Nodes do not serve it.
 type DeskClient interface {
-	// Report reports a subject or a case. If you get the error code unavailable or no response, retry
-	// the same request. It takes effect only once.
+	// Report submits a report about a subject or a case. If you get the error code unavailable or no
+	// response, retry the same request. It takes effect only once.
 	Report(ctx context.Context, in *DeskReportRequest, opts ...grpc.CallOption) (*DeskReport, error)
 	// GetReport returns the status of one of the caller's reports.
 	GetReport(ctx context.Context, in *DeskGetReportRequest, opts ...grpc.CallOption) (*DeskReport, error)
-	// Lift lifts the listing from one of the caller's reports. Like Report, it is safe to retry.
+	// Lift removes the listing that one of the caller's reports created. Like Report, it is safe to
+	// retry.
 	Lift(ctx context.Context, in *DeskLiftRequest, opts ...grpc.CallOption) (*DeskReport, error)
 }
 
@@ -84,15 +84,15 @@ func (c *deskClient) Lift(ctx context.Context, in *DeskLiftRequest, opts ...grpc
 // All implementations must embed UnimplementedDeskServer
 // for forward compatibility.
 //
-// Desk is served by `risknet desk run` on its port for programs, and only as JSON. Nodes do not
-// serve it.
+// Desk is served by `risknet desk run` on its API port, as JSON only. Nodes do not serve it.
 type DeskServer interface {
-	// Report reports a subject or a case. If you get the error code unavailable or no response, retry
-	// the same request. It takes effect only once.
+	// Report submits a report about a subject or a case. If you get the error code unavailable or no
+	// response, retry the same request. It takes effect only once.
 	Report(context.Context, *DeskReportRequest) (*DeskReport, error)
 	// GetReport returns the status of one of the caller's reports.
 	GetReport(context.Context, *DeskGetReportRequest) (*DeskReport, error)
-	// Lift lifts the listing from one of the caller's reports. Like Report, it is safe to retry.
+	// Lift removes the listing that one of the caller's reports created. Like Report, it is safe to
+	// retry.
 	Lift(context.Context, *DeskLiftRequest) (*DeskReport, error)
 	mustEmbedUnimplementedDeskServer()
 }

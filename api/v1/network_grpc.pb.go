@@ -32,8 +32,8 @@ type CommandsClient interface {
 	// Submit submits a command to be ordered and applied. You can send it to any node, which forwards
 	// it to the leader once. Resending the same bytes returns the original result.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*Receipt, error)
-	// Absent returns this node's signed statement that a command is not in its ledger. The statement
-	// is evidence that a promise to include the command was broken.
+	// Absent returns this node's signed statement that a command is not in its ledger. If a node had
+	// promised to include the command, this statement is evidence that it did not.
 	Absent(ctx context.Context, in *AbsentRequest, opts ...grpc.CallOption) (*AbsentResponse, error)
 }
 
@@ -74,8 +74,8 @@ type CommandsServer interface {
 	// Submit submits a command to be ordered and applied. You can send it to any node, which forwards
 	// it to the leader once. Resending the same bytes returns the original result.
 	Submit(context.Context, *SubmitRequest) (*Receipt, error)
-	// Absent returns this node's signed statement that a command is not in its ledger. The statement
-	// is evidence that a promise to include the command was broken.
+	// Absent returns this node's signed statement that a command is not in its ledger. If a node had
+	// promised to include the command, this statement is evidence that it did not.
 	Absent(context.Context, *AbsentRequest) (*AbsentResponse, error)
 	mustEmbedUnimplementedCommandsServer()
 }

@@ -31,8 +31,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// OwnLists manages the own lists of the institution that runs the node. An entry can only make the
-// advice stricter, or belong to a named list that own rules read.
+// OwnLists manages the private lists of the institution that runs the node. An entry either makes
+// the advice stricter, or belongs to a named list that the institution's own rules use.
 type OwnListsClient interface {
 	// ImportOwnList applies an import atomically.
 	ImportOwnList(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[OwnListPart, OwnListsResponse], error)
@@ -107,8 +107,8 @@ type OwnLists_ListOwnListEntriesClient = grpc.ServerStreamingClient[OwnListPart]
 // All implementations must embed UnimplementedOwnListsServer
 // for forward compatibility.
 //
-// OwnLists manages the own lists of the institution that runs the node. An entry can only make the
-// advice stricter, or belong to a named list that own rules read.
+// OwnLists manages the private lists of the institution that runs the node. An entry either makes
+// the advice stricter, or belongs to a named list that the institution's own rules use.
 type OwnListsServer interface {
 	// ImportOwnList applies an import atomically.
 	ImportOwnList(grpc.ClientStreamingServer[OwnListPart, OwnListsResponse]) error

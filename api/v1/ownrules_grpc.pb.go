@@ -29,7 +29,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// OwnRules manages the own rules of the institution that runs the node. A rule set's id is the
+// OwnRules manages the private rules of the institution that runs the node. A rule set's id is the
 // first 16 hex digits of the SHA-256 hash of its text.
 type OwnRulesClient interface {
 	// GetOwnRules returns the history, the text of one rule set, and the brake's status.
@@ -71,7 +71,7 @@ func (c *ownRulesClient) ChangeOwnRules(ctx context.Context, in *ChangeOwnRulesR
 // All implementations must embed UnimplementedOwnRulesServer
 // for forward compatibility.
 //
-// OwnRules manages the own rules of the institution that runs the node. A rule set's id is the
+// OwnRules manages the private rules of the institution that runs the node. A rule set's id is the
 // first 16 hex digits of the SHA-256 hash of its text.
 type OwnRulesServer interface {
 	// GetOwnRules returns the history, the text of one rule set, and the brake's status.

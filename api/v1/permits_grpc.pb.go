@@ -34,9 +34,9 @@ const (
 type PermitsClient interface {
 	// ListPermits returns the products, and each acquirer's permission status for each product.
 	ListPermits(ctx context.Context, in *ListPermitsRequest, opts ...grpc.CallOption) (*ListPermitsResponse, error)
-	// CheckPermit returns whether a merchant may accept payments through a product. It may if its
-	// acquirer has permission, and the merchant's listings lead to advice milder than hold_funds. The
-	// call runs no rules and updates no counters.
+	// CheckPermit returns whether a merchant may accept payments through a product. The merchant is
+	// permitted if its acquirer has permission, and the advice from its listings is less strict than
+	// hold_funds. The call runs no rules and updates no counters.
 	CheckPermit(ctx context.Context, in *CheckPermitRequest, opts ...grpc.CallOption) (*CheckPermitResponse, error)
 }
 
@@ -77,9 +77,9 @@ func (c *permitsClient) CheckPermit(ctx context.Context, in *CheckPermitRequest,
 type PermitsServer interface {
 	// ListPermits returns the products, and each acquirer's permission status for each product.
 	ListPermits(context.Context, *ListPermitsRequest) (*ListPermitsResponse, error)
-	// CheckPermit returns whether a merchant may accept payments through a product. It may if its
-	// acquirer has permission, and the merchant's listings lead to advice milder than hold_funds. The
-	// call runs no rules and updates no counters.
+	// CheckPermit returns whether a merchant may accept payments through a product. The merchant is
+	// permitted if its acquirer has permission, and the advice from its listings is less strict than
+	// hold_funds. The call runs no rules and updates no counters.
 	CheckPermit(context.Context, *CheckPermitRequest) (*CheckPermitResponse, error)
 	mustEmbedUnimplementedPermitsServer()
 }

@@ -28,8 +28,9 @@ const (
 //
 // Subjects lets people look up an identifier.
 type SubjectsClient interface {
-	// PreviewAdvice returns the current advice from listings, exceptions and own lists. It is not a
-	// payment check: it runs no rules, records nothing and updates no counters. A stale node returns
+	// PreviewAdvice returns the current advice from listings, exceptions and the institution's own
+	// lists. It is not a payment check: it runs no rules, records nothing and updates no counters. A
+	// stale node returns
 	// UNAVAILABLE.
 	PreviewAdvice(ctx context.Context, in *PreviewAdviceRequest, opts ...grpc.CallOption) (*PreviewAdviceResponse, error)
 }
@@ -58,8 +59,9 @@ func (c *subjectsClient) PreviewAdvice(ctx context.Context, in *PreviewAdviceReq
 //
 // Subjects lets people look up an identifier.
 type SubjectsServer interface {
-	// PreviewAdvice returns the current advice from listings, exceptions and own lists. It is not a
-	// payment check: it runs no rules, records nothing and updates no counters. A stale node returns
+	// PreviewAdvice returns the current advice from listings, exceptions and the institution's own
+	// lists. It is not a payment check: it runs no rules, records nothing and updates no counters. A
+	// stale node returns
 	// UNAVAILABLE.
 	PreviewAdvice(context.Context, *PreviewAdviceRequest) (*PreviewAdviceResponse, error)
 	mustEmbedUnimplementedSubjectsServer()

@@ -51,8 +51,8 @@ type TrialsClient interface {
 	// ListQuestions returns the hub's queries to this institution, and the responses that the hub
 	// received.
 	ListQuestions(ctx context.Context, in *ListQuestionsRequest, opts ...grpc.CallOption) (*ListQuestionsResponse, error)
-	// CountRefusals counts the institution's stopped payments by deciding reason and by outcome. A
-	// payment was stopped if the advice was step_up or stricter.
+	// CountRefusals counts the institution's stopped payments, grouped by outcome and by the reason
+	// that determined the advice. A payment was stopped if the advice was step_up or stricter.
 	CountRefusals(ctx context.Context, in *CountRefusalsRequest, opts ...grpc.CallOption) (*RefusalsResult, error)
 	// AnswerHubDaily counts stopped payments for a hub node, which totals all members' counts once a
 	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
@@ -159,8 +159,8 @@ type TrialsServer interface {
 	// ListQuestions returns the hub's queries to this institution, and the responses that the hub
 	// received.
 	ListQuestions(context.Context, *ListQuestionsRequest) (*ListQuestionsResponse, error)
-	// CountRefusals counts the institution's stopped payments by deciding reason and by outcome. A
-	// payment was stopped if the advice was step_up or stricter.
+	// CountRefusals counts the institution's stopped payments, grouped by outcome and by the reason
+	// that determined the advice. A payment was stopped if the advice was step_up or stricter.
 	CountRefusals(context.Context, *CountRefusalsRequest) (*RefusalsResult, error)
 	// AnswerHubDaily counts stopped payments for a hub node, which totals all members' counts once a
 	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
