@@ -36,8 +36,8 @@ Times are printed in UTC. Times that you pass without a zone are local.
 Institutions appear by name if the file openings.txt next to your profile contains them, and
 otherwise by reporting id. A key appears by name if its .pub file is next to your profile.
 
-A published rule set is compared with the set that has the preceding number: + marks an added rule,
-- a removed rule, and ~ a changed rule. Ledger entries identify rule sets only by hash, so the
+A published rule set is compared with the set that has the preceding number: + marks an added
+rule, - a removed rule, and ~ a changed rule. Ledger entries identify rule sets only by hash, so the
 version numbers are fetched from your node.`,
 		Example: "  risknet --profile auditor.yaml audit tail --last 20\n" +
 			"  risknet --profile auditor.yaml audit tail --kind rules\n" +
