@@ -2,11 +2,10 @@ package store
 
 import (
 	"fmt"
-	"sync"
 
 	"github.com/dgraph-io/badger/v4"
-	"github.com/klauspost/compress/zstd"
 
+	"github.com/risknet/risknet/internal/packcodec"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -32,7 +31,7 @@ const (
 	// maxPackBytes is the maximum uncompressed size of a pack. Larger tiles stay unpacked: large
 	// commands have little in common, and a pack must fit in a transaction along with other
 	// changes.
-	maxPackBytes = 256 << 10
+	maxPackBytes = packcodec.MaxBytes
 
 	// maxPacksAtOnce is the maximum number of tiles that one transaction packs.
 	maxPacksAtOnce = 4
@@ -50,21 +49,6 @@ type packing struct {
 	hasBegun bool // nextTile has been initialized
 	nextTile uint64
 }
-
-// zstdCodec returns an encoder and a decoder that are safe for concurrent use.
-var zstdCodec = sync.OnceValue(func() (p struct {
-	*zstd.Encoder
-	*zstd.Decoder
-}) {
-	var err error
-	if p.Encoder, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(maxPackBytes)); err != nil {
-		panic(err) // cannot happen, because the options are constant
-	}
-	if p.Decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(2*maxPackBytes)); err != nil {
-		panic(err)
-	}
-	return p
-})
 
 // packLeaves packs up to maxPacksAtOnce tiles that are old enough. It does nothing while the ledger
 // is still being copied from other nodes.
@@ -138,7 +122,7 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 	if err != nil {
 		return false, err
 	}
-	pack := zstdCodec().EncodeAll(bundle, nil)
+	pack := packcodec.Compress(bundle)
 	db := c.meta.gen.db
 	writes := int64(1 + len(leaves) + deletedHashesPerTile)
 	if c.bytes+int64(len(pack))+writes*(9+entryOverhead) > db.MaxBatchSize()*9/10 || c.writes+writes > db.MaxBatchCount()*9/10 {
@@ -175,7 +159,7 @@ func unpack(txn *badger.Txn, tile uint64) (*unpackedTile, error) {
 		return nil, err
 	}
 	decoded := &unpackedTile{tile: tile}
-	bundle, err := zstdCodec().DecodeAll(pack, nil)
+	bundle, err := packcodec.Decompress(pack)
 	if err == nil {
 		decoded.leaves, err = ledger.DecodeEntries(bundle, ledger.TileWidth)
 	}

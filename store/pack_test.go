@@ -8,6 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/packcodec"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -168,7 +169,7 @@ func TestDamagedPackIsFound(t *testing.T) {
 	s := openStore(t, dir, Options{})
 	applySmallCommands(t, s, log, 1300)
 	mustClose(t, s)
-	for name, value := range map[string][]byte{"empty": {}, "not zstd": []byte("nothing"), "a bundle of empty leaves": zstdCodec().EncodeAll(make([]byte, 2*ledger.TileWidth), nil)} {
+	for name, value := range map[string][]byte{"empty": {}, "not zstd": []byte("nothing"), "a bundle of empty leaves": packcodec.Compress(make([]byte, 2*ledger.TileWidth))} {
 		t.Run(name, func(t *testing.T) {
 			copied := t.TempDir()
 			if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {

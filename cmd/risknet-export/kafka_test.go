@@ -268,7 +268,7 @@ func TestKafkaGetsEveryRecordThoughEachPartIsKilled(t *testing.T) {
 	for want, flags := range map[string][]string{
 		"kafka-user: SASL_AUTHENTICATION_FAILED":                        {"--kafka-password-file", "wrong"},
 		"kafka-ca: ":                                                    {"--kafka-ca", "net/ca.pem"},
-		"specify the PEM file of the CA that signed":                       {"--kafka-ca", "net/ca.pem", "--kafka-ca-only"},
+		"specify the PEM file of the CA that signed":                    {"--kafka-ca", "net/ca.pem", "--kafka-ca-only"},
 		"allow this user to write other.decisions and other.outcomes\n": {"--kafka-topics", "other"},
 		"create missing and risknet.outcomes\n":                         {"--kafka-topics", "missing,risknet.outcomes"},
 	} {

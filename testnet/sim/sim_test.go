@@ -13,11 +13,17 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/risknet/risknet/internal/packcodec"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/internal/testkit/tier"
 )
 
-func TestMain(m *testing.M) { os.Exit(quicktests.New(m).Run()) }
+func TestMain(m *testing.M) {
+	// The shared codec creates its channels on first use. If that happened in one scenario's
+	// synctest bubble, the runtime would abort the next scenario that packs ledger entries.
+	packcodec.Compress([]byte{0})
+	os.Exit(quicktests.New(m).Run())
+}
 
 func simLog() *slog.Logger {
 	if os.Getenv("RISKNET_SIM_LOG") != "" {
