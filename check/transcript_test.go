@@ -180,12 +180,15 @@ func (s *transcriptRunner) addListing(id string, k Key, options map[string]strin
 		case "phase":
 			phase, _ := risk.ParsePhase(value)
 			body.Phases = 1 << phase
+		case "ruling": // the hub's cap after a complaint
+			detail.Listing.Dispute.AtMost, _ = risk.ParseAdvice(value)
 		case "exit":
 			body.Exit = risk.AppealInstructions{How: value, Days: 15}
 		default:
 			s.t.Fatalf("list: no such option: %s", name)
 		}
 	}
+	detail.Listing.Amend(&detail.Body)
 	s.applyBatch(s.source.write(func(listings map[Key][]risk.ListingDetail) {
 		listings[k] = append(slices.Clone(listings[k]), detail)
 	}, []Key{k}, nil))

@@ -75,11 +75,16 @@ func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden boo
 }
 
 // supportFor returns the weight behind one listing, given the total weight of its subject's listings.
+// If the hub has capped the listing after a complaint, the cap also limits the rules that depend on it.
 func (v *View) supportFor(detail *risk.ListingDetail, total risk.Weight, now int64) risk.Weight {
-	if detail.Corroborates() {
-		return total
+	support := total
+	if !detail.Corroborates() {
+		support = v.policy.Weigh(now, []*risk.ListingDetail{detail})
 	}
-	return v.policy.Weigh(now, []*risk.ListingDetail{detail})
+	if ruling := detail.Listing.Dispute.AtMost; ruling != 0 {
+		support.AtMost = min(support.AtMost, max(ruling, risk.Observe))
+	}
+	return support
 }
 
 // StrictestAdvice returns the strictest advice that one token's listings can cause in any phase. It
