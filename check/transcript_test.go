@@ -33,7 +33,7 @@ rules:
 // blocks that are separated by empty lines. Each block has commands, a line of dashes, and the
 // expected output. To accept changed output, run the test with -rewrite and review the diff.
 func TestTranscripts(t *testing.T) {
-	for _, name := range []string{"matching", "advice", "rules", "trouble", "overrides", "weigh", "rulesoff"} {
+	for _, name := range []string{"matching", "advice", "rules", "trouble", "overrides", "weigh", "ruling", "rulesoff"} {
 		t.Run(name, func(t *testing.T) {
 			path := "testdata/" + name + ".txt"
 			text, err := os.ReadFile(path)
