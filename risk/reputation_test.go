@@ -400,7 +400,7 @@ func TestSharingDocExamples(t *testing.T) {
 			t.Errorf("the page lacks this row:\n%s", row)
 		}
 	}
-	for n, title := range []string{"A new institution loses its first complaint", "It loses a second one within the year"} {
+	for n, title := range []string{"A new institution loses its first complaint", "It loses a second complaint within the year"} {
 		id, name := network.reportMany(acquirer, uint64(n), uint64(n)+1)[0], fmt.Sprint("complaint ", n)
 		network.fileComplaint(wallet, id, name, WrongFacts)
 		network.answerComplaint(acquirer, name, ConfirmListing)
