@@ -178,5 +178,6 @@ const (
 )
 
 // ProtocolVersion is the newest protocol version that this program supports. Protocol 10 was
-// released with v0.5.0 and must not change. A new command or record belongs to protocol 11.
-const ProtocolVersion uint32 = 10
+// released with v0.5.0 and v0.6.0, and must not change. A new command or record belongs to
+// protocol 11.
+const ProtocolVersion uint32 = 11
