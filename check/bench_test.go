@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -144,6 +145,48 @@ func BenchmarkFirstDayCheck(b *testing.B) {
 				changeTokens(q, i)
 				if err := c.Check(q, v); err != nil {
 					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// BenchmarkListedCheckWithStarterRules checks a payment with four subjects at night, when most rules match.
+func BenchmarkListedCheckWithStarterRules(b *testing.B) {
+	suspicion := func(l *risk.ListingDetail) { l.Body.Tier = 0 }
+	victim := func(l *risk.ListingDetail) { l.Body.Part = risk.CaseRoleVictim }
+	first, second := newFirstHandReport(merchantKey, 1, 46, risk.Deny), newFirstHandReport(merchantKey, 2, 46, risk.Deny)
+	card := situationKeys[2]
+	for _, c := range []struct {
+		name     string
+		listings []risk.ListingDetail
+	}{
+		{"none", nil},
+		{"one", []risk.ListingDetail{first}},
+		{"confirmed", []risk.ListingDetail{first, second}},
+		{"mule", []risk.ListingDetail{newFirstHandReport(card, 1, 1013, risk.HoldFunds), newFirstHandReport(card, 2, 1013, risk.HoldFunds)}},
+		{"mixed", []risk.ListingDetail{
+			first, second, newFirstHandReport(accountKey, 3, 12, risk.Deny, suspicion), newFirstHandReport(card, 3, 1004, risk.StepUp, victim),
+		}},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			source := newTestSource()
+			source.write(func(byKey map[Key][]risk.ListingDetail) {
+				for _, l := range c.listings {
+					key := Key{l.Listing.Item.Kind, l.Body.Token}
+					byKey[key] = append(byKey[key], l)
+				}
+			}, nil, nil)
+			now := time.UnixMilli(reportTime).Add(17 * time.Hour)
+			checker := newChecker(b, source, 1, Config{Now: func() time.Time { return now }})
+			checker.ApplyBatch(Batch{Version: 1, Protocol: risk.ProtocolVersion, Rules: []RuleSet{{1, industry.Source}}})
+			q, v := queryFor(situationKeys...), &risk.Verdict{}
+			q.Subjects[2].Role, q.Subjects[3].Role = risk.RolePayer, risk.RolePayer
+			q.Payment = risk.Payment{Amount: 12_345, Currency: "CNY", MCC: "5411", Channel: "app", Phase: risk.PhaseIn}
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := checker.Check(q, v); err != nil || v.Listed != (c.listings != nil) {
+					b.Fatal(err, v)
 				}
 			}
 		})

@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -16,9 +17,8 @@ type FirstDayPayment struct {
 	// See [Query.PayerIndex].
 	Payer, Payee int
 	Time         int64 // Unix milliseconds
-	// Stops lists the ids of the active rules that stop the payment, meaning that their advice is
-	// stricter than observe. It is empty if listings or the former set would have stopped
-	// the payment anyway.
+	// Stops lists the ids of the active rules that impose a duty which the former set does not. It is
+	// empty if listings would have stopped the payment anyway.
 	Stops []string
 
 	Version      uint32 // of the active rule set
@@ -83,44 +83,52 @@ func (w *workspace) reportFirstDay(q *Query) {
 	payment.Time, payment.Stops = w.now, payment.Stops[:0]
 	payment.Version, payment.TextHash = w.verdict.RulesVersion, w.verdict.RulesHash
 	payment.Since, payment.StopLimitPPM = w.view.rules.activeSince, w.view.rules.stopLimit
-	if w.verdict.Advice > risk.Observe && w.beforeRules <= risk.Observe && !w.isStoppedByFormer() {
-		payment.Stops = appendStoppingRules(payment.Stops, &w.decision, w.errorAdvice(), w.unknownWordRule)
+	if w.verdict.Advice > risk.Observe && !w.isStoppedWithoutRules() {
+		before := w.foldFormerSet()
+		payment.Stops = w.appendRulesAddingDuties(payment.Stops, &before, &w.decision, w.unknownWord)
 	}
 	w.checker.config.OnFirstDayPayment(payment)
 	payment.Query = nil
 }
 
-// isStoppedByFormer reports whether the former set stops the payment.
-func (w *workspace) isStoppedByFormer() bool {
-	former, decision := w.programs.formerProgram, &w.otherDecision
-	former.Decide(&w.facts, decision)
-	stopped := decision.Advice > risk.Observe
-	if !stopped && len(decision.Unknown) > 0 && former.OnError(w.phase) > risk.Observe {
-		w.dropAcceptedFieldValues(decision)
-		stopped = former.RuleAffectedByUnknownWords(&w.facts, decision) != nil
-	}
-	clear(decision.Unknown) // release the strings of the caller's query
-	return stopped
+// isStoppedWithoutRules reports whether a listing, an exception or a fault imposes a duty.
+func (w *workspace) isStoppedWithoutRules() bool {
+	return slices.ContainsFunc(w.verdict.Reasons[:w.beforeRules], func(r risk.Reason) bool { return duty.Of(r.Advice) != 0 })
 }
 
-// appendStoppingRules appends the ids of the rules that stop the payment. If the rule set's
-// on_error advice stops payments, it also appends the rules that failed, and the rule that an
-// unknown field value may have kept from matching.
-func appendStoppingRules(ids []string, d *rules.Decision, onError risk.Advice, unknownWordRule *rules.Rule) []string {
-	for i, r := range d.Fired {
-		if d.Given[i] > risk.Observe {
-			ids = append(ids, r.ID)
+// foldFormerSet returns the duties that the former set imposes.
+func (w *workspace) foldFormerSet() (fold duty.Fold) {
+	former, decision := w.programs.formerProgram, &w.otherDecision
+	former.Decide(&w.facts, decision)
+	w.dropAcceptedFieldValues(decision)
+	addEffects(&fold, decision, former.UnknownWordsEffect(&w.facts, decision))
+	clear(decision.Unknown) // release the strings of the caller's query
+	return fold
+}
+
+func addEffects(fold *duty.Fold, d *rules.Decision, unknownWord rules.Effect) {
+	for _, effect := range d.Effects {
+		fold.Add(effect.Advice, effect.Limit)
+	}
+	fold.Add(unknownWord.Advice, unknownWord.Limit)
+}
+
+// appendRulesAddingDuties appends the ids of the rules that give the verdict a duty which before lacks.
+func (w *workspace) appendRulesAddingDuties(ids []string, before *duty.Fold, d *rules.Decision, unknownWord rules.Effect) []string {
+	after, amount := foldOf(w.verdict.Reasons, w.verdict.Weights), w.facts.Payment.Amount
+	if !w.verdict.Advice.StopsPayer() { // up to protocol 10, satisfied reasons are not marked
+		after.SatisfyVerification()
+	}
+	gained := after.Duties(amount) &^ before.Duties(amount)
+	add := func(effect rules.Effect) {
+		if duty.OfReason(effect.Advice, effect.Limit, amount)&gained != 0 && !slices.Contains(ids, effect.Rule.ID) {
+			ids = append(ids, effect.Rule.ID)
 		}
 	}
-	if onError <= risk.Observe {
-		return ids
+	for _, effect := range d.Effects {
+		add(effect)
 	}
-	for _, r := range d.Failed {
-		ids = append(ids, r.ID)
-	}
-	if unknownWordRule != nil {
-		ids = append(ids, unknownWordRule.ID)
-	}
+	add(unknownWord)
 	return ids
 }
 

@@ -318,7 +318,7 @@ func TestBrakedRulesRecognizeFormerFieldValues(t *testing.T) {
 
 // During the first day, payments are counted even if only the former set reads the counts.
 func TestPaymentsAreCountedForTheFormerSet(t *testing.T) {
-	former, active := newRuleSet(1, "", "often limit payer.count_1h >= 2"), newRuleSet(2, "", "all deny true")
+	former, active := newRuleSet(1, "", "often deny payer.count_1h >= 2"), newRuleSet(2, "", "all deny true")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
 	for i := range 4 {
 		q := newPaymentQuery(100, testPayee)
@@ -347,5 +347,33 @@ func TestStagedSetDoesNotChangeTheAdvice(t *testing.T) {
 	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{staged, active}, FormerSet: active, ActiveSince: startTime})
 	if v := mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee)); v.Advice != risk.Deny || len(v.Shadow) > 0 {
 		t.Errorf("after the staged set has become active: %+v", v)
+	}
+}
+
+func TestBrakeCountsPaymentsThatGainADuty(t *testing.T) {
+	for _, c := range []struct {
+		former, added string
+		isCounted     bool
+	}{
+		{"delay_settlement", "deny", true},
+		{"delay_settlement", "hold_funds", true},
+		{"hold_funds", "step_up", true},
+		{"step_up", "delay_settlement", true},
+		{`limit,"limit":"900"`, `limit,"limit":"0"`, true},
+		{`limit,"limit":"900"`, `limit,"limit":"800"`, false},
+		{"hold_funds", "delay_settlement", false},
+		{"deny", "step_up", false},
+	} {
+		kept := "kept " + c.former + " true"
+		former, active := newRuleSet(1, "", kept), newRuleSet(2, "", kept, "added "+c.added+" true")
+		checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
+		mustCheck(t, checker.Checker, newPaymentQuery(100, testPayee))
+		var want []string
+		if c.isCounted {
+			want = []string{"added"}
+		}
+		if got := checker.reported[0].Stops; !slices.Equal(got, want) {
+			t.Errorf("%s beside %s: the brake counts %v, want %v", c.added, c.former, got, want)
+		}
 	}
 }

@@ -2,7 +2,6 @@ package check
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/risknet/risknet/internal/listinghint"
@@ -31,12 +30,7 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	w.setVelocity(q)
 	w.setProducts(q)
 	w.runRules()
-	if v.Advice > risk.Observe {
-		v.Advice = w.setSettlement()
-	}
-	if v.Advice == risk.StepUp {
-		w.applyIdentityCheck(q)
-	}
+	w.decideForNetwork(q)
 	if q.Foreign != nil {
 		q.Foreign.addRuleResults(w)
 	}
@@ -44,7 +38,6 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	if w.programs.formerProgram != nil {
 		w.reportFirstDay(q)
 	}
-	w.setLimit()
 	if w.own != nil || len(q.OwnFacts) > 0 {
 		w.addOwnRules(q)
 	}
@@ -66,9 +59,9 @@ func (c *Checker) Review(q *Query, v *risk.Verdict) error {
 	}
 	q.work.countLookups()
 	q.work.addMissingControls()
-	if v.Advice > risk.Observe {
-		q.work.setSettlement()
-	}
+	strictest, count := v.Advice, len(v.Reasons)
+	q.work.decideForNetwork(nil)
+	v.Advice, v.Reasons = strictest, v.Reasons[:count] // one reason for each listing
 	q.work.finish()
 	return nil
 }
@@ -79,9 +72,7 @@ func (c *Checker) Preview(q *Query, v *risk.Verdict) error {
 		return err
 	}
 	q.work.addMissingControls()
-	if v.Advice > risk.Observe {
-		v.Advice = q.work.setSettlement()
-	}
+	q.work.decideForNetwork(nil)
 	q.work.finish()
 	return nil
 }
@@ -290,7 +281,7 @@ func (w *workspace) runRules() {
 		}
 		program = noRules
 	}
-	w.beforeRules, w.unknownWordRule = w.verdict.Advice, nil
+	w.beforeRules, w.unknownWord = len(w.verdict.Reasons), rules.Effect{}
 	w.runProgram(program, &w.decision)
 	if w.programs.brakeFallback != nil {
 		w.runProgram(w.programs.brakeFallback, &w.brakedDecision)
@@ -307,19 +298,16 @@ func (w *workspace) runRules() {
 func (w *workspace) runProgram(program *rules.Program, d *rules.Decision) {
 	program.Decide(&w.facts, d)
 	w.verdict.Advice = max(w.verdict.Advice, d.Advice)
-	for i := range d.Fired {
-		w.addReason(w.firedReason(d, i))
-	}
-	for _, r := range d.Failed {
-		w.addReason(failedReason(r, program.OnError(w.phase)))
+	if len(d.Effects) > 0 {
+		w.verdict.Reasons = w.appendRuleReasons(w.verdict.Reasons, d)
 	}
 	for _, r := range d.Shadow {
 		w.verdict.Shadow = append(w.verdict.Shadow, r.ID)
 	}
 }
 
-// addReason adds a reason to the verdict. If the reason's advice is stricter than the verdict's, it
-// becomes the verdict's advice.
+// addReason adds a reason to the verdict. Until [workspace.decide] runs, the verdict's advice is the
+// strictest of its reasons, so that a check without duties can skip that step.
 func (w *workspace) addReason(r risk.Reason) {
 	w.verdict.Reasons = append(w.verdict.Reasons, r)
 	w.verdict.Advice = max(w.verdict.Advice, r.Advice)
@@ -328,8 +316,7 @@ func (w *workspace) addReason(r risk.Reason) {
 // countReporters counts the distinct institutions that reported the listings in force.
 func (w *workspace) countReporters() {
 	for i, f := range w.inForce {
-		sameReporter := func(o subjectListing) bool { return o.Report().Listing.Reporter == f.Report().Listing.Reporter }
-		if !slices.ContainsFunc(w.inForce[:i], sameReporter) {
+		if w.firstWithReporter(f.ListingDetail) == i {
 			w.verdict.Reporters++
 		}
 	}

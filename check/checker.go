@@ -33,7 +33,8 @@ func New(config Config) (*Checker, error) {
 	i18n.Preload() // reasons have a Chinese text, and no check should wait for the catalogue
 	c := &Checker{config: config, hasher: newHasher(config.Seed), buildSignal: make(chan struct{}, 1), warmSignal: make(chan struct{}, 1)}
 	c.view.Store(&View{
-		policy: risk.DefaultPolicy(), protections: &risk.ProtectionIndex{}, exceptions: c.EmptyExceptions(), identities: c.EmptyExceptions(),
+		protocol: risk.ProtocolVersion,
+		policy:   risk.DefaultPolicy(), protections: &risk.ProtectionIndex{}, exceptions: c.EmptyExceptions(), identities: c.EmptyExceptions(),
 		filter: filter{recent: emptyLayer(), base: newIndex(nil, bloomBlocks(0))},
 		rules:  noActiveRules,
 		next:   make(chan struct{}),
@@ -85,7 +86,7 @@ type Batch struct {
 	// Policy is nil if the active policy has not changed.
 	Policy *risk.Policy
 
-	// Protocol is the network's protocol version, or zero if it has not changed.
+	// Protocol is the network's protocol version, or zero if it has not changed. A new checker assumes the newest.
 	Protocol uint32
 
 	// Protected lists all protections, or is nil if they have not changed.

@@ -70,12 +70,7 @@ func (f *ForeignDetails) addRuleResults(w *workspace) {
 
 func (f *ForeignDetails) addUnlisted(w *workspace, program *rules.Program, facts *rules.Facts) {
 	program.Decide(facts, &f.decision)
-	for i := range f.decision.Fired {
-		f.Unlisted = append(f.Unlisted, w.firedReason(&f.decision, i))
-	}
-	for _, r := range f.decision.Failed {
-		f.Unlisted = append(f.Unlisted, failedReason(r, program.OnError(facts.Payment.Phase)))
-	}
+	f.Unlisted = w.appendRuleReasons(f.Unlisted, &f.decision)
 	clear(f.decision.Unknown) // release the strings of the caller's query
 }
 

@@ -130,15 +130,15 @@ func (c *Checker) SetIdentityChecks(set *Exceptions) {
 	})
 }
 
-// applyIdentityCheck relaxes step_up advice if the payer has already passed an identity check.
-// Callers skip it for other advice, because the lookup is slow.
-func (w *workspace) applyIdentityCheck(q *Query) {
-	if w.view.identities.filter == nil || q.Foreign != nil || w.verdict.Stale {
-		return
+// findVerification returns the reason for an identity check that satisfies the verdict's step_up. The lookup is slow.
+// q may be nil.
+func (w *workspace) findVerification(q *Query) (reason risk.Reason, isFound bool) {
+	if w.view.identities.filter == nil || q == nil || q.Foreign != nil || w.isRecheck || w.verdict.Stale {
+		return reason, false
 	}
 	for i := range w.verdict.Reasons {
 		if !allowsIdentityCheck(&w.verdict.Reasons[i]) {
-			return
+			return reason, false
 		}
 	}
 	scope := identityScope{institution: q.Institution}
@@ -147,21 +147,15 @@ func (w *workspace) applyIdentityCheck(q *Query) {
 	}
 	passed, ok := w.findIdentityCheck(q, scope)
 	if !ok {
-		return
+		return reason, false
 	}
 	for _, listing := range w.inForce {
 		// If a listing is newer than the identity check, the payer must be identified again.
 		if max(listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf) > passed.leaf {
-			return
+			return reason, false
 		}
 	}
-	w.verdict.Advice = risk.Allow
-	for i := range w.verdict.Reasons {
-		if advice := w.verdict.Reasons[i].Advice; advice != risk.StepUp { // the identity check satisfies step_up
-			w.verdict.Advice = max(w.verdict.Advice, advice)
-		}
-	}
-	w.addReason(identityReason(passed.subject, passed.expires, scope.payment != nil))
+	return identityReason(passed.subject, passed.expires, scope.payment != nil), true
 }
 
 func (q *Query) hasPayersDevice() bool {
@@ -174,16 +168,16 @@ func (q *Query) hasPayersDevice() bool {
 }
 
 // allowsIdentityCheck reports whether an identity check can override step_up in a verdict with this
-// reason. It cannot if the node's data was stale or damaged, a rule failed, part of the query was
-// unreadable, or the institution's own exception demands step_up.
+// reason. It cannot if the node's data was stale or damaged, if a failed rule or unreadable input
+// imposes a duty, or if the institution's own exception demands step_up.
 func allowsIdentityCheck(r *risk.Reason) bool {
 	switch r.Rule {
-	case risk.ReasonStale, risk.ReasonDamage, risk.ReasonError:
+	case risk.ReasonStale, risk.ReasonDamage:
 		return false
-	case risk.ReasonInput:
-		return r.Advice == risk.Allow
+	case risk.ReasonError, risk.ReasonInput:
+		return r.Advice <= risk.Observe
 	case risk.ReasonOverride:
-		return r.Advice < risk.StepUp
+		return r.Advice != risk.StepUp
 	}
 	return true // a listing or a rule
 }

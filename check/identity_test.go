@@ -148,7 +148,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		v := mustCheck(t, checker, q)
 		hasIdentityReason := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == risk.ReasonIdentity })
 		hasListingReason := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == "" && r.Advice >= risk.StepUp })
-		if v.Advice != c.want || hasIdentityReason != (c.want < risk.StepUp) || !hasListingReason && q.Subjects[len(q.Subjects)-1].Kind == risk.KindMerchant {
+		if v.Advice != c.want || hasIdentityReason != (c.want != risk.StepUp) || !hasListingReason && q.Subjects[len(q.Subjects)-1].Kind == risk.KindMerchant {
 			t.Errorf("%s: got %s, want %s; reasons %+v", name, v.Advice, c.want, v.Reasons)
 		}
 	}

@@ -59,7 +59,7 @@ func (w *workspace) findInNamedList(name string, set *Exceptions) {
 	}
 }
 
-// addListName records a list in the same groups of facts as addListing does. Unlike a listing, it makes no kind
+// addListName records a list in the same groups of facts as [rules.Facts.AddEvidence] does. Unlike a listing, it makes no kind
 // present, because the hub's rules can read that fact in a trial.
 func (w *workspace) addListName(name string, s *Subject, kind risk.Kind) {
 	f := &w.facts

@@ -1,8 +1,6 @@
 package check
 
 import (
-	"cmp"
-
 	"github.com/risknet/risknet/risk"
 )
 
@@ -20,24 +18,21 @@ func (w *workspace) keepOwnControlsAlone(q *Query) {
 		OwnRules: whole.OwnRules, NetworkAdvice: whole.NetworkAdvice, IsOwnAlone: true,
 	}
 	for i := range whole.Reasons {
-		if isOwnControl(&whole.Reasons[i]) {
-			reasons = append(reasons, whole.Reasons[i])
+		if r := whole.Reasons[i]; isOwnControl(&r) {
+			r.IsSatisfied = false // so that the identity check is added to this verdict too
+			reasons = append(reasons, r)
 		}
 	}
-	stop, passing := strictestMeasures(reasons)
-	alone.Reasons, alone.Advice = reasons, cmp.Or(stop, passing)
-	if passing.IsAboutMoney() {
-		alone.Settlement = passing
-	}
-	w.verdict = alone
-	if alone.Advice == risk.StepUp {
-		w.applyIdentityCheck(q)
+	alone.Reasons, w.verdict = reasons, alone
+	if w.view.predatesDuties() {
+		w.decideAloneUnderProtocol10(q)
+	} else {
+		w.decide(q)
 	}
 	if alone.Advice <= risk.Observe {
 		w.verdict = whole
 		return
 	}
-	w.setLimit()
 	w.ownWork.final = alone
 }
 

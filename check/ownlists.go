@@ -64,12 +64,6 @@ func (w *workspace) addOwnLists(q *Query, subject int) {
 	}
 }
 
-// isOwnHold reports whether an own list holds or delays the money. Such an advice lets a payment go on, so it
-// must not replace one that stops it.
-func isOwnHold(r *risk.Reason) bool {
-	return r.IsOwnList && r.Advice.IsAboutMoney()
-}
-
 // OwnImportsWith returns the ids of the imports, of own and named lists, whose entry for a token is in force.
 func (v *View) OwnImportsWith(k Key, now int64) (ids []string) {
 	var sets []*Exceptions

@@ -14,14 +14,14 @@ import (
 
 // ownWorkspace is the part of a workspace for own rules.
 type ownWorkspace struct {
-	final      *risk.Verdict // verdict or alone; nil if the network's verdict is final
-	verdict    risk.Verdict
-	alone      risk.Verdict // see keepOwnControlsAlone
-	decision   rules.Decision
-	stops      []string // ids of the running rules that stop the payment
-	facts      rules.OwnFacts
-	otherFacts rules.OwnFacts // as another program reads them
-	notes      factNotes
+	final       *risk.Verdict // verdict or alone; nil if the network's verdict is final
+	verdict     risk.Verdict
+	alone       risk.Verdict // see keepOwnControlsAlone
+	decision    rules.Decision
+	unknownWord rules.Effect // like the field of workspace
+	facts       rules.OwnFacts
+	otherFacts  rules.OwnFacts // as another program reads them
+	notes       factNotes
 }
 
 // FinalVerdict returns the verdict for the caller, given the network's from the last check of q. It is
@@ -44,8 +44,11 @@ func (w *workspace) addOwnRules(q *Query) {
 		final.OwnRules, final.NetworkAdvice = w.own.id, network.Advice
 		final.BrakedRules = joinBraked(network.BrakedRules, w.own.Braked)
 		w.runOwnPrograms(q)
-		w.addOwnMeasures(q, network)
-		w.setLimit()
+		if w.view.predatesDuties() {
+			w.addOwnMeasures(q, network)
+		} else if len(final.Reasons) > len(network.Reasons) {
+			w.decide(q)
+		}
 		w.reportOwnFirstDay(q, network)
 	}
 	for i := len(network.Reasons); i < len(final.Reasons); i++ {
@@ -58,8 +61,7 @@ func (w *workspace) runOwnPrograms(q *Query) {
 	w.facts.Own = &w.ownWork.facts
 	w.findNamedLists()
 	w.runProgram(running, decision)
-	affected := w.addOwnUnknownWords(running, decision)
-	w.ownWork.stops = appendStoppingRules(w.ownWork.stops[:0], decision, running.OnError(w.phase), affected)
+	w.ownWork.unknownWord = w.addOwnUnknownWords(running, decision)
 	if fallback := w.own.brakeFallback; fallback != nil {
 		q.FactsFor(fallback)
 		w.runProgram(fallback, &w.otherDecision)
@@ -68,70 +70,28 @@ func (w *workspace) runOwnPrograms(q *Query) {
 }
 
 // addOwnUnknownWords gives the own set's advice for errors if a misspelt word may have kept one of its
-// rules from matching. It returns that rule, or nil.
-func (w *workspace) addOwnUnknownWords(program *rules.Program, d *rules.Decision) *rules.Rule {
-	affected := w.ownRuleAffectedByUnknownWords(program, d)
-	if affected != nil {
-		english, chinese := i18n.Both("rule %q may apply to this payment, but its channel or scene is unknown", affected.ID)
+// rules from matching. It returns that rule's effect.
+func (w *workspace) addOwnUnknownWords(program *rules.Program, d *rules.Decision) rules.Effect {
+	affected := w.ownUnknownWordsEffect(program, d)
+	if affected.Rule != nil {
+		english, chinese := i18n.Both("rule %q may apply to this payment, but its channel or scene is unknown", affected.Rule.ID)
 		w.addReason(risk.Reason{
-			Rule: risk.ReasonInput, Advice: program.OnError(w.phase), Subject: noSubject, Text: english, TextZH: chinese,
+			Rule: risk.ReasonInput, Code: affected.SecretCode, Advice: affected.Advice, Subject: noSubject, Text: english, TextZH: chinese,
 		})
 	}
 	return affected
 }
 
-func (w *workspace) ownRuleAffectedByUnknownWords(program *rules.Program, d *rules.Decision) *rules.Rule {
+func (w *workspace) ownUnknownWordsEffect(program *rules.Program, d *rules.Decision) rules.Effect {
 	if len(d.Unknown) == 0 {
-		return nil
+		return rules.Effect{}
 	}
 	defer clear(d.Unknown) // release the strings of the caller's query
 	w.dropAcceptedFieldValues(d)
 	if w.view.Program != nil {
 		d.Unknown = slices.DeleteFunc(d.Unknown, w.view.Program.MentionsWord)
 	}
-	return program.RuleAffectedByUnknownWords(&w.facts, d)
-}
-
-// addOwnMeasures sets the advice and the settlement. The measures for the payer and for the money are
-// raised separately, because the "stricter" hold_funds would let a stopped payment go on.
-func (w *workspace) addOwnMeasures(q *Query, network *risk.Verdict) {
-	v := w.verdict
-	stop, passing := strictestMeasures(v.Reasons[len(network.Reasons):])
-	if passing.IsAboutMoney() {
-		v.Settlement, v.SettlementUntil = max(v.Settlement, passing), 0
-	}
-	if network.Advice.StopsPayer() {
-		stop = max(stop, network.Advice)
-	} else if stop == risk.StepUp && w.waivesOwnStepUp(q, network) {
-		stop = 0
-	}
-	v.Advice = cmp.Or(stop, max(network.Advice, passing))
-}
-
-// strictestMeasures returns the strictest advice that stops the payer, and the strictest that does not.
-func strictestMeasures(reasons []risk.Reason) (stop, passing risk.Advice) {
-	for i := range reasons {
-		if advice := reasons[i].Advice; advice.StopsPayer() {
-			stop = max(stop, advice)
-		} else {
-			passing = max(passing, advice)
-		}
-	}
-	return stop, passing
-}
-
-// waivesOwnStepUp reports whether the payer has passed an identity check, and adds the reason once.
-func (w *workspace) waivesOwnStepUp(q *Query, network *risk.Verdict) bool {
-	if w.isRecheck {
-		return false
-	}
-	before := len(w.verdict.Reasons)
-	w.applyIdentityCheck(q)
-	isWaived := len(w.verdict.Reasons) > before
-	if last := len(network.Reasons) - 1; last >= 0 && network.Reasons[last].Rule == risk.ReasonIdentity {
-		w.verdict.Reasons = w.verdict.Reasons[:before]
-	}
-	return isWaived
+	return program.UnknownWordsEffect(&w.facts, d)
 }
 
 // reportOwnFirstDay tells the brake of the own set about a payment.
@@ -141,19 +101,14 @@ func (w *workspace) reportOwnFirstDay(q *Query, network *risk.Verdict) {
 	}
 	payment := &w.firstDay
 	*payment = FirstDayPayment{Query: q, Payer: q.PayerIndex(), Payee: q.partyIndex(risk.RolePayee), Stops: payment.Stops[:0]}
-	if w.verdict.Advice > risk.Observe && network.Advice <= risk.Observe && !w.isStoppedByFormerOwn(q) {
-		payment.Stops = append(payment.Stops, w.ownWork.stops...)
+	if w.verdict.Advice > risk.Observe && (network.Advice <= risk.Observe || !w.isStoppedWithoutRules()) {
+		before := foldOf(network.Reasons, network.Weights)
+		if former := w.own.Former; former != nil {
+			former.Decide(q.FactsFor(former), &w.otherDecision)
+			addEffects(&before, &w.otherDecision, w.ownUnknownWordsEffect(former, &w.otherDecision))
+		}
+		payment.Stops = w.appendRulesAddingDuties(payment.Stops, &before, &w.ownWork.decision, w.ownWork.unknownWord)
 	}
 	w.own.OnFirstDayPayment(payment)
 	payment.Query = nil
-}
-
-func (w *workspace) isStoppedByFormerOwn(q *Query) bool {
-	former, decision := w.own.Former, &w.otherDecision
-	if former == nil {
-		return false
-	}
-	former.Decide(q.FactsFor(former), decision)
-	affected := w.ownRuleAffectedByUnknownWords(former, decision)
-	return decision.Advice > risk.Observe || affected != nil && former.OnError(w.phase) > risk.Observe
 }

@@ -111,6 +111,9 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 			w.addOwnLists(p.query, i)
 		}
 	}
+	strictest := w.verdict.Advice
+	w.decideForNetwork(nil)
+	w.verdict.Advice = strictest
 	return w.verdict, &w.facts
 }
 
@@ -129,6 +132,7 @@ func (w *workspace) addPastListings(q *Query, subject, tokenIndex int, list []ri
 		if purpose == 0 {
 			purpose = risk.PurposeScreening
 		}
+		w.recordDelayingListings(&q.Subjects[subject], list)
 		// A placeholder is a value that many people share, such as "unknown". Most of its listings are
 		// ignored.
 		w.collectMatchingListings(lookup, w.dropPlaceholderListings(q, subject, lookup, list), purpose, subject, firstInForce)

@@ -120,10 +120,7 @@ type workspace struct {
 	inForce         []subjectListing
 	matching        []*risk.ListingDetail // all listings of the current subject
 	payee           payeeListings
-	anyTally        tally
-	roleTallies     [risk.Roles]tally
-	kindTallies     [risk.Kinds]tally
-	hasTallies      bool
+	protocol10      protocol10Workspace
 	payment         counters.Payment
 	hashes          [risk.MaxSubjects]uint64 // see countedHash
 	knownHashes     uint32                   // a bit for each element of hashes that is set
@@ -132,12 +129,12 @@ type workspace struct {
 	turn            counters.Turn
 	isRefund        bool
 
-	programs        *period        // the compiled rules for this check; also used by Explain
-	brakedDecision  rules.Decision // result of programs.brakeFallback
-	otherDecision   rules.Decision // result of a program that does not affect the verdict
-	beforeRules     risk.Advice    // the verdict's advice before the rules ran
-	unknownWordRule *rules.Rule    // a rule that an unknown field value may have kept from matching
-	firstDay        FirstDayPayment
+	programs       *period        // the compiled rules for this check; also used by Explain
+	brakedDecision rules.Decision // result of programs.brakeFallback
+	otherDecision  rules.Decision // result of a program that does not affect the verdict
+	beforeRules    int            // the number of reasons before the rules ran
+	unknownWord    rules.Effect   // of a rule that an unknown field value may have kept from matching
+	firstDay       FirstDayPayment
 
 	lookups        uint64 // lookups not yet added to the shared counter
 	lookupsInCheck uint64 // tokens that were looked up in this check
@@ -153,6 +150,7 @@ type workspace struct {
 type subjectListing struct {
 	*risk.ListingDetail
 	subject int
+	support risk.Weight // set by addListings; its AtMost is the listing's cap
 }
 
 // lookupsPerCounterUpdate is the number of lookups that a workspace accumulates before updating the shared
@@ -167,33 +165,6 @@ func (w *workspace) countLookups() {
 	}
 }
 
-// tally tracks the distinct reporters for a group of subjects, so that each reporter is counted
-// once.
-type tally struct {
-	reporters []risk.ID
-	victim    bool // a listing has the role victim, although its risk code does not require that role
-}
-
-func (t *tally) addSuspect(facts *rules.SubjectFacts, detail *risk.ListingDetail) {
-	item := &detail.Listing.Item
-	facts.Suspect = true
-	facts.Black = facts.Black || item.List == risk.ListBlack
-	facts.Hint = facts.Hint || item.List == risk.ListHint
-	facts.Watch = facts.Watch || item.List == risk.ListWatch
-	if level := uint8(item.Level); facts.Level == 0 || level != 0 && level < facts.Level {
-		facts.Level = level // level 1 is the most severe
-	}
-	if len(facts.Codes) < rules.MaxCodes && !contains(facts.Codes, item.Code) {
-		facts.Codes = append(facts.Codes, item.Code)
-	}
-	if reporter := detail.Report().Listing.Reporter; !contains(t.reporters, reporter) {
-		t.reporters = append(t.reporters, reporter)
-		facts.Reporters++
-	}
-}
-
-func (t *tally) reset() { t.reporters, t.victim = t.reporters[:0], false }
-
 func contains[T comparable](list []T, value T) bool {
 	for i := range list {
 		if list[i] == value {
@@ -201,22 +172,6 @@ func contains[T comparable](list []T, value T) bool {
 		}
 	}
 	return false
-}
-
-// resetTallies resets the tallies. It returns early if they were not used, which is the common
-// case.
-func (w *workspace) resetTallies() {
-	if !w.hasTallies {
-		return
-	}
-	w.hasTallies = false
-	w.anyTally.reset()
-	for i := range w.roleTallies {
-		w.roleTallies[i].reset()
-	}
-	for i := range w.kindTallies {
-		w.kindTallies[i].reset()
-	}
 }
 
 // Facts returns the facts that were passed to the rules in the last check of q. They are valid

@@ -19,9 +19,7 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 	w.copyVelocity(original)
 	w.isRecheck = true // so that the metrics do not count unknown field values twice
 	w.runRules()
-	if v.Advice > risk.Observe {
-		v.Advice = w.setSettlement()
-	}
+	w.decideForNetwork(q)
 	if w.own != nil {
 		w.addOwnRules(q)
 	}

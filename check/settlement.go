@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 // A verdict advises separately on the payment and on its settlement, that is, on when the payee
@@ -14,8 +13,6 @@ import (
 // payeeListings collects data about the payee's listings while the subjects are looked up. The
 // settlement advice is computed from it afterwards.
 type payeeListings struct {
-	// listedIdentifiers holds the payee identifiers that the rules see as listed.
-	listedIdentifiers rules.Party
 	// delayingListings are the listings that have started a settlement delay. Listings that have ended
 	// since then are included.
 	delayingListings []*risk.ListingDetail
@@ -34,12 +31,12 @@ type unconfirmedReport struct {
 // resetPayee resets the data about the payee's listings. Most checks have no such data and return early.
 func (w *workspace) resetPayee() {
 	p := &w.payee
-	if p.listedIdentifiers == (rules.Party{}) && len(p.delayingListings) == 0 {
+	if len(p.unconfirmed) == 0 && len(p.delayingListings) == 0 {
 		return
 	}
 	clear(p.delayingListings)
 	clear(p.unconfirmed)
-	p.listedIdentifiers, p.delayingListings, p.unconfirmed = rules.Party{}, p.delayingListings[:0], p.unconfirmed[:0]
+	p.delayingListings, p.unconfirmed = p.delayingListings[:0], p.unconfirmed[:0]
 }
 
 func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
@@ -56,11 +53,10 @@ func (w *workspace) recordDelayingListings(s *Subject, list []risk.ListingDetail
 
 // weighPrepayments evaluates the current subject's listings that warn of a risk to prepayments.
 // They are evaluated separately from the other listings, because a report about something else does
-// not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
-// strictest advice that its listings may cause.
-func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
+// not confirm them. The subject must be the last entry in Verdict.Weights.
+func (w *workspace) weighPrepayments(standing subjectStanding) {
 	list := w.payee.prepaymentListings[:0]
-	for _, detail := range w.matching {
+	for _, detail := range standing.listings {
 		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
 			list = append(list, detail)
 		}
@@ -69,10 +65,12 @@ func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
 		return
 	}
 	defer clear(list)
-	weight, last := w.view.policy.Weigh(w.now, list), len(w.verdict.Weights)-1
+	weight, last := w.view.Weigh(w.now, list), len(w.verdict.Weights)-1
 	result := &w.verdict.Weights[last].Prepayments
+	maxAdvice := standing.weight.AtMost
+	standing.weight = weight
 	for i, detail := range list {
-		if adviceOf(detail, w.now, w.phase, min(maxAdvice, w.view.supportFor(detail, weight, w.now).AtMost)) < risk.StepUp {
+		if adviceOf(detail, min(maxAdvice, w.view.capListing(detail, &standing).AtMost)) < risk.StepUp {
 			continue
 		}
 		result.WarnsPayer = true
@@ -80,78 +78,21 @@ func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
 		case w.view.protocol < risk.FirstProtocolWithSettlement || !detail.Listing.MayDelayMoneyAt(w.now):
 		case weight.Origins >= 2 || weight.Authority: // two independent sources, or an authority
 			result.Delays = true
-		case len(list) == 1 || w.view.policy.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
+		case len(list) == 1 || w.view.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
 			w.payee.unconfirmed = append(w.payee.unconfirmed, unconfirmedReport{&detail.Listing, last})
 		}
 	}
 }
 
-// setSettlement sets the advice for the payee's money and the warning for the payer. It returns the
-// advice for the payment; see [risk.Measures.Advice].
-func (w *workspace) setSettlement() risk.Advice {
-	v := w.verdict
+// addUnconfirmedDelays delays the settlement for each unconfirmed report whose delay has not ended. It needs the
+// listings of all subjects.
+func (w *workspace) addUnconfirmedDelays() {
 	for _, report := range w.payee.unconfirmed {
-		if end, prepayments := risk.DelayEnd(report.listing, w.payee.delayingListings, w.now), &v.Weights[report.weightIndex].Prepayments; w.now < end {
+		if end := risk.DelayEnd(report.listing, w.payee.delayingListings, w.now); w.now < end {
+			prepayments := &w.verdict.Weights[report.weightIndex].Prepayments
 			prepayments.Delays, prepayments.Until = true, max(prepayments.Until, end)
 		}
 	}
-	var measures, withoutOwnHolds risk.Measures
-	for i := range v.Weights {
-		measures.AddPrepayments(v.Weights[i].Prepayments)
-	}
-	for i := range v.Reasons {
-		r := &v.Reasons[i]
-		if r.Advice > risk.Observe && w.view.protocol >= risk.FirstProtocolWithSettlement {
-			r.AppliesToPayer = w.appliesToPayer(r)
-		}
-		measures.AddReason(r.Advice, r.AppliesToPayer)
-		if !isOwnHold(r) {
-			withoutOwnHolds.AddReason(r.Advice, r.AppliesToPayer)
-		}
-	}
-	v.Settlement, v.SettlementUntil = measures.Settlement()
-	v.WarnsPayer = measures.WarnsPayer()
-	if stop := withoutOwnHolds.Advice(); stop == risk.StepUp || stop == risk.Limit {
-		return stop
-	}
-	return measures.Advice()
-}
-
-// appliesToPayer reports whether the advice of r applies to the payer, and not just to the payee or
-// its money.
-func (w *workspace) appliesToPayer(r *risk.Reason) bool {
-	switch {
-	case slices.Contains(faultReasons, r.Rule):
-		// A problem such as stale data concerns neither party in particular. Its advice applies to
-		// the payer only if the advice is stricter than risk.Limit.
-		return r.Advice > risk.Limit
-	case r.Subject != noSubject:
-		return !w.subjects[r.Subject].isOnPayeesSide()
-	}
-	return r.AppliesToPayer // see firedReason
-}
-
-var faultReasons = []string{risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
-
-// firedReason returns the reason for the rule d.Fired[i].
-func (w *workspace) firedReason(d *rules.Decision, i int) risk.Reason {
-	r := ruleReason(d.Fired[i], d.Given[i])
-	r.Limit = d.Limits[i]
-	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
-		return r
-	}
-	if d.Grounds[i].UseOnlyPaymentFields() { // the rule read no listing or counter
-		r.AppliesToPayer = !r.Advice.IsAboutMoney()
-		return r
-	}
-	var payee rules.Party
-	for j := range w.subjects {
-		if s := &w.subjects[j]; s.isOnPayeesSide() {
-			payee.Add(s.Role, s.Kind)
-		}
-	}
-	r.AppliesToPayer = !d.Grounds[i].AreAbout(payee, w.payee.listedIdentifiers)
-	return r
 }
 
 // Settlement returns the settlement advice for a merchant, based on the listings of one token, and
@@ -171,7 +112,7 @@ func (v *View) Settlement(kind risk.Kind, token risk.Token, listings []risk.List
 		w.collectMatchingListings(&lookup, listings, risk.PurposeScreening, 0, first)
 		w.weighListings(&w.subjects[0], first, false)
 	}
-	w.setSettlement()
+	w.decideForNetwork(nil)
 	if !slices.ContainsFunc(w.verdict.Weights, func(s risk.SubjectWeight) bool { return s.Prepayments.Delays }) {
 		return 0, 0
 	}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -46,11 +47,12 @@ type settlementCase struct {
 	name                      string
 	listings                  []risk.ListingDetail
 	amount, hours             int64
-	protocol                  uint32      // zero means 8
+	protocol                  uint32      // zero means 8 and the newest
 	exception                 risk.Advice // advice of an exception for the merchant
 	role                      risk.Role   // the merchant's role; zero means payee
 	isProtected, isIdentified bool
 	want                      string
+	wantUnder8                string // if it differs
 }
 
 // settlementCases returns the test cases. Each want lists the payment advice, the settlement advice,
@@ -91,7 +93,7 @@ func settlementCases() []settlementCase {
 		{name: "second origin", listings: list(mildReport, newFirstHandReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
 		{name: "second origin with another code", listings: list(mildReport, newFirstHandReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
 		{name: "authority", listings: prepaymentReport(byCourt), hours: 100, isProtected: true, exception: risk.Allow, want: "deny delay_settlement warned"},
-		{name: "rule that delays indefinitely", listings: prepaymentReport(), amount: 4000, want: "delay_settlement delay_settlement warned"},
+		{name: "rule that delays indefinitely", listings: prepaymentReport(), amount: 4000, want: "step_up delay_settlement warned", wantUnder8: "delay_settlement delay_settlement warned"},
 
 		{name: "held payee", listings: list(holdOnMerchant), want: "hold_funds hold_funds"},
 		{name: "listed payer, held payee", listings: list(holdOnMerchant, payerReport), want: "step_up hold_funds"},
@@ -99,9 +101,9 @@ func settlementCases() []settlementCase {
 		{name: "the same after an identity check", listings: list(holdOnMerchant, payerReport), isIdentified: true, want: "hold_funds hold_funds"},
 		{name: "large payment, held payee", listings: list(holdOnMerchant), amount: 1000, want: "step_up hold_funds"},
 		{name: "limited payment, held payee", listings: list(holdOnMerchant), amount: 2000, want: "limit hold_funds"},
-		{name: "limit because of the payee", listings: list(holdOnMerchant), amount: 3000, want: "hold_funds hold_funds"},
-		{name: "step_up because of the payee", listings: list(holdOnMerchant, newFirstHandReport(merchantKey, 2, 3, risk.StepUp)), want: "hold_funds hold_funds"},
-		{name: "held payer", listings: list(holdOnMerchant, newFirstHandReport(accountKey, 1, 4, risk.HoldFunds, byCourt)), amount: 1000, want: "hold_funds hold_funds"},
+		{name: "limit because of the payee", listings: list(holdOnMerchant), amount: 3000, want: "limit hold_funds", wantUnder8: "hold_funds hold_funds"},
+		{name: "step_up because of the payee", listings: list(holdOnMerchant, newFirstHandReport(merchantKey, 2, 3, risk.StepUp)), want: "step_up hold_funds", wantUnder8: "hold_funds hold_funds"},
+		{name: "held payer", listings: list(holdOnMerchant, newFirstHandReport(accountKey, 1, 4, risk.HoldFunds, byCourt)), amount: 1000, want: "step_up hold_funds", wantUnder8: "hold_funds hold_funds"},
 		{name: "denied payer", listings: list(holdOnMerchant, newFirstHandReport(accountKey, 1, 4, risk.Deny, byCourt)), want: "deny hold_funds"},
 	}
 }
@@ -115,7 +117,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 		}
 	}, nil, nil)
 	checker := newChecker(t, source, 1, Config{Now: func() time.Time { return now }})
-	batch := Batch{Version: 1, Head: risk.Head{Size: 1}, Protocol: 8, Rules: []RuleSet{{Version: 1, Text: []byte(settlementRules)}}}
+	batch := Batch{Version: 1, Head: risk.Head{Size: 1}, Protocol: risk.ProtocolVersion, Rules: []RuleSet{{Version: 1, Text: []byte(settlementRules)}}}
 	if c.protocol != 0 {
 		batch.Protocol = c.protocol
 	}
@@ -143,7 +145,14 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 }
 
 func TestSettlementAdvice(t *testing.T) {
-	for _, c := range settlementCases() {
+	cases := settlementCases()
+	for _, c := range cases {
+		if c.protocol == 0 {
+			c.name, c.protocol, c.want = c.name+" under protocol 8", 8, cmp.Or(c.wantUnder8, c.want)
+			cases = append(cases, c)
+		}
+	}
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			v := c.check(t)
 			got := v.Advice.String()

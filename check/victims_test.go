@@ -49,8 +49,8 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 		"a suspect, and a victim on another list": {[]risk.ListingDetail{newListing(4, risk.CaseRoleSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
 		// Risk type 1013 is one of the types that apply only to persons.
 		"a suspect with a person's risk type":          {[]risk.ListingDetail{newListing(1013, risk.CaseRoleSuspect, risk.Observe)}, risk.Deny, false, true},
-		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.CaseRoleSuspect, risk.Observe), newListing(99, risk.CaseRoleVictim, risk.Deny)}, risk.Deny, true, true},
-		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.CaseRoleVictim, risk.Deny), newListing(4, risk.CaseRoleSuspect, risk.Observe)}, risk.Deny, true, true},
+		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.CaseRoleSuspect, risk.Observe), newListing(99, risk.CaseRoleVictim, risk.Deny)}, risk.Deny, false, true},
+		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.CaseRoleVictim, risk.Deny), newListing(4, risk.CaseRoleSuspect, risk.Observe)}, risk.Deny, false, true},
 	} {
 		source, k := newTestSource(), Key{risk.KindCard, risk.Token{7}}
 		checker := newChecker(t, source, 0, Config{Members: 1000, MaxAge: time.Hour})

@@ -22,22 +22,22 @@ var noRules = &rules.Program{}
 func (w *workspace) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropAcceptedFieldValues(decision)
-	affectedRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
-	w.unknownWordRule = affectedRule
+	affected := program.UnknownWordsEffect(&w.facts, decision)
+	w.unknownWord = affected
 	// If a rule stops too many payments, the brake replaces it with its previous version. Test
 	// those previous versions too.
 	if replacements := w.programs.brakeFallback; replacements != nil {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
-		if r, onError := replacements.RuleAffectedByUnknownWords(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (affectedRule == nil || onError > advice) {
-			affectedRule, advice = r, onError
+		if other := replacements.UnknownWordsEffect(&w.facts, &w.brakedDecision); other.Advice > affected.Advice {
+			affected = other
 		}
 		clear(w.brakedDecision.Unknown)
 	}
 	for _, unknown := range decision.Unknown {
 		reason := unknownWordReason(unknown)
-		if affectedRule != nil {
-			reason.Advice = advice
-			english, chinese := i18n.Both("; rule %q may apply to this payment", affectedRule.ID)
+		if affected.Rule != nil {
+			reason.Advice, reason.Code = affected.Advice, affected.SecretCode
+			english, chinese := i18n.Both("; rule %q may apply to this payment", affected.Rule.ID)
 			reason.Text += english
 			reason.TextZH += chinese
 		}

@@ -735,11 +735,12 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 			newReasons = append(newReasons, reason)
 		}
 	}
-	answer.Reasons = append(answer.Reasons, newReasons...)
-	if len(replacedSubjects) > 0 && answer.Listed {
-		return cancelListingsOfSubjects(answer, replacedSubjects)
+	if len(replacedSubjects) == 0 || !answer.Listed {
+		return a.addReasons(answer, newReasons...)
 	}
-	return addReasonsToAdvice(answer, len(newReasons))
+	answer.Reasons = append(answer.Reasons, newReasons...)
+	cancelListingsOfSubjects(answer, replacedSubjects)
+	return a.recomputeAdvice(answer, risk.Allow)
 }
 
 // raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
@@ -752,9 +753,8 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule 
 			return err
 		}
 	}
-	// A step_up or limit for the payer normally takes precedence over advice about the payee's money.
-	// It must not replace a stricter errorAdvice, so OfPayer applies such advice to the payer too.
-	answer.Reasons = append(answer.Reasons, &apiv1.Reason{
+	// OfPayer matters only up to protocol 10, and is set as a node sets it for a fault.
+	return a.addReasons(answer, &apiv1.Reason{
 		Rule:    rule,
 		Advice:  errorAdvice.String(),
 		Subject: -1,
@@ -762,7 +762,6 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule 
 		Text:    fmt.Sprintf("the response came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
 		TextZh:  i18n.Fill("the response came from another institution's node, but %s", cause.Chinese()),
 	})
-	return addReasonsToAdvice(answer, 1)
 }
 
 func isExceptionReason(r *apiv1.Reason) bool { return r.Rule == risk.ReasonOverride }
@@ -820,12 +819,12 @@ func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 	})
 }
 
-// cancelListingsOfSubjects removes the effect of the given subjects' listings from an answer.
+// cancelListingsOfSubjects removes the effect of the given subjects' listings from an answer's reasons and weights.
 //
 // Listings also affect the results of rules. OtherInstitution.Unlisted holds the results that the
 // rules would return if nothing were listed, so it can be used only if no other subject is listed.
 // Otherwise the results are kept, and the advice may be stricter than our own node's.
-func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) error {
+func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) {
 	hasReplaced, hasOther := false, false
 	for _, r := range answer.Reasons {
 		if r.Listing == "" {
@@ -848,7 +847,6 @@ func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) err
 			w.SettlementUntilMs = 0
 		}
 	}
-	return recomputeAdviceAndSettlement(answer, risk.Measures{})
 }
 
 // isRuleReason reports whether a reason comes from a rule rather than from a listing, the input or

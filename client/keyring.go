@@ -30,6 +30,8 @@ type Keyring struct {
 	// payerAdviceFirst is set if step_up or limit for the payer takes precedence. Any advice to delay or hold the
 	// money then appears only as settlement advice; see [risk.Measures].
 	payerAdviceFirst bool
+	// hasDuties is set if advice about the money never replaces a step_up or limit.
+	hasDuties bool
 	// hasCardsWithoutLuhn is set if the network can list a [token.CardWithoutLuhn].
 	hasCardsWithoutLuhn bool
 	// marksPastPayments is set if all nodes accept the field "past" in a check.
@@ -45,6 +47,7 @@ const pastPaymentsProtocol = 9
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerAdviceFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
+	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.hasCases = in.Protocol >= CasesProtocol
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key

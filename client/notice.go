@@ -10,6 +10,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/duty"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -56,7 +58,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 		return nil, problem.Errorf("decision: the payment was allowed, so no notice is needed")
 	}
 	var reasons []apiv1.AnswerReason
-	hasSecret := false
+	hasSecret, hasPublicCause := false, false
 	for _, r := range apiv1.ReasonsOf(answer.Reasons) {
 		if !isInNotice(answer, &r) {
 			continue
@@ -65,13 +67,14 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 			hasSecret = true
 			continue
 		}
-		if r.Advice != answer.Advice && r.Advice != answer.Settlement {
+		hasPublicCause = hasPublicCause || imposesDuty(answer, &r)
+		if !slices.Contains(measuresOf(answer), r.Advice) {
 			r.PublicText = "" // it may describe a measure that was not taken
 		}
 		r.IsOwn = r.IsOwn || r.Rule == risk.ReasonOverride
 		reasons = append(reasons, r)
 	}
-	if len(reasons) == 0 && hasSecret {
+	if hasSecret && !hasPublicCause {
 		return nil, ErrNoticeForbidden
 	}
 	w := noticeWriter{chinese: chinese}
@@ -99,10 +102,34 @@ func isInNotice(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
 	networkAdvice, err := risk.ParseAdvice(answer.NetworkAdvice)
 	isOwnDecision := err == nil && networkAdvice <= risk.Observe &&
 		!slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement)
-	if r.Advice == risk.Allow.String() || r.Rule != "" && r.Advice == risk.Observe.String() {
-		return false
+	mayHaveTriggeredRule := r.Rule == "" && (r.Advice == risk.Observe.String() || r.IsSatisfied)
+	return (imposesDuty(answer, r) || mayHaveTriggeredRule) && (r.IsOwn || !isOwnDecision)
+}
+
+// imposesDuty reports whether a reason imposes a duty by itself. A listing can still delay the settlement after an
+// identity check has satisfied it.
+func imposesDuty(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
+	if r.IsSatisfied {
+		return r.Rule == "" && risk.EndangersPrepayments(uint16(r.Code)) &&
+			slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement)
 	}
-	return r.IsOwn || !isOwnDecision
+	advice, err := risk.ParseAdvice(r.Advice)
+	return err != nil || duty.Of(advice) != 0
+}
+
+// measuresOf returns the advice for each duty that the payment system had to carry out.
+func measuresOf(answer *apiv1.CheckResponse) (measures []string) {
+	fold := stored.FoldAnswer(answer, func(*apiv1.Reason) bool { return true })
+	if answer.Advice == risk.Limit.String() && fold.NeedsVerification() {
+		measures = append(measures, risk.StepUp.String())
+	}
+	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
+		measures = append(measures, answer.Advice)
+	}
+	if answer.Settlement != "" && answer.Settlement != answer.Advice && answer.Advice != risk.Deny.String() {
+		measures = append(measures, answer.Settlement)
+	}
+	return measures
 }
 
 var (
@@ -164,20 +191,16 @@ func measureText(advice string) i18n.Text {
 	return i18n.Pair(advice, "")
 }
 
-// describeAdvice returns the text for an answer's advice and settlement advice. It omits the
-// settlement advice if that is redundant.
-func describeAdvice(answer *apiv1.CheckResponse) i18n.Text {
-	hasAdvice := answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String()
-	hasSettlement := answer.Settlement != "" && answer.Settlement != answer.Advice && answer.Advice != risk.Deny.String()
-	switch {
-	case hasAdvice && hasSettlement:
-		return i18n.Textf("{notice}%s, and %s", measureText(answer.Advice), measureText(answer.Settlement))
-	case hasAdvice:
-		return measureText(answer.Advice)
-	case hasSettlement:
-		return measureText(answer.Settlement)
+// describeAdvice returns the text for all measures of an answer.
+func describeAdvice(answer *apiv1.CheckResponse) (text i18n.Text) {
+	for i, measure := range measuresOf(answer) {
+		if i == 0 {
+			text = measureText(measure)
+		} else {
+			text = i18n.Textf("{notice}%s, and %s", text, measureText(measure))
+		}
 	}
-	return i18n.Text{}
+	return text
 }
 
 func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {

@@ -139,7 +139,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2, Quiet: 1, LeftOut: 70, Cut: "time", OutcomesCut: true, Missing: []*apiv1.Missing{{Name: "acme", Why: "is\ndown"}}},
 		Passing: largeCount, Stopped: &apiv1.Change{All: &apiv1.Tally{All: largeCount, ConfirmedFraud: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}}
 	text := explain.Trial(result)
-	if want := "would stop at least 3,930 of at least 3,930 payments that currently pass: confirmed fraud unknown, confirmed good 0; would let an unknown number through"; !strings.HasPrefix(text.String(), want) {
+	if want := "would stop at least 3,930 of at least 3,930 payments: confirmed fraud unknown, confirmed good 0; would let an unknown number through"; !strings.HasPrefix(text.String(), want) {
 		t.Errorf("got trial text %s", text)
 	}
 	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.NewlyStopped(result), explain.NewlyAllowed(result), explain.TrialCoverage(result.Reach), explain.ExplanationOfFew)...)

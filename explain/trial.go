@@ -123,38 +123,27 @@ func stoppedCount(result *apiv1.TrialResult) *apiv1.Count {
 	return &apiv1.Count{Payments: count.GetPayments(), Few: count.GetFew() + result.GetReach().GetQuiet()}
 }
 
-// currentlyAllowed returns the number of payments that the current rules allow, capped at the total
-// number of payments. It could otherwise exceed the total, because members add noise to their
-// counts to hide individual payments.
-func currentlyAllowed(result *apiv1.TrialResult) *apiv1.Count {
-	total, passing := result.GetReach().GetPayments(), result.GetPassing()
-	if total.GetPayments() == 0 || passing.GetPayments() <= total.GetPayments() {
-		return passing
-	}
-	return &apiv1.Count{Payments: total.GetPayments(), Few: passing.GetFew()}
-}
-
-// NewlyStopped describes how many currently passing payments a rule set or policy would stop.
+// NewlyStopped describes how many payments would gain a duty under a rule set or policy.
 func NewlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result, false) }
 
 // RoughlyStopped is [NewlyStopped] for counts to which members have added noise.
 func RoughlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result, true) }
 
 func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
-	passing, count := currentlyAllowed(result), stoppedCount(result)
-	total := passing.GetPayments()
+	all, count := result.GetReach().GetPayments(), stoppedCount(result)
+	total := all.GetPayments()
 	switch {
-	case total == 0 && passing.GetFew()+count.Few > 0:
+	case total == 0 && all.GetFew()+count.Few > 0:
 		return i18n.Textf("would stop an unknown number of payments")
 	case isUnknown(count):
-		return i18n.Textf("would stop an unknown number of %s payments that currently pass", Payments(passing))
+		return i18n.Textf("would stop an unknown number of %s payments", Payments(all))
 	}
 	share := Text{}
 	if total > 0 && count.Payments > 0 {
 		count.Payments = min(count.Payments, total) // noise can make it larger
 		percent := 100 * float64(count.Payments) / float64(total)
 		switch {
-		case passing.GetFew() > 0: // a share of an unknown total would be no bound
+		case all.GetFew() > 0: // a share of an unknown total would be no bound
 		case count.Few > 0:
 			share = i18n.Textf(" (%.1f%% or more)", percent)
 		case hasNoise:
@@ -164,7 +153,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 		}
 	}
 	outcomes := PaymentOutcomes(result.GetStopped().GetAll())
-	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that currently pass: %[4]s", Payments(count), share, Payments(passing), outcomes)
+	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments: %[4]s", Payments(count), share, Payments(all), outcomes)
 }
 
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.

@@ -168,7 +168,7 @@ func queryOfAnswer(d *apiv1.Decision) (*check.Query, risk.Advice) {
 // that a later fraud is blamed on the listed identifier and not on a stolen card.
 func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
-		if stopsPayment(r.Advice) {
+		if stopsPayment(r.AdviceBeforeVerification()) {
 			stop.ByListing = stop.ByListing || r.Listing != ""
 			stop.ForAmount = stop.ForAmount || stopsPayment(answer.Advice) && checker.IsAmountRule(r.Rule)
 		}

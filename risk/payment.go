@@ -76,10 +76,11 @@ type Reason struct {
 	Role       Role            // the subject's role in the payment
 	Case       *Case           // the listings from the same report; may be nil
 
-	// AppliesToPayer is true if the advice applies to the payer, and not only to the payee or the
-	// payee's money; see [Measures.Advice]. It is set only from protocol 8 on, and only for advice
-	// that is stricter than [Observe].
+	// AppliesToPayer is true if advice about funds must not replace this advice; see [Measures.Advice]. From
+	// protocol 11 on, that is all advice that stops the payer. It is never set before protocol 8.
 	AppliesToPayer bool
+	// IsSatisfied marks a step_up that an identity check has satisfied. It is set from protocol 11 on.
+	IsSatisfied bool
 
 	IsOwn                    bool // it comes from the institution's own rule set, or is about its facts or controls
 	IsOwnList                bool // with [ReasonOverride]: it comes from an own list, not from an exception

@@ -9,6 +9,10 @@ import (
 // settlement. This version also introduced the exception that [Measures.Advice] describes.
 const FirstProtocolWithSettlement = 8
 
+// FirstProtocolWithDuties is the first protocol version in which no reason can remove another's duty, and each
+// listing's cap applies to all rules that depend on it.
+const FirstProtocolWithDuties = 11
+
 // MaxUnconfirmedDelayMillis is the length of the initial delay of a settlement. The delay lasts longer only
 // if an independent source confirms the report about the payee, or if an authority is its source.
 const MaxUnconfirmedDelayMillis = int64(72 * time.Hour / time.Millisecond)
@@ -107,6 +111,8 @@ func (m *Measures) AddPrepayments(p Prepayments) {
 // delay_settlement or hold_funds lets the payment proceed, so it must not hide a step_up or limit
 // that concerns the payer. In that case Advice returns the payer's advice, and only
 // [Measures.Settlement] returns the advice for the money.
+//
+// Nodes use it only up to protocol 10. Clients up to v0.6.0 use it under every protocol.
 func (m *Measures) Advice() Advice {
 	if m.strictest.IsAboutMoney() && (m.payer == StepUp || m.payer == Limit) {
 		return m.payer

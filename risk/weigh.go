@@ -50,8 +50,8 @@ const (
 // Weigh computes the confidence in a subject's listings at time now. The slice all must contain
 // every listing of the subject, whatever its state, because expired listings still show when a case
 // began. Each institution counts once, with its strongest report, and each origin counts once.
-// Copied lists count only if there are no other reports, because they may merely repeat those
-// reports. All copies together count as one origin.
+// Copied lists never add to other reports, because they may merely repeat those reports. All copies
+// together count as one origin. A report is left out if the others justify more without it.
 //
 // A report of tier 1 that asks only for step_up never contributes to stricter advice. Listings that do
 // not corroborate count only if there are no others, and then only the strongest does; see
@@ -64,6 +64,11 @@ const (
 // A link extends a source listing to a merchant's new number. It inherits the source's reporter,
 // origin and weight, but never counts as an authority. At most one link is counted.
 func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
+	return p.WeighUnder(ProtocolVersion, now, all)
+}
+
+// WeighUnder is like [Policy.Weigh], for a network with the given protocol version.
+func (p *Policy) WeighUnder(protocol uint32, now int64, all []*ListingDetail) Weight {
 	w := Weight{Precision: 1000, AtMost: Observe, Policy: p.Version}
 	var weights []reportWeight
 	unansweredWeight := int64(0) // largest weight among listings with an overdue complaint
@@ -95,7 +100,11 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 		}
 		weights = append(weights, v)
 	}
-	w = p.combineByStrength(w, weights)
+	if protocol >= FirstProtocolWithDuties {
+		w = p.combineBest(w, weights)
+	} else {
+		w = p.combineByStrength(w, weights)
+	}
 	if unansweredWeight >= int64(p.StepUp) {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
@@ -131,6 +140,9 @@ func (p *Policy) combineByStrength(base Weight, weights []reportWeight) Weight {
 // cannot, because stolen cards make every institution suspect a large merchant. Nor can a listing that asks
 // only for observe, such as a watchlist entry.
 func (s *ListingDetail) Corroborates() bool { return s.strength() != observation }
+
+// IsTentative reports whether a listing has tier 1 and asks only for step_up. It then contributes to nothing stricter.
+func (s *ListingDetail) IsTentative() bool { return s.strength() == tentative }
 
 func (s *ListingDetail) strength() reportStrength {
 	switch report := s.Report(); {

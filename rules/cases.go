@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -183,8 +184,13 @@ func (reader *yamlReader) readListed(node *yaml.Node, f *Facts) {
 		if subject.Listed {
 			reader.errorAt(node.Content[i], "%q appears twice in listed", node.Content[i].Value)
 		}
-		*subject = reader.readSubjectFacts(node.Content[i+1])
-		f.Any.merge(subject)
+		summary := reader.readSubjectFacts(node.Content[i+1])
+		role, _ := risk.ParseRole(node.Content[i].Value)
+		kind, _ := risk.ParseKind(node.Content[i].Value)
+		f.AddEvidence(Evidence{
+			Role: role, SubjectKind: kind, Kind: kind,
+			IsVictim: !summary.Suspect, Cap: cmp.Or(summary.AtMost, risk.Deny), summary: &summary,
+		})
 	}
 }
 

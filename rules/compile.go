@@ -40,6 +40,7 @@ type compiledRule struct {
 	celProgram      cel.Program    // the whole condition in cel-go; nil if the guards suffice
 	arithmetic      flagFunc       // usually stands in for celProgram; may be nil
 	amount          *compiledLimit // nil if the rule names no amount
+	listingsRead    subjects       // subjects whose listings the condition or the amount reads
 	ownListings     subjects       // subjects whose listings an own rule reads
 	needsListingOf  subjects       // the rule fires only if one of these is listed; 0 if no listing is needed
 	listingGroups   []subjects     // for each guard that requires a listing, the subjects that it tests
@@ -278,8 +279,9 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 	guardsSuffice := true
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
 	rule.addNeededFacts(closures)
+	rule.listingsRead = closures.listingsRead()
 	if c.reader.isOwn {
-		rule.ownListings = closures.listingsRead()
+		rule.ownListings = rule.listingsRead
 	}
 	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"math/bits"
 
 	"github.com/risknet/risknet/risk"
@@ -16,7 +15,8 @@ type Decision struct {
 	Grounds []Grounds          // why each of those rules fired
 	Limits  []risk.AmountLimit // the amount of each of those rules
 	Shadow  []*Rule            // shadow rules that fired or failed
-	Failed  []*Rule            // rules that failed to evaluate; their advice is [Program.OnError]
+	Failed  []*Rule            // rules that failed to evaluate; their advice is at most [Program.OnError]
+	Effects []Effect           // the advice of the rules in Fired and Failed
 
 	// Unknown holds values of fields such as the channel that are neither documented nor used in a
 	// rule. See [Program.RuleAffectedByUnknownWords].
@@ -26,7 +26,18 @@ type Decision struct {
 	cachedProgram *Program
 	cachedRules   bitset // rules of cachedIndex that can match those words
 	cachedIndex   *index
-	unlisted      *Facts // scratch space for ownAdviceLimit
+	unlisted      *Facts  // scratch space for ownAdviceLimit
+	matches       []match // scratch space for decideOnEvidence
+}
+
+// Effect is one piece of advice from a rule. A rule can have several, such as hold_funds and step_up if it depends on
+// a payer's listing.
+type Effect struct {
+	Rule       *Rule
+	Advice     risk.Advice
+	Limit      risk.AmountLimit
+	HasFailed  bool   // Advice is the on_error advice, after capping
+	SecretCode uint16 // the risk code of a secret listing without which the rule would not give Advice, or zero
 }
 
 // usesStandardWords is a cached [Program.hasStandardWords]. Words are the values of fields such as
@@ -61,10 +72,9 @@ func (d *Decision) markByWords(idx *index, f *Facts, isStandard bool, marked *bi
 
 // Decide evaluates the rules of the payment's phase. The phase defaults to [risk.PhaseIn].
 //
-// A listing is an entry on a risk list. The network's policy caps the advice that it can justify,
-// and a rule that reads the listing has the same cap. If a rule has several conditions on listings,
-// the lowest cap applies. So a rule cannot strengthen an unconfirmed report, even by combining it
-// with a confirmed one.
+// Each listing has a cap, which also applies to a rule that matches only because of that listing. So
+// a rule cannot strengthen an unconfirmed report, even by combining it with a confirmed one. See
+// [Facts.AddEvidence].
 //
 // Decide normally allocates nothing. It allocates if a rule runs in cel-go, as it does to read a
 // required fact that is missing, or if one of the payment's words is undocumented or spelled
@@ -72,18 +82,24 @@ func (d *Decision) markByWords(idx *index, f *Facts, isStandard bool, marked *bi
 func (p *Program) Decide(f *Facts, d *Decision) {
 	d.Advice = risk.Allow
 	d.Fired, d.Given, d.Grounds = d.Fired[:0], d.Given[:0], d.Grounds[:0]
-	d.Limits = d.Limits[:0]
+	d.Limits, d.Effects = d.Limits[:0], d.Effects[:0]
 	d.Shadow, d.Failed, d.Unknown = d.Shadow[:0], d.Failed[:0], d.Unknown[:0]
 	phase := phaseOf(f.Payment.Phase)
 	idx := &p.index[phase]
-	listed := f.listed()
 	isStandard := d.usesStandardWords(p, &f.Payment)
 	var marked bitset
 	d.markByWords(idx, f, isStandard, &marked)
-	idx.narrowToCandidates(f, listed, &marked)
 	var spellings *paymentSpellings
 	if !isStandard {
 		spellings, d.Unknown = p.findSpellings(&f.Payment, d.Unknown)
+	}
+	if f.allEvidence != 0 {
+		d.decideOnEvidence(p, f, &marked, spellings)
+		return
+	}
+	listed := f.listed()
+	idx.narrowToCandidates(f, listed, &marked)
+	if spellings != nil {
 		idx.markReaders(spellings.fields, &marked)
 	}
 	for w, word := range marked[:idx.bitsetLen] {
@@ -95,25 +111,12 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 			case r.Mode == Shadow:
 				d.Shadow = append(d.Shadow, r.Rule)
 			case err != nil:
-				d.Failed = append(d.Failed, r.Rule)
-				d.Advice = max(d.Advice, p.set.OnError[phase])
+				d.addEffect(Effect{Rule: r.Rule, Advice: p.set.OnError[phase], HasFailed: true}, Grounds{})
 			default:
 				d.addFired(p, r, f, listed, spellings)
 			}
 		}
 	}
-}
-
-// adviceLimit returns the strictest advice that the listings read by the rule can justify. It is the
-// lowest cap among the rule's conditions. Zero means no cap.
-func (r *compiledRule) adviceLimit(f *Facts, listed subjects) risk.Advice {
-	lowest := risk.Advice(0)
-	for _, group := range r.listingGroups {
-		if groupCap := f.adviceCap(group & listed); groupCap != 0 && (lowest == 0 || groupCap < lowest) {
-			lowest = groupCap
-		}
-	}
-	return lowest
 }
 
 func phaseOf(phase risk.Phase) risk.Phase {
@@ -129,6 +132,14 @@ func (r *compiledRule) fires(t *factCatalog, f *Facts, spellings *paymentSpellin
 		return r.firesWithVariants(t, f, spellings.variants(r))
 	}
 	return r.run(r.remainingGuards, t, f)
+}
+
+// firesWithoutIndex is like fires, but also tests the conditions that the index normally does.
+func (r *compiledRule) firesWithoutIndex(t *factCatalog, f *Facts, spellings *paymentSpellings) (bool, error) {
+	if spellings != nil {
+		return r.firesWithVariants(t, f, spellings.variants(r))
+	}
+	return r.run(r.allGuards, t, f)
 }
 
 func (r *compiledRule) run(guards []guard, t *factCatalog, f *Facts) (bool, error) {
@@ -153,17 +164,25 @@ func (r *compiledRule) run(guards []guard, t *factCatalog, f *Facts) (bool, erro
 	return value.Value() == true, nil
 }
 
-// addFired records a rule that fired, with its capped advice.
+// addFired records a rule that fired on facts without evidence.
 func (d *Decision) addFired(p *Program, r *compiledRule, f *Facts, listed subjects, spellings *paymentSpellings) {
-	advice := min(r.Advice, cmp.Or(r.adviceLimit(f, listed), risk.Deny))
-	if r.ownListings&listed != 0 {
-		advice = min(advice, cmp.Or(d.ownAdviceLimit(p, r, f, spellings), risk.Deny))
+	effect := Effect{Rule: r.Rule, Advice: r.Advice}
+	if listed != 0 {
+		effect.Advice = d.adviceFromSummaries(p, r, f, listed, spellings)
 	}
-	var limit risk.AmountLimit
-	if advice == risk.Limit {
-		limit = r.amount.compute(p.table, f, spellings == nil)
+	if effect.Advice == risk.Limit {
+		effect.Limit = r.amount.compute(p.table, f, spellings == nil)
 	}
-	d.Fired, d.Given = append(d.Fired, r.Rule), append(d.Given, advice)
-	d.Grounds, d.Limits = append(d.Grounds, r.grounds(listed)), append(d.Limits, limit)
-	d.Advice = max(d.Advice, advice)
+	d.addEffect(effect, r.grounds(listed))
+}
+
+// addEffect records a rule that fired or failed, with its strictest effect.
+func (d *Decision) addEffect(e Effect, grounds Grounds) {
+	d.Effects, d.Advice = append(d.Effects, e), max(d.Advice, e.Advice)
+	if e.HasFailed {
+		d.Failed = append(d.Failed, e.Rule)
+		return
+	}
+	d.Fired, d.Given = append(d.Fired, e.Rule), append(d.Given, e.Advice)
+	d.Grounds, d.Limits = append(d.Grounds, grounds), append(d.Limits, e.Limit)
 }

@@ -33,7 +33,7 @@ func (p *Program) Explain(f *Facts) ([]Trace, error) {
 		}
 		trace := Trace{Rule: r.Rule}
 		spellings := paymentWords.variants(r)
-		spellings.forEach(&f.Payment, func() bool {
+		evaluate := func() bool {
 			value, details, err := programs[i].Eval(activation{p.table, f})
 			if trace.Fired = err == nil && value.Value() == true; trace.Fired {
 				trace.Err = nil
@@ -44,7 +44,14 @@ func (p *Program) Explain(f *Facts) ([]Trace, error) {
 				trace.Cost += *spent
 			}
 			return trace.Fired
-		})
+		}
+		for _, view := range f.appendViews(nil) {
+			if !trace.Fired && (view == f.allEvidence || view&f.evidenceAbout(r.listingsRead) != 0) {
+				f.show(view)
+				spellings.forEach(&f.Payment, evaluate)
+			}
+		}
+		f.show(f.allEvidence)
 		traces = append(traces, trace)
 	}
 	return traces, nil

@@ -26,6 +26,9 @@ type Facts struct {
 	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
 	Own     *OwnFacts                // from [Program.ReadFacts] of the deciding program; nil means the defaults
 
+	evidence                   []Evidence
+	allEvidence, shownEvidence selection // see show
+
 	needsCEL bool  // a closure could not compute its result
 	loopCode int64 // current risk code in a CEL exists() or all() loop
 }
@@ -60,6 +63,7 @@ type SubjectFacts struct {
 // uses about six of the more than twenty roles and kinds, and a SubjectFacts is large.
 func (f *Facts) Reset() {
 	f.Payment = risk.Payment{}
+	f.resetEvidence()
 	f.Any.reset()
 	for i := range f.ByRole {
 		if a := &f.ByRole[i]; a.Present || a.Listed {
@@ -84,6 +88,7 @@ type FilledSubjects struct {
 // subjects that were filled in.
 func (f *Facts) ResetOnly(filled FilledSubjects) {
 	f.Payment = risk.Payment{}
+	f.resetEvidence()
 	f.Any.resetOnly(filled.Moves)
 	for ; filled.Roles != 0; filled.Roles &= filled.Roles - 1 {
 		f.ByRole[bits.TrailingZeros32(filled.Roles)].resetOnly(filled.Moves)
@@ -123,29 +128,6 @@ const (
 	roleBitOffset          = 1
 	kindBitOffset          = roleBitOffset + int(risk.Roles)
 )
-
-// adviceCap returns the strictest advice that the policy allows for the listings of the given
-// subjects. Zero means no limit.
-func (f *Facts) adviceCap(set subjects) risk.Advice {
-	strictest := risk.Advice(0)
-	bounded := true
-	include := func(bit subjects, a *SubjectFacts) {
-		if set&bit != 0 {
-			strictest, bounded = max(strictest, a.AtMost), bounded && a.AtMost != 0
-		}
-	}
-	include(subjectAny, &f.Any)
-	for r := risk.Role(1); r < risk.Roles; r++ {
-		include(roleBit(r), &f.ByRole[r])
-	}
-	for k := risk.Kind(1); k < risk.Kinds; k++ {
-		include(kindBit(k), &f.ByKind[k])
-	}
-	if !bounded {
-		return 0
-	}
-	return strictest
-}
 
 func roleBit(r risk.Role) subjects { return 1 << (roleBitOffset + int(r)) }
 func kindBit(k risk.Kind) subjects { return 1 << (kindBitOffset + int(k)) }

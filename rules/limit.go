@@ -38,6 +38,7 @@ func (c *compiler) addLimit(rule *compiledRule) {
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table, allowsArithmetic: true}
 	rule.amount = &compiledLimit{closure: closures.num(closures.ast.Expr()), celProgram: celProgram, ast: checked}
 	rule.addNeededFacts(closures)
+	rule.listingsRead |= closures.listingsRead()
 }
 
 // neededProtocol is like [Program.NeededProtocol], for the facts that l reads. l may be nil.

@@ -160,41 +160,6 @@ func (c *closureCompiler) listingsRead() (set subjects) {
 	return set
 }
 
-// ownAdviceLimit returns the cap of an own rule that has fired because of a listing, and
-// otherwise 0. It covers conditions such as "payee.listed || facts.score > 900", in which the
-// compiler cannot tell what decides. Nobody reviews an own set, so no spelling may escape the cap.
-func (d *Decision) ownAdviceLimit(p *Program, r *compiledRule, f *Facts, spellings *paymentSpellings) risk.Advice {
-	if d.unlisted == nil {
-		d.unlisted = &Facts{}
-	}
-	d.unlisted.copyWithoutListings(f)
-	var fires bool
-	var err error
-	if spellings != nil {
-		fires, err = r.firesWithVariants(p.table, d.unlisted, spellings.variants(r))
-	} else {
-		fires, err = r.run(r.allGuards, p.table, d.unlisted)
-	}
-	d.unlisted.Payment = risk.Payment{} // release the strings of the caller's query
-	if fires && err == nil {
-		return 0
-	}
-	return f.adviceCap(r.ownListings & f.listed())
-}
-
-func (f *Facts) copyWithoutListings(from *Facts) {
-	f.Payment, f.Own = from.Payment, from.Own
-	f.Any.Present, f.Any.Lists = from.Any.Present, from.Any.Lists
-	for i := range f.ByRole {
-		f.ByRole[i].Present, f.ByRole[i].Moves = from.ByRole[i].Present, from.ByRole[i].Moves
-		f.ByRole[i].Lists = from.ByRole[i].Lists
-	}
-	for i := range f.ByKind {
-		f.ByKind[i].Present, f.ByKind[i].Moves = from.ByKind[i].Present, from.ByKind[i].Moves
-		f.ByKind[i].Lists = from.ByKind[i].Lists
-	}
-}
-
 // StopsLike reports whether both programs have a rule with this id, and it matches the same payments
 // with the same effect.
 func (p *Program) StopsLike(other *Program, id string) bool {

@@ -13,6 +13,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -196,11 +197,12 @@ func (v *review) reportRedundant(r *reviewedRule) {
 	v.warn(r, "never changes the advice: whenever it is true, %s gives the same or stricter advice; remove this rule or make its advice stricter", strings.Join(coveringRules, " or "))
 }
 
-// makesRedundant reports whether other is true whenever r is, with advice at least as strict. It
+// makesRedundant reports whether other is true whenever r is, with advice that covers r's duties. It
 // returns false if other is itself redundant, so that the author can safely remove all reported
 // rules at once.
 func (v *review) makesRedundant(other, r *reviewedRule) bool {
-	return other != r && other.Limit == "" && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
+	return other != r && other.Limit == "" && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil &&
+		other.Advice >= r.Advice && duty.Of(r.Advice)&^duty.Of(other.Advice) == 0 && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
 // canAdviseAsMuch reports whether other's advice cap is at least as high as r's.

@@ -1,7 +1,9 @@
 package apiv1
 
 import (
+	"cmp"
 	"encoding/hex"
+	"slices"
 	"time"
 )
 
@@ -66,6 +68,26 @@ type AnswerReason struct {
 	PublicText   string `json:"public_text,omitempty"`
 	PublicTextZH string `json:"public_text_zh,omitempty"`
 	IsOwn        bool   `json:"own,omitempty"` // it comes from the institution's own rule set
+	// IsSatisfied means that an identity check has changed the advice from step_up to allow.
+	IsSatisfied bool `json:"satisfied,omitempty"`
+}
+
+// AdviceBeforeVerification returns the advice that the reason would give without an identity check.
+func (x *Reason) AdviceBeforeVerification() string {
+	if x.GetSatisfied() {
+		return "step_up"
+	}
+	return x.GetAdvice()
+}
+
+// ReasonIDs returns the id of each rule and listing among the reasons, once.
+func (x *CheckResponse) ReasonIDs() (ids []string) {
+	for _, r := range x.GetReasons() {
+		if id := cmp.Or(r.Rule, r.Listing); !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // AnswerMatched is an identifier that occurs both in a case and in the check.
@@ -148,7 +170,7 @@ func ReasonsOf(list []*Reason) []AnswerReason {
 		if r.Subject >= 0 {
 			reason.Subject = &r.Subject
 		}
-		reason.CaseID, reason.IsOwn = r.CaseId, r.Own
+		reason.CaseID, reason.IsOwn, reason.IsSatisfied = r.CaseId, r.Own, r.Satisfied
 		reason.PublicText, reason.PublicTextZH = r.PublicText, r.PublicTextZh
 		for _, m := range r.Matched {
 			reason.Matched = append(reason.Matched, AnswerMatched{Kind: m.Kind, Role: m.Role, Subject: m.Subject, Listing: m.Listing})

@@ -132,7 +132,7 @@ type BrakeStatus struct {
 	// Payments of known payers that this node has counted. It knows a payer if it had allowed him a payment before the set
 	// came into force.
 	Payments uint64 `protobuf:"varint,7,opt,name=payments,proto3" json:"payments,omitempty"`
-	// Known payers whom the set has stopped and the one before would have let pass, each once.
+	// Known payers whose payment got a duty that the previous set would not have imposed, each once.
 	Stopped uint64 `protobuf:"varint,8,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	// Rules that have stopped such payers, and rules that run as before at this node.
 	Rules []*BrakeRule `protobuf:"bytes,9,rep,name=rules,proto3" json:"rules,omitempty"`

@@ -1444,7 +1444,8 @@ func (x *Weight) GetSettlementUntilMs() int64 {
 	return 0
 }
 
-// Reason is one reason for a decision.
+// Reason is one reason for a decision. A listing or rule that imposes two duties, such as holding the
+// funds and verifying the payer, gives a reason for each.
 type Reason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the rule that matched, or a built-in reason: stale, damage, rule_error,
@@ -1455,12 +1456,13 @@ type Reason struct {
 	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
 	// The id of the listing that matched.
 	Listing string `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
-	Code    uint32 `protobuf:"varint,3,opt,name=code,proto3" json:"code,omitempty"`
-	Level   uint32 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`
-	Advice  string `protobuf:"bytes,5,opt,name=advice,proto3" json:"advice,omitempty"`
-	Text    string `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
-	TextZh  string `protobuf:"bytes,7,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
-	Exit    *Exit  `protobuf:"bytes,8,opt,name=exit,proto3" json:"exit,omitempty"`
+	// The risk code. A rule that matches only because of a secret listing has that listing's code.
+	Code   uint32 `protobuf:"varint,3,opt,name=code,proto3" json:"code,omitempty"`
+	Level  uint32 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`
+	Advice string `protobuf:"bytes,5,opt,name=advice,proto3" json:"advice,omitempty"`
+	Text   string `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	TextZh string `protobuf:"bytes,7,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
+	Exit   *Exit  `protobuf:"bytes,8,opt,name=exit,proto3" json:"exit,omitempty"`
 	// The index of the subject that the reason refers to, or -1 for none.
 	Subject int32  `protobuf:"varint,9,opt,name=subject,proto3" json:"subject,omitempty"`
 	List    string `protobuf:"bytes,10,opt,name=list,proto3" json:"list,omitempty"`
@@ -1475,8 +1477,8 @@ type Reason struct {
 	State string `protobuf:"bytes,15,opt,name=state,proto3" json:"state,omitempty"`
 	// The number of institutions that have acted on the listing, by action.
 	Taken []*Taken `protobuf:"bytes,16,rep,name=taken,proto3" json:"taken,omitempty"`
-	// True if the reason is not about the payee or its funds. Set only in responses to another
-	// institution, which needs it to apply its own exceptions. From protocol 8 on.
+	// True if advice about the payee's funds must not replace this reason's advice. Set only in
+	// responses to another institution, which needs it to apply its own exceptions. From protocol 8 on.
 	OfPayer bool `protobuf:"varint,17,opt,name=of_payer,json=ofPayer,proto3" json:"of_payer,omitempty"`
 	// True if the reason comes from the institution's own rule set, or concerns its own facts or the
 	// age of its own rules, lists and exceptions.
@@ -1487,6 +1489,9 @@ type Reason struct {
 	// rule's thresholds.
 	PublicText   string `protobuf:"bytes,20,opt,name=public_text,json=publicText,proto3" json:"public_text,omitempty"`
 	PublicTextZh string `protobuf:"bytes,21,opt,name=public_text_zh,json=publicTextZh,proto3" json:"public_text_zh,omitempty"`
+	// True if the reason would advise step_up, but an identity check has satisfied it. Its advice is
+	// then allow. From protocol 11 on.
+	Satisfied bool `protobuf:"varint,22,opt,name=satisfied,proto3" json:"satisfied,omitempty"`
 	// The id of the case, if the report covered several identifiers. All matching listings of a case
 	// are combined into one reason, with the strictest advice among them.
 	CaseId string `protobuf:"bytes,60,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -1671,6 +1676,13 @@ func (x *Reason) GetPublicTextZh() string {
 		return x.PublicTextZh
 	}
 	return ""
+}
+
+func (x *Reason) GetSatisfied() bool {
+	if x != nil {
+		return x.Satisfied
+	}
+	return false
 }
 
 func (x *Reason) GetCaseId() string {
@@ -2351,7 +2363,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\vwarns_payer\x18\v \x01(\bR\n" +
 	"warnsPayer\x12+\n" +
 	"\x11delays_settlement\x18\f \x01(\bR\x10delaysSettlement\x12.\n" +
-	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\"\xa7\x05\n" +
+	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\"\xc5\x05\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x18\n" +
 	"\alisting\x18\x02 \x01(\tR\alisting\x12\x12\n" +
@@ -2375,7 +2387,8 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\flimit_amount\x18\x13 \x01(\x03H\x00R\vlimitAmount\x88\x01\x01\x12\x1f\n" +
 	"\vpublic_text\x18\x14 \x01(\tR\n" +
 	"publicText\x12$\n" +
-	"\x0epublic_text_zh\x18\x15 \x01(\tR\fpublicTextZh\x12\x17\n" +
+	"\x0epublic_text_zh\x18\x15 \x01(\tR\fpublicTextZh\x12\x1c\n" +
+	"\tsatisfied\x18\x16 \x01(\bR\tsatisfied\x12\x17\n" +
 	"\acase_id\x18< \x01(\tR\x06caseId\x12-\n" +
 	"\amatched\x18= \x03(\v2\x13.risknet.v1.MatchedR\amatchedB\x0f\n" +
 	"\r_limit_amount\"e\n" +

@@ -1306,6 +1306,18 @@ func (m *Reason) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xe2
 	}
+	if m.Satisfied {
+		i--
+		if m.Satisfied {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb0
+	}
 	if len(m.PublicTextZh) > 0 {
 		i -= len(m.PublicTextZh)
 		copy(dAtA[i:], m.PublicTextZh)
@@ -2522,6 +2534,9 @@ func (m *Reason) SizeVT() (n int) {
 	l = len(m.PublicTextZh)
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Satisfied {
+		n += 3
 	}
 	l = len(m.CaseId)
 	if l > 0 {
@@ -6815,6 +6830,26 @@ func (m *Reason) UnmarshalVT(dAtA []byte) error {
 			}
 			m.PublicTextZh = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 22:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Satisfied", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Satisfied = bool(v != 0)
 		case 60:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field CaseId", wireType)

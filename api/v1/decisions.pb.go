@@ -57,7 +57,9 @@ type Decision struct {
 	LookUp bool `protobuf:"varint,15,opt,name=look_up,json=lookUp,proto3" json:"look_up,omitempty"`
 	// Whether the check was a row of a file of past payments. If the field is absent, assume that it was
 	// if payment.time_ms is more than a minute before at_ms. Nodes up to v0.5.0 never set it.
-	Past          *bool `protobuf:"varint,16,opt,name=past,proto3,oneof" json:"past,omitempty"`
+	Past *bool `protobuf:"varint,16,opt,name=past,proto3,oneof" json:"past,omitempty"`
+	// The listings behind the facts. A trial needs them to cap each rule as a check would. From protocol 11 on.
+	Evidence      []*RuleEvidence `protobuf:"bytes,17,rep,name=evidence,proto3" json:"evidence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -204,6 +206,166 @@ func (x *Decision) GetPast() bool {
 	return false
 }
 
+func (x *Decision) GetEvidence() []*RuleEvidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+// RuleEvidence is one listing, as the rules saw it.
+type RuleEvidence struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The role and kind of the subject in the check.
+	Role        string `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	SubjectKind string `protobuf:"bytes,2,opt,name=subject_kind,json=subjectKind,proto3" json:"subject_kind,omitempty"`
+	// The kind of the listing, if it differs from the subject's.
+	Kind   string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	List   string `protobuf:"bytes,4,opt,name=list,proto3" json:"list,omitempty"`
+	Level  uint32 `protobuf:"varint,5,opt,name=level,proto3" json:"level,omitempty"`
+	Code   uint32 `protobuf:"varint,6,opt,name=code,proto3" json:"code,omitempty"`
+	Victim bool   `protobuf:"varint,7,opt,name=victim,proto3" json:"victim,omitempty"`
+	Own    bool   `protobuf:"varint,8,opt,name=own,proto3" json:"own,omitempty"`
+	// Tells the reporters in this decision apart.
+	Reporter uint32 `protobuf:"varint,9,opt,name=reporter,proto3" json:"reporter,omitempty"`
+	// The listing's own advice, and the strictest advice that it may cause through a rule.
+	Advice        string `protobuf:"bytes,10,opt,name=advice,proto3" json:"advice,omitempty"`
+	AtMost        string `protobuf:"bytes,11,opt,name=at_most,json=atMost,proto3" json:"at_most,omitempty"`
+	Confidence    uint32 `protobuf:"varint,12,opt,name=confidence,proto3" json:"confidence,omitempty"`
+	Origins       uint32 `protobuf:"varint,13,opt,name=origins,proto3" json:"origins,omitempty"`
+	Authority     bool   `protobuf:"varint,14,opt,name=authority,proto3" json:"authority,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RuleEvidence) Reset() {
+	*x = RuleEvidence{}
+	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RuleEvidence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RuleEvidence) ProtoMessage() {}
+
+func (x *RuleEvidence) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RuleEvidence.ProtoReflect.Descriptor instead.
+func (*RuleEvidence) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RuleEvidence) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *RuleEvidence) GetSubjectKind() string {
+	if x != nil {
+		return x.SubjectKind
+	}
+	return ""
+}
+
+func (x *RuleEvidence) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RuleEvidence) GetList() string {
+	if x != nil {
+		return x.List
+	}
+	return ""
+}
+
+func (x *RuleEvidence) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
+	}
+	return 0
+}
+
+func (x *RuleEvidence) GetCode() uint32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *RuleEvidence) GetVictim() bool {
+	if x != nil {
+		return x.Victim
+	}
+	return false
+}
+
+func (x *RuleEvidence) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
+}
+
+func (x *RuleEvidence) GetReporter() uint32 {
+	if x != nil {
+		return x.Reporter
+	}
+	return 0
+}
+
+func (x *RuleEvidence) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *RuleEvidence) GetAtMost() string {
+	if x != nil {
+		return x.AtMost
+	}
+	return ""
+}
+
+func (x *RuleEvidence) GetConfidence() uint32 {
+	if x != nil {
+		return x.Confidence
+	}
+	return 0
+}
+
+func (x *RuleEvidence) GetOrigins() uint32 {
+	if x != nil {
+		return x.Origins
+	}
+	return 0
+}
+
+func (x *RuleEvidence) GetAuthority() bool {
+	if x != nil {
+		return x.Authority
+	}
+	return false
+}
+
 // Facts are what rules could read of some subjects, such as payee.listed.
 type Facts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -250,7 +412,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -262,7 +424,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[1]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -275,7 +437,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{1}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Facts) GetAbout() string {
@@ -522,7 +684,7 @@ type PaymentOutcome struct {
 
 func (x *PaymentOutcome) Reset() {
 	*x = PaymentOutcome{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -534,7 +696,7 @@ func (x *PaymentOutcome) String() string {
 func (*PaymentOutcome) ProtoMessage() {}
 
 func (x *PaymentOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[2]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -547,7 +709,7 @@ func (x *PaymentOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentOutcome.ProtoReflect.Descriptor instead.
 func (*PaymentOutcome) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{2}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PaymentOutcome) GetDecisionId() string {
@@ -621,7 +783,7 @@ type GetDecisionRequest struct {
 
 func (x *GetDecisionRequest) Reset() {
 	*x = GetDecisionRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -633,7 +795,7 @@ func (x *GetDecisionRequest) String() string {
 func (*GetDecisionRequest) ProtoMessage() {}
 
 func (x *GetDecisionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[3]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -646,7 +808,7 @@ func (x *GetDecisionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDecisionRequest.ProtoReflect.Descriptor instead.
 func (*GetDecisionRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetDecisionRequest) GetId() string {
@@ -707,7 +869,7 @@ type ListDecisionsRequest struct {
 
 func (x *ListDecisionsRequest) Reset() {
 	*x = ListDecisionsRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -719,7 +881,7 @@ func (x *ListDecisionsRequest) String() string {
 func (*ListDecisionsRequest) ProtoMessage() {}
 
 func (x *ListDecisionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[4]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -732,7 +894,7 @@ func (x *ListDecisionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDecisionsRequest.ProtoReflect.Descriptor instead.
 func (*ListDecisionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListDecisionsRequest) GetTransactionId() string {
@@ -859,7 +1021,7 @@ type ListDecisionsResponse struct {
 
 func (x *ListDecisionsResponse) Reset() {
 	*x = ListDecisionsResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +1033,7 @@ func (x *ListDecisionsResponse) String() string {
 func (*ListDecisionsResponse) ProtoMessage() {}
 
 func (x *ListDecisionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[5]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +1046,7 @@ func (x *ListDecisionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDecisionsResponse.ProtoReflect.Descriptor instead.
 func (*ListDecisionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListDecisionsResponse) GetDecisions() []*Decision {
@@ -954,7 +1116,7 @@ type FindEarlierTokensRequest struct {
 
 func (x *FindEarlierTokensRequest) Reset() {
 	*x = FindEarlierTokensRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -966,7 +1128,7 @@ func (x *FindEarlierTokensRequest) String() string {
 func (*FindEarlierTokensRequest) ProtoMessage() {}
 
 func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[6]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -979,7 +1141,7 @@ func (x *FindEarlierTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEarlierTokensRequest.ProtoReflect.Descriptor instead.
 func (*FindEarlierTokensRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FindEarlierTokensRequest) GetSubjects() []*Subject {
@@ -1000,7 +1162,7 @@ type FindEarlierTokensResponse struct {
 
 func (x *FindEarlierTokensResponse) Reset() {
 	*x = FindEarlierTokensResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1174,7 @@ func (x *FindEarlierTokensResponse) String() string {
 func (*FindEarlierTokensResponse) ProtoMessage() {}
 
 func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[7]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1187,7 @@ func (x *FindEarlierTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindEarlierTokensResponse.ProtoReflect.Descriptor instead.
 func (*FindEarlierTokensResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FindEarlierTokensResponse) GetSubjects() []*Subject {
@@ -1049,7 +1211,7 @@ type ReportOutcomesRequest struct {
 
 func (x *ReportOutcomesRequest) Reset() {
 	*x = ReportOutcomesRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1223,7 @@ func (x *ReportOutcomesRequest) String() string {
 func (*ReportOutcomesRequest) ProtoMessage() {}
 
 func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[8]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1236,7 @@ func (x *ReportOutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesRequest.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReportOutcomesRequest) GetOutcomes() []*PaymentOutcome {
@@ -1108,7 +1270,7 @@ type ReportOutcomesResponse struct {
 
 func (x *ReportOutcomesResponse) Reset() {
 	*x = ReportOutcomesResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1282,7 @@ func (x *ReportOutcomesResponse) String() string {
 func (*ReportOutcomesResponse) ProtoMessage() {}
 
 func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[9]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1295,7 @@ func (x *ReportOutcomesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportOutcomesResponse.ProtoReflect.Descriptor instead.
 func (*ReportOutcomesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReportOutcomesResponse) GetResults() []*PaymentOutcomeResult {
@@ -1156,7 +1318,7 @@ type PaymentOutcomeResult struct {
 
 func (x *PaymentOutcomeResult) Reset() {
 	*x = PaymentOutcomeResult{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1330,7 @@ func (x *PaymentOutcomeResult) String() string {
 func (*PaymentOutcomeResult) ProtoMessage() {}
 
 func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[10]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1343,7 @@ func (x *PaymentOutcomeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentOutcomeResult.ProtoReflect.Descriptor instead.
 func (*PaymentOutcomeResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PaymentOutcomeResult) GetDecisions() uint32 {
@@ -1210,7 +1372,7 @@ type FindPaymentsRequest struct {
 
 func (x *FindPaymentsRequest) Reset() {
 	*x = FindPaymentsRequest{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1222,7 +1384,7 @@ func (x *FindPaymentsRequest) String() string {
 func (*FindPaymentsRequest) ProtoMessage() {}
 
 func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[11]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1235,7 +1397,7 @@ func (x *FindPaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsRequest.ProtoReflect.Descriptor instead.
 func (*FindPaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FindPaymentsRequest) GetTransactionIds() []string {
@@ -1262,7 +1424,7 @@ type FindPaymentsResponse struct {
 
 func (x *FindPaymentsResponse) Reset() {
 	*x = FindPaymentsResponse{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1436,7 @@ func (x *FindPaymentsResponse) String() string {
 func (*FindPaymentsResponse) ProtoMessage() {}
 
 func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[12]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1449,7 @@ func (x *FindPaymentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPaymentsResponse.ProtoReflect.Descriptor instead.
 func (*FindPaymentsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FindPaymentsResponse) GetFound() []*FoundPayments {
@@ -1310,7 +1472,7 @@ type FoundPayments struct {
 
 func (x *FoundPayments) Reset() {
 	*x = FoundPayments{}
-	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1322,7 +1484,7 @@ func (x *FoundPayments) String() string {
 func (*FoundPayments) ProtoMessage() {}
 
 func (x *FoundPayments) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_decisions_proto_msgTypes[13]
+	mi := &file_risknet_v1_decisions_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1335,7 +1497,7 @@ func (x *FoundPayments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundPayments.ProtoReflect.Descriptor instead.
 func (*FoundPayments) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_decisions_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FoundPayments) GetAnswers() []*Decision {
@@ -1357,7 +1519,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x8b\x05\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xc1\x05\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1375,11 +1537,30 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\town_facts\x18\r \x03(\v2\".risknet.v1.Decision.OwnFactsEntryR\bownFacts\x12\x19\n" +
 	"\btrace_id\x18\x0e \x01(\tR\atraceId\x12\x17\n" +
 	"\alook_up\x18\x0f \x01(\bR\x06lookUp\x12\x17\n" +
-	"\x04past\x18\x10 \x01(\bH\x00R\x04past\x88\x01\x01\x1a;\n" +
+	"\x04past\x18\x10 \x01(\bH\x00R\x04past\x88\x01\x01\x124\n" +
+	"\bevidence\x18\x11 \x03(\v2\x18.risknet.v1.RuleEvidenceR\bevidence\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_past\"\xe7\x06\n" +
+	"\x05_past\"\xe6\x02\n" +
+	"\fRuleEvidence\x12\x12\n" +
+	"\x04role\x18\x01 \x01(\tR\x04role\x12!\n" +
+	"\fsubject_kind\x18\x02 \x01(\tR\vsubjectKind\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04list\x18\x04 \x01(\tR\x04list\x12\x14\n" +
+	"\x05level\x18\x05 \x01(\rR\x05level\x12\x12\n" +
+	"\x04code\x18\x06 \x01(\rR\x04code\x12\x16\n" +
+	"\x06victim\x18\a \x01(\bR\x06victim\x12\x10\n" +
+	"\x03own\x18\b \x01(\bR\x03own\x12\x1a\n" +
+	"\breporter\x18\t \x01(\rR\breporter\x12\x16\n" +
+	"\x06advice\x18\n" +
+	" \x01(\tR\x06advice\x12\x17\n" +
+	"\aat_most\x18\v \x01(\tR\x06atMost\x12\x1e\n" +
+	"\n" +
+	"confidence\x18\f \x01(\rR\n" +
+	"confidence\x12\x18\n" +
+	"\aorigins\x18\r \x01(\rR\aorigins\x12\x1c\n" +
+	"\tauthority\x18\x0e \x01(\bR\tauthority\"\xe7\x06\n" +
 	"\x05Facts\x12\x14\n" +
 	"\x05about\x18\x01 \x01(\tR\x05about\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12\x18\n" +
@@ -1499,58 +1680,60 @@ func file_risknet_v1_decisions_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_decisions_proto_rawDescData
 }
 
-var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_risknet_v1_decisions_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_risknet_v1_decisions_proto_goTypes = []any{
 	(*Decision)(nil),                  // 0: risknet.v1.Decision
-	(*Facts)(nil),                     // 1: risknet.v1.Facts
-	(*PaymentOutcome)(nil),            // 2: risknet.v1.PaymentOutcome
-	(*GetDecisionRequest)(nil),        // 3: risknet.v1.GetDecisionRequest
-	(*ListDecisionsRequest)(nil),      // 4: risknet.v1.ListDecisionsRequest
-	(*ListDecisionsResponse)(nil),     // 5: risknet.v1.ListDecisionsResponse
-	(*FindEarlierTokensRequest)(nil),  // 6: risknet.v1.FindEarlierTokensRequest
-	(*FindEarlierTokensResponse)(nil), // 7: risknet.v1.FindEarlierTokensResponse
-	(*ReportOutcomesRequest)(nil),     // 8: risknet.v1.ReportOutcomesRequest
-	(*ReportOutcomesResponse)(nil),    // 9: risknet.v1.ReportOutcomesResponse
-	(*PaymentOutcomeResult)(nil),      // 10: risknet.v1.PaymentOutcomeResult
-	(*FindPaymentsRequest)(nil),       // 11: risknet.v1.FindPaymentsRequest
-	(*FindPaymentsResponse)(nil),      // 12: risknet.v1.FindPaymentsResponse
-	(*FoundPayments)(nil),             // 13: risknet.v1.FoundPayments
-	nil,                               // 14: risknet.v1.Decision.OwnFactsEntry
-	(*Payment)(nil),                   // 15: risknet.v1.Payment
-	(*Subject)(nil),                   // 16: risknet.v1.Subject
-	(*CheckResponse)(nil),             // 17: risknet.v1.CheckResponse
+	(*RuleEvidence)(nil),              // 1: risknet.v1.RuleEvidence
+	(*Facts)(nil),                     // 2: risknet.v1.Facts
+	(*PaymentOutcome)(nil),            // 3: risknet.v1.PaymentOutcome
+	(*GetDecisionRequest)(nil),        // 4: risknet.v1.GetDecisionRequest
+	(*ListDecisionsRequest)(nil),      // 5: risknet.v1.ListDecisionsRequest
+	(*ListDecisionsResponse)(nil),     // 6: risknet.v1.ListDecisionsResponse
+	(*FindEarlierTokensRequest)(nil),  // 7: risknet.v1.FindEarlierTokensRequest
+	(*FindEarlierTokensResponse)(nil), // 8: risknet.v1.FindEarlierTokensResponse
+	(*ReportOutcomesRequest)(nil),     // 9: risknet.v1.ReportOutcomesRequest
+	(*ReportOutcomesResponse)(nil),    // 10: risknet.v1.ReportOutcomesResponse
+	(*PaymentOutcomeResult)(nil),      // 11: risknet.v1.PaymentOutcomeResult
+	(*FindPaymentsRequest)(nil),       // 12: risknet.v1.FindPaymentsRequest
+	(*FindPaymentsResponse)(nil),      // 13: risknet.v1.FindPaymentsResponse
+	(*FoundPayments)(nil),             // 14: risknet.v1.FoundPayments
+	nil,                               // 15: risknet.v1.Decision.OwnFactsEntry
+	(*Payment)(nil),                   // 16: risknet.v1.Payment
+	(*Subject)(nil),                   // 17: risknet.v1.Subject
+	(*CheckResponse)(nil),             // 18: risknet.v1.CheckResponse
 }
 var file_risknet_v1_decisions_proto_depIdxs = []int32{
-	15, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
-	16, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
-	17, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
-	1,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
-	2,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
-	14, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
-	16, // 6: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
-	16, // 7: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
-	0,  // 8: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
-	16, // 9: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
-	16, // 10: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
-	2,  // 11: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
-	10, // 12: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
-	13, // 13: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
-	0,  // 14: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
-	3,  // 15: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
-	4,  // 16: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
-	8,  // 17: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
-	11, // 18: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
-	6,  // 19: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
-	0,  // 20: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
-	5,  // 21: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
-	9,  // 22: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
-	12, // 23: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
-	7,  // 24: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
-	20, // [20:25] is the sub-list for method output_type
-	15, // [15:20] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	16, // 0: risknet.v1.Decision.payment:type_name -> risknet.v1.Payment
+	17, // 1: risknet.v1.Decision.subjects:type_name -> risknet.v1.Subject
+	18, // 2: risknet.v1.Decision.answer:type_name -> risknet.v1.CheckResponse
+	2,  // 3: risknet.v1.Decision.facts:type_name -> risknet.v1.Facts
+	3,  // 4: risknet.v1.Decision.outcomes:type_name -> risknet.v1.PaymentOutcome
+	15, // 5: risknet.v1.Decision.own_facts:type_name -> risknet.v1.Decision.OwnFactsEntry
+	1,  // 6: risknet.v1.Decision.evidence:type_name -> risknet.v1.RuleEvidence
+	17, // 7: risknet.v1.PaymentOutcome.subjects:type_name -> risknet.v1.Subject
+	17, // 8: risknet.v1.ListDecisionsRequest.subject:type_name -> risknet.v1.Subject
+	0,  // 9: risknet.v1.ListDecisionsResponse.decisions:type_name -> risknet.v1.Decision
+	17, // 10: risknet.v1.FindEarlierTokensRequest.subjects:type_name -> risknet.v1.Subject
+	17, // 11: risknet.v1.FindEarlierTokensResponse.subjects:type_name -> risknet.v1.Subject
+	3,  // 12: risknet.v1.ReportOutcomesRequest.outcomes:type_name -> risknet.v1.PaymentOutcome
+	11, // 13: risknet.v1.ReportOutcomesResponse.results:type_name -> risknet.v1.PaymentOutcomeResult
+	14, // 14: risknet.v1.FindPaymentsResponse.found:type_name -> risknet.v1.FoundPayments
+	0,  // 15: risknet.v1.FoundPayments.answers:type_name -> risknet.v1.Decision
+	4,  // 16: risknet.v1.Decisions.GetDecision:input_type -> risknet.v1.GetDecisionRequest
+	5,  // 17: risknet.v1.Decisions.ListDecisions:input_type -> risknet.v1.ListDecisionsRequest
+	9,  // 18: risknet.v1.Decisions.ReportOutcomes:input_type -> risknet.v1.ReportOutcomesRequest
+	12, // 19: risknet.v1.Decisions.FindPayments:input_type -> risknet.v1.FindPaymentsRequest
+	7,  // 20: risknet.v1.Decisions.FindEarlierTokens:input_type -> risknet.v1.FindEarlierTokensRequest
+	0,  // 21: risknet.v1.Decisions.GetDecision:output_type -> risknet.v1.Decision
+	6,  // 22: risknet.v1.Decisions.ListDecisions:output_type -> risknet.v1.ListDecisionsResponse
+	10, // 23: risknet.v1.Decisions.ReportOutcomes:output_type -> risknet.v1.ReportOutcomesResponse
+	13, // 24: risknet.v1.Decisions.FindPayments:output_type -> risknet.v1.FindPaymentsResponse
+	8,  // 25: risknet.v1.Decisions.FindEarlierTokens:output_type -> risknet.v1.FindEarlierTokensResponse
+	21, // [21:26] is the sub-list for method output_type
+	16, // [16:21] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_decisions_proto_init() }
@@ -1566,7 +1749,7 @@ func file_risknet_v1_decisions_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_decisions_proto_rawDesc), len(file_risknet_v1_decisions_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -668,7 +668,8 @@ type TrialResult struct {
 	Reach *Reach                 `protobuf:"bytes,1,opt,name=reach,proto3" json:"reach,omitempty"`
 	// Payments that the set in force lets through.
 	Passing *Count `protobuf:"bytes,2,opt,name=passing,proto3" json:"passing,omitempty"`
-	// Those of them that the tried set stops.
+	// Payments that gain a duty under the tried set. That includes stopped payments, such as a delayed
+	// one that would be denied.
 	Stopped *Change `protobuf:"bytes,3,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	// Payments that the set in force stops and the tried one lets through.
 	Released *Change `protobuf:"bytes,4,opt,name=released,proto3" json:"released,omitempty"`

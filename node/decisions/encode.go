@@ -116,6 +116,30 @@ func (e *encoder) writeDecision(caller *identity.Identity, q *check.Query, answe
 			e.writeFacts(risk.Kind(i).String(), subjectFacts)
 		}
 	}
+	for i := range facts.Evidence() {
+		e.writeEvidence(&facts.Evidence()[i])
+	}
+}
+
+func (e *encoder) writeEvidence(evidence *rules.Evidence) {
+	start := e.beginMessage(17)
+	e.writeText(1, evidence.Role.String())
+	e.writeText(2, evidence.SubjectKind.String())
+	if evidence.Kind != evidence.SubjectKind {
+		e.writeText(3, evidence.Kind.String())
+	}
+	e.writeText(4, evidence.List.String())
+	e.writeNumber(5, uint64(evidence.Level))
+	e.writeNumber(6, uint64(evidence.Code))
+	e.writeFlag(7, evidence.IsVictim)
+	e.writeFlag(8, evidence.IsOwn)
+	e.writeNumber(9, uint64(evidence.Reporter))
+	e.writeText(10, evidence.Advice.String())
+	e.writeText(11, evidence.Cap.String())
+	e.writeNumber(12, uint64(evidence.Confidence))
+	e.writeNumber(13, uint64(evidence.Origins))
+	e.writeFlag(14, evidence.Authority)
+	e.endMessage(start)
 }
 
 // writeOwnFacts writes the declared facts as they were read, and never as they were sent.

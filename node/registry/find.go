@@ -200,7 +200,7 @@ func (p *pageBuilder) listingState(pos *store.ListingCursor, record *risk.Listin
 		for i := range subjectListings {
 			listings[i] = &subjectListings[i]
 		}
-		p.weighedSubject, p.weight = subject, p.view.Policy().Weigh(p.now, listings)
+		p.weighedSubject, p.weight = subject, p.view.Weigh(p.now, listings)
 	}
 	return p.weight.StateOf(record, p.now), nil
 }

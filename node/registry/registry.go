@@ -123,7 +123,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		for i := range records {
 			details = append(details, &records[i])
 		}
-		weight := view.Policy().Weigh(now, details)
+		weight := view.Weigh(now, details)
 		for _, detail := range details {
 			if slices.ContainsFunc(response.Listings, func(l *apiv1.Listing) bool { return l.Id == detail.Listing.ID.String() }) {
 				continue // found by both of its tokens

@@ -41,7 +41,7 @@ func (s *Service) countPayment(scratch *checkScratch) {
 // unreadable field.
 func hasCertainCause(v *risk.Verdict) bool {
 	for i := range v.Reasons {
-		if v.Reasons[i].Advice != v.Advice {
+		if v.Reasons[i].Advice != v.Advice || v.Reasons[i].IsSatisfied {
 			continue
 		}
 		switch v.Reasons[i].Rule {

@@ -26,8 +26,8 @@ func reasonMessages(reasons []risk.Reason, isForeignCaller bool) []*apiv1.Reason
 		if index, seen := caseIndex[id]; seen && !isForeignCaller {
 			m := messages[index]
 			m.Matched = append(m.Matched, matched)
-			if advice, err := risk.ParseAdvice(m.Advice); err == nil {
-				m.Advice = max(advice, r.Advice).String()
+			if advice, err := risk.ParseAdvice(m.AdviceBeforeVerification()); err == nil && r.Advice > advice {
+				setAdvice(m, r)
 			}
 			continue
 		}

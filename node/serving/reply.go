@@ -67,18 +67,27 @@ func weightMessage(w *risk.SubjectWeight) *apiv1.Weight {
 
 func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	m := &apiv1.Reason{
-		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level), Advice: r.Advice.String(),
+		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level),
 		// Exit holds the instructions for appealing against a listing.
 		Text: r.Text, TextZh: r.TextZH, Exit: wire.AppealInstructions(r.Exit), Subject: int32(r.Subject),
 		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.AppliesToPayer,
 		Own: r.IsOwn, LimitAmount: amountMessage(r.Limit), PublicText: r.PublicText, PublicTextZh: r.PublicTextZH,
 	}
+	setAdvice(m, r)
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
 		m.Taken = wire.CountsByMeasure(&r.Taken) // how often institutions acted on the listing, by type of action
 	}
 	return m
+}
+
+// setAdvice copies a reason's advice. A satisfied reason says allow, so that the caller does not verify the payer again.
+func setAdvice(m *apiv1.Reason, r *risk.Reason) {
+	m.Advice, m.Satisfied = r.Advice.String(), r.IsSatisfied
+	if r.IsSatisfied {
+		m.Advice = risk.Allow.String()
+	}
 }
 
 func amountMessage(limit risk.AmountLimit) *int64 {

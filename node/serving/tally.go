@@ -44,7 +44,7 @@ func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 // advice as the verdict.
 func (t *tally) countCause(v *risk.Verdict) {
 	for i := range v.Reasons {
-		if v.Reasons[i].Advice != v.Advice {
+		if v.Reasons[i].Advice != v.Advice || v.Reasons[i].IsSatisfied {
 			continue
 		}
 		cause := causeIndex(v.Reasons[i].Rule)

@@ -1,9 +1,11 @@
 package trials
 
 import (
-	"slices"
+	"cmp"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/duty"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -39,6 +41,26 @@ func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 			decodeFacts(msg, subjectFacts)
 		}
 	}
+	if len(decision.Evidence) > 0 {
+		facts.RemoveListings()
+	}
+	for _, msg := range decision.Evidence {
+		facts.AddEvidence(decodeEvidence(msg))
+	}
+}
+
+// decodeEvidence leaves a field zero if its value comes from a newer release.
+func decodeEvidence(msg *apiv1.RuleEvidence) rules.Evidence {
+	e := rules.Evidence{
+		Level: risk.Level(msg.Level), Code: uint16(msg.Code), IsVictim: msg.Victim, IsOwn: msg.Own, Reporter: msg.Reporter,
+		Advice: parseAdvice(msg.Advice), Cap: parseAdvice(msg.AtMost),
+		Confidence: uint16(msg.Confidence), Origins: int(msg.Origins), Authority: msg.Authority,
+	}
+	e.Role, _ = risk.ParseRole(msg.Role)
+	e.SubjectKind, _ = risk.ParseKind(msg.SubjectKind)
+	e.Kind, _ = risk.ParseKind(cmp.Or(msg.Kind, msg.SubjectKind))
+	e.List, _ = risk.ParseList(msg.List)
+	return e
 }
 
 func factsByName(f *rules.Facts, name string) *rules.SubjectFacts {
@@ -100,23 +122,27 @@ func parseAdvice(name string) risk.Advice {
 	return advice
 }
 
-// nonRuleAdvice returns the strictest advice in answer that is independent of the rule set. Such
-// advice comes from listings, from exceptions (local overrides), or from stale or unreadable data.
-func nonRuleAdvice(answer *apiv1.CheckResponse) risk.Advice {
-	return max(listingsAdvice(answer), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))
+// foldWithoutRules returns the duties in answer that are independent of the rule set.
+func foldWithoutRules(answer *apiv1.CheckResponse) duty.Fold {
+	return stored.FoldAnswer(answer, func(r *apiv1.Reason) bool { return isAboutListings(r) || isFault(r) })
+}
+
+// isAboutListings reports whether a reason is a listing, a protection or an exception.
+func isAboutListings(r *apiv1.Reason) bool {
+	return r.Rule == "" || r.Rule == risk.ReasonListing || r.Rule == risk.ReasonProtected || r.Rule == risk.ReasonOverride
+}
+
+// isFault reports whether a reason is about stale or unreadable data.
+func isFault(r *apiv1.Reason) bool {
+	return r.Rule == risk.ReasonStale || r.Rule == risk.ReasonDamage || r.Rule == risk.ReasonInput
 }
 
 // listingsAdvice returns the strictest advice that listings and exceptions contributed to answer.
 func listingsAdvice(answer *apiv1.CheckResponse) risk.Advice {
-	return strictestAdvice(answer, "", risk.ReasonListing, risk.ReasonProtected, risk.ReasonOverride)
-}
-
-// strictestAdvice returns the strictest advice among answer's reasons whose Rule is in ruleNames.
-func strictestAdvice(answer *apiv1.CheckResponse, ruleNames ...string) risk.Advice {
 	advice := risk.Allow
 	for _, r := range answer.GetReasons() {
-		if slices.Contains(ruleNames, r.Rule) {
-			advice = max(advice, parseAdvice(r.Advice))
+		if isAboutListings(r) {
+			advice = max(advice, parseAdvice(r.AdviceBeforeVerification()))
 		}
 	}
 	return advice

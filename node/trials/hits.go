@@ -61,10 +61,10 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 			continue // a braked rule is one that the node reverted for stopping too many payments
 		}
 		if index, ok := h.ruleIndex[r.Rule]; ok && unchanged[r.Rule] {
-			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
+			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.AdviceBeforeVerification())))
 		}
 		if index, ok := h.stagedRuleIndex[r.Rule]; ok && sets.version == h.stagedVersion {
-			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
+			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.AdviceBeforeVerification())))
 		}
 	}
 	for _, id := range decision.Answer.GetShadow() {

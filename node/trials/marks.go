@@ -4,19 +4,30 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 )
 
 // marks holds what a trial or a count found out about one check, or about all checks of a payment.
 type marks struct {
 	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
-	candidateRuleListIndex        uint32      // the same for the candidate rules
+	candidateRuleListIndex        uint32      // likewise, the candidate rules that add a duty
 	untestable                    uint32      // position in Trial.untestable, from 1; zero for none
 	example                       uint16      // position in Trial.examples, from 1; zero for none
 	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
-	hasUnknownListings            bool        // the answer's listings cannot be reconstructed
-	isLeftOut                     bool        // the check lacks a fact or a list that own rules need
-	passedVerification            bool        // allowed after the payer's identity was verified
+	activeDuties, candidateDuties duty.Set
+	hasUnknownListings            bool // the answer's listings cannot be reconstructed
+	isLeftOut                     bool // the check lacks a fact or a list that own rules need
+	passedVerification            bool // allowed after the payer's identity was verified
+}
+
+// gainedDuties returns the duties that only the candidate imposes.
+func (m *marks) gainedDuties() duty.Set { return m.candidateDuties &^ m.activeDuties }
+
+// isReleased reports whether only the active set stops the payment.
+func (m *marks) isReleased() bool {
+	return payment.Stops(m.activeAdvice) && !payment.Stops(m.candidateAdvice)
 }
 
 // ruleListTable interns sets of rule indexes. Index 0 is the empty set.
@@ -37,6 +48,8 @@ func (p *ruleListTable) mergeMarks(m, next *marks) {
 	m.example = cmp.Or(next.example, m.example)
 	m.activeAdvice = max(m.activeAdvice, next.activeAdvice)
 	m.candidateAdvice = max(m.candidateAdvice, next.candidateAdvice)
+	m.activeDuties |= next.activeDuties
+	m.candidateDuties |= next.candidateDuties
 	m.hasUnknownListings = m.hasUnknownListings || next.hasUnknownListings
 	m.isLeftOut = m.isLeftOut || next.isLeftOut
 	m.passedVerification = m.passedVerification || next.passedVerification

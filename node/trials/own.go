@@ -1,10 +1,11 @@
 package trials
 
 import (
-	"cmp"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/duty"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
@@ -93,12 +94,12 @@ func (s *Service) newOwnTrial(active, candidate *rules.Program, examples int) *T
 	return t
 }
 
-// ownAdvice returns the advice with the active own set and with the candidate.
-func (t *Trial) ownAdvice(d *apiv1.Decision) (active, candidate risk.Advice) {
-	network := parseAdvice(cmp.Or(d.Answer.GetNetworkAdvice(), d.Answer.GetAdvice()))
+// decideWithOwnSets returns the duties with the active own set and with the candidate.
+func (t *Trial) decideWithOwnSets(d *apiv1.Decision) (active, candidate duty.Fold) {
+	network := stored.FoldAnswer(d.Answer, func(r *apiv1.Reason) bool { return !r.Own || r.Rule == risk.ReasonStale })
 	t.own.stored = appendOwnFacts(t.own.stored[:0], d)
 	t.facts.Own = &t.own.read
-	decide := func(e *evaluator) risk.Advice {
+	decide := func(e *evaluator) duty.Fold {
 		e.program.ReadFacts(t.own.stored, t.facts.Own)
 		return e.decide(&t.facts, network)
 	}

@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -37,20 +38,16 @@ func NewPolicyTrial(active *rules.Program, candidate *risk.Policy, examples int,
 	return t
 }
 
-// adviceUnderPolicies returns a payment's advice under the active and the candidate policy. ok is
+// decideUnderPolicies returns a payment's duties under the active and the candidate policy. ok is
 // false if the listings behind the original answer cannot be reconstructed.
-func (t *Trial) adviceUnderPolicies(decision *apiv1.Decision) (activeAdvice, candidateAdvice risk.Advice, ok bool) {
-	p := t.policies
-	if !decision.Answer.GetListed() { // without listings, the policy is irrelevant
-		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(decision.Answer))
-		return activeAdvice, activeAdvice, true
+func (t *Trial) decideUnderPolicies(decision *apiv1.Decision) (active, candidate duty.Fold, ok bool) {
+	p, isListed := t.policies, decision.Answer.GetListed()
+	if !isListed || !p.readListings(decision, &t.facts) { // without listings, the policy is irrelevant
+		active = t.active.decide(&t.facts, foldWithoutRules(decision.Answer))
+		return active, active, !isListed
 	}
-	if !p.readListings(decision, &t.facts) {
-		activeAdvice = t.active.decide(&t.facts, nonRuleAdvice(decision.Answer))
-		return activeAdvice, activeAdvice, false
-	}
-	activeAdvice = t.active.decide(&t.facts, p.apply(p.active, decision.Answer, &t.facts))
-	return activeAdvice, t.candidate.decide(&t.facts, p.apply(p.candidate, decision.Answer, &t.facts)), true
+	active = t.active.decide(&t.facts, p.apply(p.active, decision.Answer, &t.facts))
+	return active, t.candidate.decide(&t.facts, p.apply(p.candidate, decision.Answer, &t.facts)), true
 }
 
 // readListings loads the listings for a recorded payment, and reports whether they reproduce the
@@ -117,17 +114,39 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 }
 
 // apply weighs the loaded listings under policy and updates facts accordingly. It returns the
-// strictest advice that does not come from a rule.
-func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
+// duties that do not come from a rule.
+func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) (fold duty.Fold) {
 	verdict, weighedFacts := p.pastListings.Weigh(policy)
-	zipFacts(weighedFacts, facts, func(src, dst *rules.SubjectFacts) bool {
-		// Preserve the subject's payment counters (Moves), which do not depend on the policy.
+	copyListings(weighedFacts, facts)
+	fold.AddWeights(verdict.Weights)
+	for i := range verdict.Reasons {
+		if r := &verdict.Reasons[i]; r.Rule != risk.ReasonInput {
+			fold.Add(r.Advice, r.Limit)
+		}
+	}
+	for _, r := range answer.Reasons {
+		if isFault(r) {
+			fold.Add(parseAdvice(r.Advice), risk.AmountLimit{})
+		}
+	}
+	return fold
+}
+
+// copyListings replaces the facts about listings, and keeps the payment counters.
+func copyListings(from, to *rules.Facts) {
+	to.RemoveListings()
+	for _, e := range from.Evidence() {
+		to.AddEvidence(e)
+	}
+	if len(from.Evidence()) > 0 {
+		return
+	}
+	zipFacts(from, to, func(src, dst *rules.SubjectFacts) bool { // up to protocol 10, there are only summaries
 		codes, counters, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present
 		*dst = *src
 		dst.Codes, dst.Moves, dst.Present = codes, counters, present
 		return true
 	})
-	return max(p.verdictAdvice(verdict), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))
 }
 
 // verdictAdvice returns the strictest advice in verdict, ignoring reasons about unreadable input.

@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -33,7 +34,7 @@ type evaluator struct {
 	program   *rules.Program // nil if no rule set is active
 	ruleIndex map[*rules.Rule]uint16
 	decision  rules.Decision
-	stoppedBy []uint16 // the rules that stopped the last payment
+	stoppedBy []uint16 // scratch space for rulesImposing
 }
 
 // New returns a trial of a candidate rule set. active may be nil. lookupRecordedCounters returns
@@ -52,38 +53,27 @@ func newEvaluator(p *rules.Program) evaluator {
 	return e
 }
 
-// decide evaluates the rules and returns the stricter of their advice and baseAdvice.
-func (e *evaluator) decide(f *rules.Facts, baseAdvice risk.Advice) risk.Advice {
-	e.stoppedBy = e.stoppedBy[:0]
+// decide returns fold with the duties of the rules added.
+func (e *evaluator) decide(f *rules.Facts, fold duty.Fold) duty.Fold {
 	if e.program == nil {
-		return baseAdvice
+		return fold
 	}
-	d := &e.decision
-	e.program.Decide(f, d)
-	if !payment.Stops(d.Advice) {
-		return max(baseAdvice, d.Advice)
+	e.program.Decide(f, &e.decision)
+	for _, effect := range e.decision.Effects {
+		fold.Add(effect.Advice, effect.Limit)
 	}
-	for i, r := range d.Fired {
-		if payment.Stops(d.Given[i]) {
-			e.stoppedBy = append(e.stoppedBy, e.ruleIndex[r])
-		}
-	}
-	if payment.Stops(e.program.OnError(f.Payment.Phase)) {
-		for _, r := range d.Failed {
-			e.stoppedBy = append(e.stoppedBy, e.ruleIndex[r])
-		}
-	}
-	return max(baseAdvice, d.Advice)
+	return fold
 }
 
-// adviceForVerifiedPayer adjusts advice for a payer whose identity is already verified. step_up only
-// requests verification, so it becomes allow.
-func (e *evaluator) adviceForVerifiedPayer(advice risk.Advice) risk.Advice {
-	if advice != risk.StepUp {
-		return advice
-	}
+// rulesImposing returns the rules that imposed one of the duties on the last payment.
+func (e *evaluator) rulesImposing(duties duty.Set, amount int64) []uint16 {
 	e.stoppedBy = e.stoppedBy[:0]
-	return risk.Allow
+	for _, effect := range e.decision.Effects {
+		if duty.OfReason(effect.Advice, effect.Limit, amount)&duties != 0 {
+			e.stoppedBy = append(e.stoppedBy, e.ruleIndex[effect.Rule])
+		}
+	}
+	return e.stoppedBy
 }
 
 func isPayerVerified(answer *apiv1.CheckResponse) bool {
@@ -100,35 +90,39 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 		return nil
 	}
 	readFacts(decision, &t.facts)
-	var activeAdvice, candidateAdvice risk.Advice
+	var active, candidate duty.Fold
 	listingsKnown := true
 	switch {
 	case t.policies != nil:
-		activeAdvice, candidateAdvice, listingsKnown = t.adviceUnderPolicies(decision)
+		active, candidate, listingsKnown = t.decideUnderPolicies(decision)
 	case t.own != nil:
-		activeAdvice, candidateAdvice = t.ownAdvice(decision)
+		active, candidate = t.decideWithOwnSets(decision)
 	default:
-		baseAdvice := nonRuleAdvice(decision.Answer)
-		activeAdvice, candidateAdvice = t.active.decide(&t.facts, baseAdvice), t.candidate.decide(&t.facts, baseAdvice)
+		base := foldWithoutRules(decision.Answer)
+		active, candidate = t.active.decide(&t.facts, base), t.candidate.decide(&t.facts, base)
 	}
 	if isPayerVerified(decision.Answer) {
-		activeAdvice, candidateAdvice = t.active.adviceForVerifiedPayer(activeAdvice), t.candidate.adviceForVerifiedPayer(candidateAdvice)
+		active.SatisfyVerification()
+		candidate.SatisfyVerification()
 	}
+	amount := t.facts.Payment.Amount
 	m := marks{
-		activeAdvice: activeAdvice, ruleListIndex: t.addRules(0, t.active.stoppedBy),
-		candidateAdvice: candidateAdvice, candidateRuleListIndex: t.addRules(0, t.candidate.stoppedBy),
+		activeAdvice: active.Advice(), activeDuties: active.Duties(amount),
+		candidateAdvice: candidate.Advice(), candidateDuties: candidate.Duties(amount),
 		hasUnknownListings: !listingsKnown,
 	}
+	m.ruleListIndex = t.addRules(0, t.active.rulesImposing(m.activeDuties, amount))
+	m.candidateRuleListIndex = t.addRules(0, t.candidate.rulesImposing(m.gainedDuties(), amount))
 	if t.policies == nil {
 		m.untestable = t.findUntestable(setsOf(decision.Answer))
 	}
-	if len(t.examples) < maxExampleCandidates && payment.Stops(candidateAdvice) && !payment.Stops(activeAdvice) {
+	if len(t.examples) < maxExampleCandidates && m.gainedDuties() != 0 {
 		t.examples = append(t.examples, &apiv1.TrialExample{DecisionId: decision.Id, TransactionId: decision.Payment.GetTransactionId(),
 			AtMs: decision.AtMs, Amount: decision.Payment.GetAmount(), Currency: decision.Payment.GetCurrency()})
 		m.example = uint16(len(t.examples))
 	}
 	decision.Answer = answer // whether a later check is a retry depends on the advice that was given
-	t.addCheck(decision, m, payment.Stops(activeAdvice) != payment.Stops(candidateAdvice))
+	t.addCheck(decision, m, m.gainedDuties() != 0 || m.isReleased())
 	return nil
 }
 
@@ -191,17 +185,16 @@ func (t *Trial) Result() *apiv1.TrialResult {
 
 func (t *Trial) addToResult(result *apiv1.TrialResult, p *markedPayment) {
 	addPayment(result.Reach.Payments, p.key, p.payeeGroup)
-	isStopped := payment.Stops(p.activeAdvice)
-	if !isStopped {
+	if !payment.Stops(p.activeAdvice) {
 		addPayment(result.Passing, p.key, p.payeeGroup)
 	}
-	switch wouldBeStopped := payment.Stops(p.candidateAdvice); {
+	switch {
 	case p.hasUnknownListings:
 		addPayment(result.Unknown, p.key, p.payeeGroup)
-	case isStopped && !wouldBeStopped:
+	case p.isReleased():
 		p.addToChange(result.Released, p.activeAdvice, t.ruleLists[p.ruleListIndex])
-	case !isStopped && wouldBeStopped:
-		p.addToChange(result.Stopped, p.candidateAdvice, t.ruleLists[p.candidateRuleListIndex])
+	case p.gainedDuties() != 0:
+		p.addToChange(result.Stopped, p.gainedDuties().Advice(), t.ruleLists[p.candidateRuleListIndex])
 		if p.example != 0 {
 			result.Examples = append(result.Examples, t.completeExample(p))
 		}
@@ -251,7 +244,7 @@ func (t *Trial) untestableTallies(counts []apiv1.Count) (tallies []*apiv1.Tally)
 // completeExample returns the example of a newly stopped payment.
 func (t *Trial) completeExample(p *markedPayment) *apiv1.TrialExample {
 	e := t.examples[p.example-1]
-	e.Advice, e.Outcome, e.Rules = p.candidateAdvice.String(), cmp.Or(p.finding, p.authorization).String(), nil
+	e.Advice, e.Outcome, e.Rules = p.gainedDuties().Advice().String(), cmp.Or(p.finding, p.authorization).String(), nil
 	for _, rule := range t.ruleLists[p.candidateRuleListIndex] {
 		e.Rules = append(e.Rules, t.candidate.program.Rules()[rule].ID)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -169,10 +170,10 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 // paymentParties returns the payment's subjects, each with its number of listings.
 func (h *Handlers) paymentParties(pc *web.Page, decision *apiv1.Decision, names []string) (parties []paymentParty) {
 	for i, s := range decision.Subjects {
-		listings := 0
+		listings := map[string]bool{}
 		for _, r := range decision.Answer.GetReasons() {
 			if r.Listing != "" && int(r.Subject) == i {
-				listings++
+				listings[r.Listing] = true
 			}
 		}
 		row := paymentParty{Name: names[i], Identifier: h.Identifiers.Label(s)}
@@ -182,8 +183,8 @@ func (h *Handlers) paymentParties(pc *web.Page, decision *apiv1.Decision, names 
 				row.ReportURL = web.URL("report", url.Values{"subject": {web.EncodeSubject(s)}})
 			}
 		}
-		if listings > 0 {
-			row.ListingsText = pc.Translate("listings: %d", listings)
+		if len(listings) > 0 {
+			row.ListingsText = pc.Translate("listings: %d", len(listings))
 		}
 		parties = append(parties, row)
 	}
@@ -206,16 +207,16 @@ func holdRequestValues(decision *apiv1.Decision, amount int64) url.Values {
 	return form
 }
 
-// reasonRows returns a row for each listing and for each rule that is stricter than every listing.
+// reasonRows returns a row for each listing and for each rule that adds to the listings' advice.
 // The remaining rules do not affect the advice, so they share the last row.
 func reasonRows(pc *web.Page, a *AnswerView, reporterNames web.NamesByReporter) (rows []reasonRow) {
-	strictest := risk.Advice(0)
+	strictest, duties := risk.Advice(0), duty.Set(0)
 	for _, r := range a.Reasons {
 		advice, _ := risk.ParseAdvice(r.Advice)
 		if r.Listing == "" {
 			continue
 		}
-		strictest = max(strictest, advice)
+		strictest, duties = max(strictest, advice), duties|duty.Of(advice)
 		row := reasonRow{
 			Advice:    r.Advice,
 			Text:      cmp.Or(r.SubjectName, r.Listing),
@@ -241,12 +242,13 @@ func reasonRows(pc *web.Page, a *AnswerView, reporterNames web.NamesByReporter) 
 			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, SourceID: r.Rule, IsOwn: true})
 			continue
 		}
-		if advice, _ := risk.ParseAdvice(r.Advice); len(rows) == 0 || advice > strictest {
+		if advice, _ := risk.ParseAdvice(r.Advice); len(rows) == 0 || advice > strictest || duty.Of(advice)&^duties != 0 {
 			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, URL: sharedRow.URL, SourceID: r.Rule})
 			continue
 		}
-		texts = append(texts, strings.TrimRight(r.Text, ".。"))
-		ids = append(ids, r.Rule)
+		if text := strings.TrimRight(r.Text, ".。"); !slices.Contains(ids, r.Rule) || !slices.Contains(texts, text) {
+			texts, ids = append(texts, text), append(ids, r.Rule)
+		}
 	}
 	sharedRow.SharedRules = len(ids)
 	if sharedRow.SharedRules > 0 {
@@ -380,7 +382,9 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 		Text:      pc.Translate("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule."),
 		CanObject: len(a.Appeals) > 0,
 	}
-	hasPublicText := func(r *apiv1.Reason) bool { return r.PublicText != "" && r.Advice == a.Advice }
+	hasPublicText := func(r *apiv1.Reason) bool {
+		return r.PublicText != "" && r.Advice == a.Advice && !risk.IsSecretRisk(r.Code)
+	}
 	if i := slices.IndexFunc(decision.Answer.Reasons, hasPublicText); i >= 0 {
 		reason := decision.Answer.Reasons[i]
 		info.Text = pc.Translate("Tell the customer only this: %s", pc.Localize(reason.PublicText, reason.PublicTextZh))

@@ -53,10 +53,7 @@ type DecisionRow struct {
 }
 
 func NewDecisionRow(d *apiv1.Decision) DecisionRow {
-	var reasons []string
-	for _, r := range d.Answer.GetReasons() {
-		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
-	}
+	reasons := d.Answer.ReasonIDs()
 	row := DecisionRow{
 		decision:      d,
 		ID:            d.Id,

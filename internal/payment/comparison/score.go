@@ -16,7 +16,7 @@ type causes []scorecard.Cause
 
 func causesOf(answer *apiv1.CheckResponse) (matched causes) {
 	for _, reason := range answer.GetReasons() {
-		if advice, err := risk.ParseAdvice(reason.Advice); err == nil && advice >= risk.Observe {
+		if advice, err := risk.ParseAdvice(reason.AdviceBeforeVerification()); err == nil && advice >= risk.Observe {
 			matched.add(scorecard.Cause{Rule: cmp.Or(reason.Rule, scorecard.Listings), Mode: modeOf(advice)})
 		}
 	}

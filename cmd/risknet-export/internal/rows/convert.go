@@ -73,8 +73,8 @@ func (row *Decision) addReasons(reasons []*apiv1.Reason) {
 			continue
 		}
 		row.RiskCodes = appendOnce(row.RiskCodes, int32(r.Code))
-		if advice, err := risk.ParseAdvice(r.Advice); err == nil && advice > strictest {
-			strictest, row.ListingAdvice = advice, r.Advice
+		if advice, err := risk.ParseAdvice(r.AdviceBeforeVerification()); err == nil && advice > strictest {
+			strictest, row.ListingAdvice = advice, advice.String()
 		}
 	}
 }

@@ -234,8 +234,9 @@ func queryText(d *apiv1.Decision) (parts []string) {
 // It skips answer.BrakedRules. Those rules stopped too many good payments, so the node ran their
 // versions from an earlier rule set, if any. The text in conditions does not apply to them.
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
-	for _, r := range answer.Reasons {
+	for i, r := range answer.Reasons {
 		switch text := conditions[r.Rule]; {
+		case i > 0 && answer.Reasons[i-1].Rule == r.Rule: // a rule has a reason for each of its duties
 		case text == "" || slices.Contains(answer.BrakedRules, r.Rule):
 		case r.IsOwn:
 			cli.Printf(w, "rule %s of own rule set %s: %s\n", r.Rule, answer.OwnRules, cli.OneLine(text))
@@ -363,10 +364,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 	var rows []table.Row
 	for _, d := range decisions {
-		var reasons []string
-		for _, r := range d.Answer.GetReasons() {
-			reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
-		}
+		reasons := d.Answer.ReasonIDs()
 		authorization := cli.TermFromTable(paymentOutcomeTerms, d.Authorization().GetResult())
 		finding := cli.TermFromTable(paymentOutcomeTerms, d.LastFinding().GetResult())
 		outcome := strings.TrimSpace(authorization + " " + finding)

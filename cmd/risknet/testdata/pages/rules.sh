@@ -14,7 +14,7 @@ for row in 'rule large' 'advice hold_funds' 'channel none' 'amount 10,000 to 99,
 says 'hold_funds  *T-7  *12000.00 CNY  *large  *confirmed_good'
 run risknet rules try large.yaml
 says 'payments at 1 institution (few or none at 1 more)'
-says 'would stop .* payments that currently pass: confirmed fraud unknown, confirmed good unknown'
+says 'would stop .* payments: confirmed fraud unknown, confirmed good unknown'
 as member-1 page hub/trials#trials-across-members 1
 says 'trial of "industry-starter" ([0-9]* rules) on payments since .* would stop'
 says 'large: hold_funds when'

@@ -1,0 +1,105 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// subjectStanding holds the inputs to the caps that all listings of one subject share.
+type subjectStanding struct {
+	now          int64
+	phase        risk.Phase
+	listings     []*risk.ListingDetail  // in any state, without the listings in force for other phases
+	weight       risk.Weight            // of listings
+	protection   *risk.ProtectionDetail // nil unless a protection applies
+	isOverridden bool                   // an exception replaces the listings
+}
+
+// Weigh weighs all listings of a subject under the view's policy and protocol.
+func (v *View) Weigh(now int64, listings []*risk.ListingDetail) risk.Weight {
+	return v.policy.WeighUnder(v.protocol, now, listings)
+}
+
+// standingOf weighs all listings of a subject. If an authority's listing is strong enough for deny, neither an
+// exception nor a protection applies.
+func (v *View) standingOf(tokens []risk.TokenLookup, listings []*risk.ListingDetail, hasException bool, phase risk.Phase, now int64) subjectStanding {
+	isForOtherPhases := func(detail *risk.ListingDetail) bool { return !appliesIn(detail, phase) && detail.ActiveAt(now) }
+	if !v.predatesDuties() && slices.ContainsFunc(listings, isForOtherPhases) {
+		listings = slices.DeleteFunc(slices.Clone(listings), isForOtherPhases)
+	}
+	s := subjectStanding{now: now, phase: phase, listings: listings, weight: v.Weigh(now, listings)}
+	if isBinding(&s.weight) {
+		return s
+	}
+	s.isOverridden = hasException
+	for i := range tokens {
+		if s.protection = v.protections.Lookup(&tokens[i], now); s.protection != nil {
+			s.weight.AtMost = min(s.weight.AtMost, risk.StepUp)
+			break
+		}
+	}
+	return s
+}
+
+func isBinding(w *risk.Weight) bool { return w.Authority && w.AtMost == risk.Deny }
+
+func appliesIn(detail *risk.ListingDetail, phase risk.Phase) bool {
+	return detail.Body.Phases == 0 || detail.Body.Phases&(1<<phase) != 0
+}
+
+// capListing returns the weight behind a listing in force. Its AtMost is the listing's cap: the strictest advice that
+// it may cause, by itself or through a rule. A listing that does not apply has the cap allow.
+func (v *View) capListing(detail *risk.ListingDetail, s *subjectStanding) risk.Weight {
+	support := s.weight
+	switch {
+	case detail.Body.Part == risk.CaseRoleVictim: // victims are warned, and need no confirmation
+		support = risk.Weight{AtMost: risk.StepUp}
+	case !detail.Corroborates():
+		support = v.Weigh(s.now, []*risk.ListingDetail{detail})
+	}
+	if !appliesIn(detail, s.phase) || s.isOverridden && !isBinding(&support) {
+		return risk.Weight{AtMost: risk.Allow}
+	}
+	if s.protection != nil && !isBinding(&support) || detail.IsTentative() || detail.Listing.IsMerchantLink() {
+		support.AtMost = min(support.AtMost, risk.StepUp)
+	}
+	for _, l := range [...]*risk.Listing{&detail.Listing, &detail.Report().Listing} { // a link shares its source's disputes
+		if ruling := l.Dispute.AtMost; ruling != 0 {
+			support.AtMost = min(support.AtMost, max(ruling, risk.Observe))
+		}
+		if l.IsLimitedToStepUpAt(s.now) {
+			support.AtMost = min(support.AtMost, risk.StepUp)
+		}
+	}
+	return support
+}
+
+// adviceOf returns the advice that a listing's reporter recommends, up to the listing's cap.
+func adviceOf(detail *risk.ListingDetail, ceiling risk.Advice) risk.Advice {
+	return min(max(risk.Allow, detail.Body.Action), ceiling)
+}
+
+// StrictestAdvice returns the strictest advice that one token's listings can cause in any phase. It
+// ignores rules and exceptions. The slice listings must contain every listing of the token, in any
+// state.
+func (v *View) StrictestAdvice(kind risk.Kind, token risk.Token, listings []*risk.ListingDetail, now int64) risk.Advice {
+	strictest := risk.Allow
+	if len(listings) == 0 {
+		return strictest
+	}
+	tokens := []risk.TokenLookup{{Kind: kind, Scope: listings[0].Listing.Item.Scope, Token: token}}
+	dependsOnPhase := slices.ContainsFunc(listings, func(detail *risk.ListingDetail) bool { return detail.Body.Phases != 0 })
+	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
+		standing := v.standingOf(tokens, listings, false, phase, now)
+		for _, detail := range listings {
+			if detail.ActiveAt(now) {
+				strictest = max(strictest, adviceOf(detail, v.capListing(detail, &standing).AtMost))
+			}
+		}
+		if !dependsOnPhase {
+			break
+		}
+	}
+	return strictest
+}

@@ -1,0 +1,57 @@
+package client
+
+import (
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/risk"
+)
+
+// addReasons appends reasons to an answer, and recomputes its advice. The node's advice still counts, even if no
+// reason explains it.
+func (a *exceptionApplier) addReasons(answer *apiv1.CheckResponse, reasons ...*apiv1.Reason) error {
+	unexplained, err := risk.ParseAdvice(answer.Advice)
+	if err != nil || len(reasons) == 0 {
+		return err
+	}
+	if slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool { return r.Advice == answer.Advice }) {
+		unexplained = risk.Allow
+	}
+	answer.Reasons = append(answer.Reasons, reasons...)
+	return a.recomputeAdvice(answer, unexplained)
+}
+
+// recomputeAdvice derives the answer's advice, limit, settlement and warning as a node does, from its reasons and
+// from extra advice.
+func (a *exceptionApplier) recomputeAdvice(answer *apiv1.CheckResponse, extra risk.Advice) error {
+	var protocol10 risk.Measures
+	protocol10.AddReason(extra, false)
+	for _, r := range answer.Reasons {
+		advice, err := risk.ParseAdvice(r.Advice)
+		if err != nil {
+			return err
+		}
+		protocol10.AddReason(advice, r.OfPayer)
+	}
+	fold := stored.FoldAnswer(answer, func(*apiv1.Reason) bool { return true })
+	fold.Add(extra, risk.AmountLimit{})
+	var v risk.Verdict
+	fold.Fill(&v)
+	if !a.keys.hasDuties {
+		v.Advice = protocol10.Advice()
+	}
+
+	answer.Advice, answer.LimitAmount = v.Advice.String(), nil
+	if v.Limit.IsSet && v.Advice == risk.Limit {
+		answer.LimitAmount = new(v.Limit.Amount)
+	}
+	answer.Settlement, answer.SettlementUntilMs = "", v.SettlementUntil
+	if v.Settlement != 0 {
+		answer.Settlement = v.Settlement.String()
+	}
+	if !v.WarnsPayer {
+		answer.PayerWarning, answer.PayerWarningZh = "", ""
+	}
+	return nil
+}
