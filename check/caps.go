@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/risknet/risknet/risk"
@@ -21,7 +22,7 @@ func (v *View) Weigh(now int64, listings []*risk.ListingDetail) risk.Weight {
 	return v.policy.WeighUnder(v.protocol, now, listings)
 }
 
-// standingOf weighs all listings of a subject. If an authority's listing is strong enough for deny, neither an
+// standingOf weighs all listings of a subject. If an authority's listing can lead to deny, neither an
 // exception nor a protection applies.
 func (v *View) standingOf(tokens []risk.TokenLookup, listings []*risk.ListingDetail, hasException bool, phase risk.Phase, now int64) subjectStanding {
 	isForOtherPhases := func(detail *risk.ListingDetail) bool { return !appliesIn(detail, phase) && detail.ActiveAt(now) }
@@ -29,7 +30,8 @@ func (v *View) standingOf(tokens []risk.TokenLookup, listings []*risk.ListingDet
 		listings = slices.DeleteFunc(slices.Clone(listings), isForOtherPhases)
 	}
 	s := subjectStanding{now: now, phase: phase, listings: listings, weight: v.Weigh(now, listings)}
-	if isBinding(&s.weight) {
+	isBinding := func(detail *risk.ListingDetail) bool { return v.predatesDuties() || mayBind(detail, now) }
+	if s.weight.Authority && s.weight.AtMost == risk.Deny && slices.ContainsFunc(listings, isBinding) {
 		return s
 	}
 	s.isOverridden = hasException
@@ -42,7 +44,20 @@ func (v *View) standingOf(tokens []risk.TokenLookup, listings []*risk.ListingDet
 	return s
 }
 
-func isBinding(w *risk.Weight) bool { return w.Authority && w.AtMost == risk.Deny }
+// mayBind reports whether a listing in force comes from an authority, and no complaint keeps it from denying.
+func mayBind(detail *risk.ListingDetail, now int64) bool {
+	return detail.ByHub && detail.Listing.Item.Origin.Kind == risk.OriginAuthority && detail.Body.Part != risk.CaseRoleVictim &&
+		detail.ActiveAt(now) && capByComplaint(&detail.Listing, now) == risk.Deny
+}
+
+// capByComplaint returns deny if the listing has neither a ruling nor an overdue complaint.
+func capByComplaint(l *risk.Listing, now int64) risk.Advice {
+	ceiling := max(cmp.Or(l.Dispute.AtMost, risk.Deny), risk.Observe)
+	if l.IsLimitedToStepUpAt(now) {
+		return min(ceiling, risk.StepUp)
+	}
+	return ceiling
+}
 
 func appliesIn(detail *risk.ListingDetail, phase risk.Phase) bool {
 	return detail.Body.Phases == 0 || detail.Body.Phases&(1<<phase) != 0
@@ -58,20 +73,15 @@ func (v *View) capListing(detail *risk.ListingDetail, s *subjectStanding) risk.W
 	case !detail.Corroborates():
 		support = v.Weigh(s.now, []*risk.ListingDetail{detail})
 	}
-	if !appliesIn(detail, s.phase) || s.isOverridden && !isBinding(&support) {
+	isBinding := support.AtMost == risk.Deny && mayBind(detail, s.now)
+	if !appliesIn(detail, s.phase) || s.isOverridden && !isBinding {
 		return risk.Weight{AtMost: risk.Allow}
 	}
-	if s.protection != nil && !isBinding(&support) || detail.IsTentative() || detail.Listing.IsMerchantLink() {
+	if s.protection != nil && !isBinding || detail.IsTentative() || detail.Listing.IsMerchantLink() {
 		support.AtMost = min(support.AtMost, risk.StepUp)
 	}
-	for _, l := range [...]*risk.Listing{&detail.Listing, &detail.Report().Listing} { // a link shares its source's disputes
-		if ruling := l.Dispute.AtMost; ruling != 0 {
-			support.AtMost = min(support.AtMost, max(ruling, risk.Observe))
-		}
-		if l.IsLimitedToStepUpAt(s.now) {
-			support.AtMost = min(support.AtMost, risk.StepUp)
-		}
-	}
+	// A link shares the complaints about its source.
+	support.AtMost = min(support.AtMost, capByComplaint(&detail.Listing, s.now), capByComplaint(&detail.Report().Listing, s.now))
 	return support
 }
 

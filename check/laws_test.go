@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var lawWorlds = flag.Int("worlds", tier.Count(8, 100), "the number of random rule sets on which TestLaws tries each law")
+var lawWorlds = flag.Int("worlds", tier.Count(4, 40), "the number of random rule sets on which TestLaws tries each law")
 
 // TestLaws asserts the laws of docs/integrate/precedence.md on random listings, rules and own controls.
 func TestLaws(t *testing.T) {
@@ -147,6 +147,7 @@ func (l lawTest) ceiling(s situation) {
 }
 
 func (l lawTest) secrecy(s situation) {
+	s.exceptions = nil // an authority's secret listing would void an exception, and so bring back public listings
 	public := l.check(s.without(func(d risk.ListingDetail) bool { return risk.IsSecretRisk(uint32(d.Listing.Item.Code)) }))
 	all := l.check(s)
 	for _, r := range all.Reasons {

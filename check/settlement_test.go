@@ -68,6 +68,10 @@ func settlementCases() []settlementCase {
 	byCourt := func(detail *risk.ListingDetail) {
 		detail.ByHub, detail.Listing.Item.Origin = true, risk.OriginNamed(risk.OriginAuthority, "a court")
 	}
+	ruledStepUp := func(detail *risk.ListingDetail) { detail.Listing.Dispute.AtMost = risk.StepUp }
+	faded := func(detail *risk.ListingDetail) {
+		detail.Body.Tier, detail.Body.OccurredFrom = 1, reportTime-90*24*time.Hour.Milliseconds()
+	}
 	holdOnMerchant, payerReport := newFirstHandReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), newFirstHandReport(accountKey, 2, 3, risk.StepUp)
 	mildReport := newFirstHandReport(merchantKey, 1, 9, risk.StepUp)
 	return []settlementCase{
@@ -94,6 +98,14 @@ func settlementCases() []settlementCase {
 		{name: "second origin with another code", listings: list(mildReport, newFirstHandReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
 		{name: "authority", listings: prepaymentReport(byCourt), hours: 100, isProtected: true, exception: risk.Allow, want: "deny delay_settlement warned"},
 		{name: "rule that delays indefinitely", listings: prepaymentReport(), amount: 4000, want: "step_up delay_settlement warned", wantUnder8: "delay_settlement delay_settlement warned"},
+
+		{name: "capped authority and one report at a protected payee", isProtected: true, want: "step_up", wantUnder8: "deny",
+			listings: list(newFirstHandReport(merchantKey, 1, 3, risk.StepUp, byCourt, ruledStepUp), newFirstHandReport(merchantKey, 2, 3, risk.Deny))},
+		{name: "a weak report beside a copy", want: "step_up", wantUnder8: "observe",
+			listings: list(newFirstHandReport(merchantKey, 1, 3, risk.Deny, asCopy), newFirstHandReport(merchantKey, 2, 3, risk.Deny, faded))},
+		{name: "one of two reporters also copies a list", want: "deny", wantUnder8: "step_up", listings: list(
+			newFirstHandReport(merchantKey, 1, 3, risk.Deny), newFirstHandReport(merchantKey, 2, 3, risk.Deny),
+			newFirstHandReport(merchantKey, 2, 12, risk.Deny, asCopy, func(detail *risk.ListingDetail) { detail.Listing.ID.Item = 1 }))},
 
 		{name: "held payee", listings: list(holdOnMerchant), want: "hold_funds hold_funds"},
 		{name: "listed payer, held payee", listings: list(holdOnMerchant, payerReport), want: "step_up hold_funds"},

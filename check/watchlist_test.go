@@ -110,3 +110,27 @@ func TestWatchListingMakesNoStarterRuleMilder(t *testing.T) {
 		}
 	}
 }
+
+func TestWatchListingCountsOnlyForRulesThatMeanIt(t *testing.T) {
+	source := newTestSource()
+	source.write(func(byKey map[Key][]risk.ListingDetail) {
+		watched := newFirstHandReport(merchantKey, 1, 42, risk.Observe)
+		watched.Listing.Item.List = risk.ListWatch
+		byKey[merchantKey] = []risk.ListingDetail{watched, newFirstHandReport(merchantKey, 2, 12, risk.Observe)}
+	}, nil, nil)
+	for condition, want := range map[string]risk.Advice{
+		"42 in payee.codes && (payee.black || payee.hint)": risk.Observe,
+		"12 in payee.codes && (payee.black || payee.hint)": risk.StepUp,
+		"42 in payee.codes || payee.hint":                  risk.StepUp,
+		"payee.watch && payee.black":                       risk.StepUp,
+		"!payee.listed":                                    risk.Observe,
+	} {
+		checker := newChecker(t, source, 1, Config{Now: func() time.Time { return time.UnixMilli(reportTime) }})
+		checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{newRuleSet(1, "", "rule deny "+condition)}})
+		q := queryFor(merchantKey)
+		got := mustCheck(t, checker, q).Advice
+		if traces, err := checker.Explain(q); err != nil || got != want || traces[0].Fired != (want == risk.StepUp) {
+			t.Errorf("%s: got %s with the traces %v, %v; want %s", condition, got, traces, err, want)
+		}
+	}
+}

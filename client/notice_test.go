@@ -95,3 +95,24 @@ func TestNoticeOfADeniedPaymentDoesNotMentionMilderMeasures(t *testing.T) {
 		t.Errorf("want only the public text of the rule that denied the payment in:\n%s", text)
 	}
 }
+
+func TestNoticeNeedsAPublicReasonThatImposesADuty(t *testing.T) {
+	secret := &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "deny"}
+	for _, other := range []*apiv1.Reason{
+		{Listing: "42.0", Code: 12, Advice: "observe"},
+		{Listing: "42.0", Code: 12, Advice: "allow", Satisfied: true},
+		{Rule: "night-listed", Code: 29, Advice: "limit"},
+	} {
+		if n, err := NoticeOf(newDenyDecision(secret, other), "acme", nil, false); !errors.Is(err, ErrNoticeForbidden) {
+			t.Errorf("beside %v: got %v, %v", other, n, err)
+		}
+	}
+}
+
+func TestNoticeNamesTheListingThatDelaysAVerifiedPayment(t *testing.T) {
+	d := newDenyDecision(&apiv1.Reason{Listing: "42.0", Code: 9, Advice: "allow", Satisfied: true})
+	d.Answer.Advice, d.Answer.Settlement, d.Answer.Weights = "allow", "delay_settlement", []*apiv1.Weight{{DelaysSettlement: true}}
+	if n, err := NoticeOf(d, "acme", nil, false); err != nil || !strings.Contains(n.String(), "42.0") {
+		t.Errorf("got %v, %v", n, err)
+	}
+}

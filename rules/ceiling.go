@@ -81,7 +81,7 @@ func (d *Decision) findMatches(p *Program, f *Facts, view selection, marked bits
 			if view != f.allEvidence && r.listingsRead&listed == 0 {
 				continue
 			}
-			if result := outcomeOf(r.fires(p.table, f, spellings)); result != unmatched {
+			if result := outcomeOf(r.fires(p.table, f, spellings)); result != unmatched && !r.borrowsList(p.table, f, spellings) {
 				d.matches = append(d.matches, match{position, view, result})
 			}
 		}
@@ -196,7 +196,11 @@ func (e *evaluation) run(selected selection) outcome {
 		return unmatched
 	}
 	e.show(selected)
-	return outcomeOf(e.rule.firesWithoutIndex(e.program.table, e.facts, e.spellings))
+	result := outcomeOf(e.rule.firesWithoutIndex(e.program.table, e.facts, e.spellings))
+	if result != unmatched && e.rule.borrowsList(e.program.table, e.facts, e.spellings) {
+		return unmatched
+	}
+	return result
 }
 
 // show is [Facts.show], unless the rule could not see a difference.

@@ -41,6 +41,7 @@ type compiledRule struct {
 	arithmetic      flagFunc       // usually stands in for celProgram; may be nil
 	amount          *compiledLimit // nil if the rule names no amount
 	listingsRead    subjects       // subjects whose listings the condition or the amount reads
+	excludesWatch   subjects       // see watchlist.go
 	ownListings     subjects       // subjects whose listings an own rule reads
 	needsListingOf  subjects       // the rule fires only if one of these is listed; 0 if no listing is needed
 	listingGroups   []subjects     // for each guard that requires a listing, the subjects that it tests
@@ -279,7 +280,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 	guardsSuffice := true
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
 	rule.addNeededFacts(closures)
-	rule.listingsRead = closures.listingsRead()
+	rule.listingsRead, rule.excludesWatch = closures.listingsRead(), closures.groupsExcludingWatchList()
 	if c.reader.isOwn {
 		rule.ownListings = rule.listingsRead
 	}

@@ -28,9 +28,10 @@ type Evidence struct {
 	Origins    int
 	Authority  bool
 
-	groups  subjects      // the groups of facts that it belongs to
-	class   selection     // a single bit
-	summary *SubjectFacts // if not nil, the facts as a test file gives them
+	groups   subjects      // the groups of facts that it belongs to
+	class    selection     // a single bit
+	isHidden bool          // the facts currently leave it out
+	summary  *SubjectFacts // if not nil, the facts as a test file gives them
 }
 
 // selection selects evidence by class. Each cap has four bits, for the combinations of the payee's side and
@@ -113,17 +114,23 @@ func (f *Facts) resetEvidence() { f.evidence, f.allEvidence = f.evidence[:0], 0 
 // show rebuilds the facts about listings from the selected evidence. It works in place, because Facts is too large
 // to copy during a check. The caller must finally show f.allEvidence again.
 func (f *Facts) show(selected selection) {
-	if selected == f.shownEvidence || f.allEvidence == 0 {
-		return
+	if selected != f.shownEvidence && f.allEvidence != 0 {
+		f.shownEvidence = selected
+		f.rebuild(nil)
 	}
+}
+
+// rebuild summarizes the shown evidence, except for any that omit selects. omit may be nil.
+func (f *Facts) rebuild(omit func(*Evidence) bool) {
 	var groups subjects
 	for i := range f.evidence {
 		groups |= f.evidence[i].groups
 	}
 	f.clearListings(groups)
-	f.shownEvidence = selected
 	for i := range f.evidence {
-		if f.evidence[i].class&selected != 0 {
+		e := &f.evidence[i]
+		e.isHidden = e.class&f.shownEvidence == 0 || omit != nil && omit(e)
+		if !e.isHidden {
 			f.summarize(i)
 		}
 	}
@@ -155,7 +162,7 @@ func (f *Facts) summarize(index int) {
 	e := &f.evidence[index]
 	var withReporter subjects
 	for i := range index {
-		if other := &f.evidence[i]; other.Reporter == e.Reporter && !other.IsVictim && other.class&f.shownEvidence != 0 {
+		if other := &f.evidence[i]; other.Reporter == e.Reporter && !other.IsVictim && !other.isHidden {
 			withReporter |= other.groups
 		}
 	}

@@ -49,6 +49,7 @@ func (p *Program) Explain(f *Facts) ([]Trace, error) {
 			if !trace.Fired && (view == f.allEvidence || view&f.evidenceAbout(r.listingsRead) != 0) {
 				f.show(view)
 				spellings.forEach(&f.Payment, evaluate)
+				trace.Fired = trace.Fired && !r.borrowsList(p.table, f, paymentWords)
 			}
 		}
 		f.show(f.allEvidence)
