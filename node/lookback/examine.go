@@ -15,12 +15,14 @@ type noteExaminer struct {
 	query   check.Query
 	verdict risk.Verdict
 	current []store.NotifiedListing // the listings in the new answer
+	told    []store.NotifiedListing // the note's listings, or their replacements
+	pairing pairing
 
 	expiredBefore int64 // notes leave the journal in the order of their alerts, so some stay longer
 }
 
 func (k *Keeper) newExaminer() *noteExaminer {
-	return &noteExaminer{keeper: k, expiredBefore: k.expiredBefore()}
+	return &noteExaminer{keeper: k, pairing: k.newPairing(), expiredBefore: k.expiredBefore()}
 }
 
 // hasChanged reports whether the listings of a payment differ from those that the institution was told. It returns
@@ -29,12 +31,16 @@ func (e *noteExaminer) hasChanged(note *store.PaymentNote) bool {
 	if note.At < e.expiredBefore {
 		return false
 	}
-	e.buildQuery(note)
+	fillQuery(&e.query, note)
 	if err := e.keeper.checker.Review(&e.query, &e.verdict); err != nil || e.verdict.Head.Size < note.Size || isDamaged(&e.verdict) {
 		return false
 	}
 	e.current = appendListings(e.current[:0], &e.verdict)
-	e.keepMovedListings(note)
+	var err error
+	if e.told, err = e.followReplacements(note); err != nil {
+		e.keeper.Log.Warn("failed to find the replacement of a listing; the next full search will retry", "error", err)
+		return false
+	}
 	return !slices.Equal(e.current, note.Told)
 }
 
@@ -43,7 +49,8 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	if !e.hasChanged(note) {
 		return nil, false
 	}
-	now := max(e.keeper.Now().UnixMilli(), e.keeper.checker.Load().Time)
+	now := e.keeper.stateTime()
+	note.Told = e.told
 	alerts := e.compare(note, now)
 	for i := range alerts {
 		e.keeper.completeAlert(&alerts[i], now)
@@ -52,8 +59,21 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	return alerts, true
 }
 
-func (e *noteExaminer) buildQuery(note *store.PaymentNote) {
-	q := &e.query
+// examineWithPairs is like examine, but first adds the newer tokens from e.pairing. The note stores them, so its
+// listings stay reachable after the pair has left the log, and an earlier release does not take them for lifted.
+func (e *noteExaminer) examineWithPairs(note *store.PaymentNote) ([]store.Alert, bool) {
+	isExtended := e.pairing.pairs.Extend(note)
+	alerts, hasChanged := e.examine(note)
+	return alerts, hasChanged || isExtended
+}
+
+// isRetried reports whether a retry of the payment gets the alerts about a listing.
+func (e *noteExaminer) isRetried(note *store.PaymentNote, listing *store.NotifiedListing) bool {
+	return len(e.pairing.retries) > 0 && e.pairing.isRetried(note, &e.query.Subjects[listing.Subject])
+}
+
+// fillQuery makes q repeat the check of a note. It shares the note's tokens.
+func fillQuery(q *check.Query, note *store.PaymentNote) {
 	q.Payment = risk.Payment{TransactionID: note.Transaction, Amount: note.Amount, Phase: note.Phase, Purpose: note.Purpose}
 	q.Subjects = q.Subjects[:0]
 	// note.Asked holds the tokens of all subjects, one subject after another. s.Asked is the number
@@ -77,7 +97,7 @@ func (e *noteExaminer) compare(note *store.PaymentNote, now int64) []store.Alert
 		current := &e.current[i]
 		old := e.mergeListingsOfCase(note.Told, current.Listing)
 		switch {
-		case current.Advice == risk.Allow:
+		case current.Advice == risk.Allow, e.isRetried(note, current):
 		case old == nil:
 			alerts = append(alerts, e.newAlert(note, store.Listed, current, now))
 		case current.Advice > old.Advice && current.Advice > note.Advice || current.Level != 0 && current.Level < old.Level:
@@ -86,7 +106,7 @@ func (e *noteExaminer) compare(note *store.PaymentNote, now int64) []store.Alert
 	}
 	for i := range note.Told {
 		old := note.Told[i]
-		if old.Advice > risk.Allow && now < old.Expires && e.mergeListingsOfCase(e.current, old.Listing) == nil {
+		if old.Advice > risk.Allow && now < old.Expires && e.mergeListingsOfCase(e.current, old.Listing) == nil && !e.isRetried(note, &old) {
 			old.Advice = risk.Allow
 			alerts = append(alerts, e.newAlert(note, store.Lifted, &old, now))
 		}

@@ -8,7 +8,8 @@
 //   - search.go: collects changed listings
 //   - pass.go, review.go: find the payments that a change concerns
 //   - examine.go: decides which alerts a payment gets
-//   - moves.go: defers the alerts about listings that have moved to a new token
+//   - rotation.go, pairing.go: connect the payments from before a key rotation to newer tokens
+//   - replacements.go, moves.go: follow the listings that have moved to a new token
 //   - pace.go: throttles the search during bulk imports
 //   - stopped.go: re-evaluates stopped payments after a rule change
 //   - paid.go: finds the subjects of earlier payments
@@ -52,10 +53,11 @@ type Keeper struct {
 	checker    *check.Checker
 	writeError func() error // returns an error if writes must be skipped, e.g. on a full disk
 
-	journal *store.Journal
-	checks  *checklog.Log // has no records before UseLog
-	backlog backlog
-	moved   movedListings
+	journal  *store.Journal
+	checks   *checklog.Log // has no records before UseLog
+	backlog  backlog
+	moved    movedListings
+	pairScan pairScan
 	// reviewMu is held while notes are examined and changed, which can take several transactions.
 	reviewMu sync.Mutex
 
@@ -93,6 +95,7 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		return nil, err
 	}
 	k.queue = make(chan *store.PaymentNote, maxQueuedNotes)
+	k.pairScan.scannedAt, k.pairScan.searched = e.Now().UnixMilli(), map[risk.Token]struct{}{}
 	k.backlog.wake = make(chan struct{}, 1)
 	return k, nil
 }
@@ -120,6 +123,9 @@ func (k *Keeper) oldestWanted() int64 { return max(k.expiredBefore(), k.journal.
 func (k *Keeper) expiredBefore() int64 {
 	return k.DeletionTime() - k.Config.Journal.Keep.Milliseconds()
 }
+
+// stateTime returns the node's time, or the state's time if that is later, in Unix milliseconds.
+func (k *Keeper) stateTime() int64 { return max(k.Now().UnixMilli(), k.checker.Load().Time) }
 
 // Record must be called for each check, after the check was added to the log. It ignores checks made on behalf
 // of other institutions, which must keep their own records.
@@ -170,6 +176,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	defer stop()
 	group.Go(func() { k.maintain(ctx) })
 	group.Go(func() { k.searchChanges(ctx) })
+	group.Go(func() { k.schedulePairScans(ctx) })
 	select {
 	case <-ctx.Done():
 		return nil

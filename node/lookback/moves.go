@@ -12,7 +12,8 @@ import (
 
 // After a key rotation or a merger, a reporter moves a listing: it reports the subject under a new token, and lifts
 // the old listing. An earlier check has only the old token, so its subject would look cleared. The old listing
-// therefore stays in the payment's note, and gets its alert when the replacement ends.
+// therefore stays in the payment's note, and gets its alert when the replacement ends. This file handles the moves
+// that package moves has to infer. For those with a known replacement, see replacements.go.
 
 // movedListings has the moved listings whose alerts are deferred. The end of a replacement does not change the old
 // token, so no search would find these payments otherwise.
@@ -49,15 +50,19 @@ func (m *movedListings) deferred(expiredBefore int64) []risk.ListingID {
 
 // findMove reports whether a listing has moved. key is its token, or zero if it is no longer stored.
 // A listing that cannot be read counts as moved, because a false alert could release a fraudulent payment.
-func (k *Keeper) findMove(id risk.ListingID) (key store.Key, hasMoved bool) {
+// If onlyWithinToken is set, the caller has ruled out a replacement under another token.
+func (k *Keeper) findMove(id risk.ListingID, onlyWithinToken bool) (key store.Key, hasMoved bool) {
 	k.moved.mu.Lock()
 	defer k.moved.mu.Unlock()
 	view := k.checker.Load()
 	detail, err := k.state.Reader().ByID(view.Version, id)
 	if err == nil && detail != nil && k.moved.detector != nil {
 		key = store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
-		now := max(k.Now().UnixMilli(), view.Time)
-		if hasMoved, err = k.moved.detector.HasMoved(view, detail, now); err == nil && !hasMoved {
+		now := k.stateTime()
+		if !onlyWithinToken {
+			hasMoved, err = k.moved.detector.HasMoved(view, detail, now)
+		}
+		if err == nil && !hasMoved {
 			hasMoved, err = k.moved.detector.HasMovedWithinToken(view, detail, now)
 		}
 	}
@@ -67,16 +72,11 @@ func (k *Keeper) findMove(id risk.ListingID) (key store.Key, hasMoved bool) {
 	return key, hasMoved || err != nil
 }
 
-// keepMovedListings adds the note's moved listings to the current ones.
-func (e *noteExaminer) keepMovedListings(note *store.PaymentNote) {
-	for _, old := range note.Told {
-		if old.Advice == risk.Allow || e.mergeListingsOfCase(e.current, old.Listing) != nil {
-			continue
-		}
-		if _, hasMoved := e.keeper.findMove(old.Listing); hasMoved {
-			e.current = append(e.current, old)
-			e.keeper.moved.deferAlert(old.Listing, note.At)
-		}
+// keepIfMoved adds a listing to the current ones if it seems to have moved.
+func (e *noteExaminer) keepIfMoved(old store.NotifiedListing, checkedAt int64, onlyWithinToken bool) {
+	if _, hasMoved := e.keeper.findMove(old.Listing, onlyWithinToken); hasMoved && !containsListing(e.current, old.Listing) {
+		e.current = append(e.current, old)
+		e.keeper.moved.deferAlert(old.Listing, checkedAt)
 	}
 }
 
@@ -85,7 +85,7 @@ func (p *pass) searchEndedMoves() error {
 	var keys []store.Key
 	for ids := range slices.Chunk(p.moved.deferred(p.expiredBefore()), tokensPerStep) {
 		for _, id := range ids {
-			if key, hasMoved := p.findMove(id); !hasMoved {
+			if key, hasMoved := p.findMove(id, false); !hasMoved {
 				p.moved.remove(id)
 				keys = append(keys, key)
 			}

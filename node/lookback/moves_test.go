@@ -21,7 +21,7 @@ func (node *testNode) reportToken(lookup risk.TokenLookup) risk.ListingID {
 	body := risk.NewBody(data)
 	// Each report has its own origin, so that a second one for the same token is a new listing.
 	origin := risk.Origin{Kind: risk.OriginOwn, Ref: risk.ID{byte(node.Store.Head().Size)}}
-	node.Apply(node.Members[0], &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: lookup.Kind, Code: 12, Level: 1, List: risk.ListBlack,
+	node.Apply(node.Members[0], &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: lookup.Kind, Scope: lookup.Scope, Code: 12, Level: 1, List: risk.ListBlack,
 		Expiry: node.At.Add(30 * 24 * time.Hour).UnixMilli(), Origin: origin, Commitment: body.Commit()}}, []risk.Body{body})
 	return risk.ListingID{Leaf: node.Store.Head().Size - 1}
 }

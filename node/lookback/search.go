@@ -105,6 +105,9 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 // protected subjects can affect any listing's advice, so they trigger a full search.
 func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 	if k != nil {
+		if tx.EpochsChanged { // scan the last pairs before the cursor passes the end of a rotation
+			k.pairScan.isDue.Store(true)
+		}
 		k.backlog.classifyTransaction(tx, k.Now())
 		k.backlog.add(tx.Head.Size, tx.PolicyChanged || tx.ProtectionsChanged, tx.Linked, tx.Unlinked)
 	}
@@ -114,9 +117,10 @@ func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 // that size, Resume requests a full search.
 //
 // The two differ after a crash or a snapshot restore, when the node cannot know which listings changed.
+// During a key rotation, Resume always requests one, because the last pairs may not have been scanned.
 func (k *Keeper) Resume(size uint64) {
 	if k != nil {
-		k.backlog.add(size, k.journal.Cursor() != size)
+		k.backlog.add(size, k.journal.Cursor() != size || k.mayBeRotating())
 	}
 }
 
@@ -169,10 +173,19 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 			return err
 		}
 	}
-	if late := k.backlog.takeLateChecks(); late.To != 0 {
-		if err := p.searchLog(late); err != nil {
+	isScanDue := k.pairScan.isDue.Swap(false)
+	if isScanDue {
+		if err := p.searchNewPairs(); err != nil {
 			return err
 		}
+	}
+	if late := k.backlog.takeLateChecks(); late.To != 0 {
+		if err := p.searchLog(late, nil); err != nil {
+			return err
+		}
+	}
+	if isScanDue && !examineAll && size == k.journal.Cursor() {
+		return nil // no listing has changed
 	}
 	if err := p.searchEndedMoves(); err != nil {
 		return err

@@ -3,7 +3,8 @@
 // After a key rotation or a merger, an import moves a listing: it reports the subject under its new token, and
 // lifts the old listing with risk.LiftKeepingCase. The subject is still listed, so no inbox entry or alert may call it cleared.
 //
-// Nodes cannot tell that two tokens belong to one subject, and real lifts use that reason too. So a lift counts as
+// Real lifts use that reason too. A caller that knows the subject's newer token gets an exact result from
+// [Detector.ChooseReplacement]. The ledger does not connect the two tokens, so for other callers a lift counts as
 // a move if the reporter had created a possible replacement, and only for as long as one remains. That is a later
 // listing with the same kind, list and risk code, which either has a newer token key, or has a kind that mergers
 // affect and was reported just before the lift.
@@ -169,8 +170,43 @@ func (d *Detector) findReplacement(view *check.View, lift *liftCommand, old list
 }
 
 func (g listingGroup) mayReplace(old listingGroup, isInImport bool) bool {
-	mayBeMerged := isInImport && (risk.KindsWithCodes.Has(g.kind) || g.kind == risk.KindWallet)
+	mayBeMerged := isInImport && MergersAffect(g.kind)
 	return g.kind == old.kind && g.list == old.list && g.code == old.code && (g.epoch > old.epoch || mayBeMerged)
+}
+
+// MergersAffect reports whether a merger of institutions can change the tokens of a kind.
+func MergersAffect(kind risk.Kind) bool {
+	return risk.KindsWithCodes.Has(kind) || kind == risk.KindWallet
+}
+
+// ChooseReplacement returns the listing to which a key rotation has moved a listing, or nil. The candidates are
+// the reporter's listings of the same subject. The replacement may have ended since.
+func (d *Detector) ChooseReplacement(detail *risk.ListingDetail, candidates []*risk.ListingDetail, now int64) (best *risk.ListingDetail, err error) {
+	old := &detail.Listing
+	if old.State != risk.Withdrawn || old.Cause == (risk.ItemID{}) {
+		return nil, nil
+	}
+	lift, err := d.readLift(old.Cause.Leaf)
+	if err != nil {
+		return nil, err
+	}
+	if lift != nil && (lift.author != old.Reporter || !lift.targets[old.ID]) {
+		return nil, nil
+	}
+	bestRank := -1
+	for _, candidate := range candidates {
+		rank := 0
+		if candidate.Listing.Item.Code == old.Item.Code { // an import can change the code as it moves a listing
+			rank += 2
+		}
+		if !candidate.Listing.StateAt(now).Terminal() {
+			rank++
+		}
+		if candidate.Body.Epoch > detail.Body.Epoch && rank > bestRank {
+			best, bestRank = candidate, rank
+		}
+	}
+	return best, nil
 }
 
 // HasMovedWithinToken is like HasMoved, for a replacement with the same token. A merger moves a whole case, including
