@@ -72,12 +72,21 @@ func (k *Keeper) findMove(id risk.ListingID, onlyWithinToken bool) (key store.Ke
 	return key, hasMoved || err != nil
 }
 
-// keepIfMoved adds a listing to the current ones if it seems to have moved.
-func (e *noteExaminer) keepIfMoved(old store.NotifiedListing, checkedAt int64, onlyWithinToken bool) {
-	if _, hasMoved := e.keeper.findMove(old.Listing, onlyWithinToken); hasMoved && !containsListing(e.current, old.Listing) {
-		e.current = append(e.current, old)
-		e.keeper.moved.deferAlert(old.Listing, checkedAt)
+// followInferredMove is like followMissing, for a listing without a known replacement.
+func (e *noteExaminer) followInferredMove(old store.NotifiedListing, checkedAt int64, onlyWithinToken bool) (store.NotifiedListing, error) {
+	if _, hasMoved := e.keeper.findMove(old.Listing, onlyWithinToken); !hasMoved || containsListing(e.current, old.Listing) {
+		return old, nil
 	}
+	member, err := e.findReplacedCaseMember(old)
+	if err != nil {
+		return old, err
+	}
+	if member != nil {
+		return e.followMissing(*member, checkedAt)
+	}
+	e.current = append(e.current, old)
+	e.keeper.moved.deferAlert(old.Listing, checkedAt)
+	return old, nil
 }
 
 // searchEndedMoves examines the payments of moved listings whose replacements have ended.

@@ -11,18 +11,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func (node *testNode) reportToken(lookup risk.TokenLookup) risk.ListingID {
+// reportToken reports the tokens as one case, and returns the first listing.
+func (node *testNode) reportToken(lookups ...risk.TokenLookup) risk.ListingID {
 	node.t.Helper()
-	content := risk.ListingBody{Token: lookup.Token, Epoch: lookup.Epoch, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
-	data, err := content.Encode()
-	if err != nil {
-		node.t.Fatal(err)
-	}
-	body := risk.NewBody(data)
 	// Each report has its own origin, so that a second one for the same token is a new listing.
 	origin := risk.Origin{Kind: risk.OriginOwn, Ref: risk.ID{byte(node.Store.Head().Size)}}
-	node.Apply(node.Members[0], &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: lookup.Kind, Scope: lookup.Scope, Code: 12, Level: 1, List: risk.ListBlack,
-		Expiry: node.At.Add(30 * 24 * time.Hour).UnixMilli(), Origin: origin, Commitment: body.Commit()}}, []risk.Body{body})
+	var items []risk.Item
+	var bodies []risk.Body
+	for _, lookup := range lookups {
+		content := risk.ListingBody{Token: lookup.Token, Epoch: lookup.Epoch, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+		data, err := content.Encode()
+		if err != nil {
+			node.t.Fatal(err)
+		}
+		body := risk.NewBody(data)
+		bodies = append(bodies, body)
+		items = append(items, risk.Item{Op: risk.ItemAddIdentifier, Kind: lookup.Kind, Scope: lookup.Scope, Code: 12, Level: 1, List: risk.ListBlack,
+			Expiry: node.At.Add(30 * 24 * time.Hour).UnixMilli(), Origin: origin, Commitment: body.Commit()})
+	}
+	items[0].Op = risk.ItemPublish
+	node.Apply(node.Members[0], &risk.Listings{}, items, bodies)
 	return risk.ListingID{Leaf: node.Store.Head().Size - 1}
 }
 

@@ -43,24 +43,40 @@ func (e *noteExaminer) inheritAcrossEpochs(told []store.NotifiedListing) (inheri
 		if len(told) == 0 || e.mergeListingsOfCase(told, current.Listing) != nil {
 			continue
 		}
-		detail, others, err := e.readAcrossEpochs(current)
+		_, others, err := e.readAcrossEpochs(current)
 		if err != nil {
 			return nil, err
 		}
-		for _, other := range others {
-			// A note names only one listing of a case, and a lifted listing has left its case. So the
-			// command that reported the case has to identify it.
-			isCase := detail.Listing.Case != nil && len(detail.Listing.Case.Members) > 0
-			for _, old := range told {
-				isKnown := old.Listing == other.Listing.ID || isCase && old.Listing.Leaf == other.Listing.ID.Leaf
-				if isKnown && old.Code == current.Code && e.keeper.stateTime() < old.Expires {
-					old.Listing = current.Listing
-					inherited = append(inherited, old)
-				}
+		for _, old := range told {
+			isRepeat, err := e.keeper.repeats(current, old, others)
+			if err != nil {
+				return nil, err
+			}
+			if isRepeat {
+				old.Listing = current.Listing
+				inherited = append(inherited, old)
 			}
 		}
 	}
 	return inherited, nil
+}
+
+// repeats reports whether a listing is new only because old's case is moving. others is from readAcrossEpochs.
+func (k *Keeper) repeats(current, old store.NotifiedListing, others []*risk.ListingDetail) (bool, error) {
+	if old.Code != current.Code || k.stateTime() >= old.Expires {
+		return false, nil
+	}
+	for _, other := range others {
+		if isKnown, err := k.inSameReport(old.Listing, other.Listing.ID); err != nil || isKnown {
+			return isKnown, err
+		}
+	}
+	// An import can lift the listings of a case in two commands. In between, the rest looks like another case.
+	if isRest, err := k.inSameReport(old.Listing, current.Listing); err != nil || !isRest {
+		return false, err
+	}
+	_, hasMoved := k.findMove(old.Listing, false)
+	return hasMoved, nil
 }
 
 // followMissing returns the entry that represents a listing which is no longer in the answer.
@@ -82,8 +98,7 @@ func (e *noteExaminer) followMissing(old store.NotifiedListing, checkedAt int64)
 		return old, err
 	}
 	if replacement == nil {
-		e.keepIfMoved(old, checkedAt, detail != nil && e.showsAnyReplacement(old, detail))
-		return old, nil
+		return e.followInferredMove(old, checkedAt, detail != nil && e.showsAnyReplacement(old, detail))
 	}
 	next := old
 	next.Listing, next.Expires = replacement.Listing.ID, replacement.Listing.Item.Expiry
@@ -130,7 +145,7 @@ func (e *noteExaminer) showsAnyReplacement(old store.NotifiedListing, detail *ri
 // nothing if the subject's tokens are of one epoch, or if the listing is no longer stored.
 func (e *noteExaminer) readAcrossEpochs(entry store.NotifiedListing) (detail *risk.ListingDetail, others []*risk.ListingDetail, err error) {
 	lookups := e.query.Subjects[entry.Subject].Asked
-	if !slices.ContainsFunc(lookups, func(lookup risk.TokenLookup) bool { return lookup.Epoch != lookups[0].Epoch }) {
+	if !hasSeveralEpochs(lookups) {
 		return nil, nil, nil
 	}
 	reader, version := e.keeper.state.Reader(), e.keeper.checker.Load().Version
@@ -153,6 +168,62 @@ func (e *noteExaminer) readAcrossEpochs(entry store.NotifiedListing) (detail *ri
 		}
 	}
 	return detail, others, nil
+}
+
+func hasSeveralEpochs(lookups []risk.TokenLookup) bool {
+	return slices.ContainsFunc(lookups, func(lookup risk.TokenLookup) bool { return lookup.Epoch != lookups[0].Epoch })
+}
+
+// findReplacedCaseMember returns another listing of old's case whose replacement is known, or nil. A note names
+// only one listing of a case, and that listing's subject may be the one without a pair.
+func (e *noteExaminer) findReplacedCaseMember(old store.NotifiedListing) (*store.NotifiedListing, error) {
+	for i, subject := range e.query.Subjects {
+		if i == int(old.Subject) || !hasSeveralEpochs(subject.Asked) {
+			continue
+		}
+		id, err := e.keeper.findCaseMember(old.Listing, subject.Asked)
+		if err != nil {
+			return nil, err
+		}
+		if id == (risk.ListingID{}) {
+			continue
+		}
+		member := old
+		member.Listing, member.Subject = id, uint8(i)
+		detail, others, err := e.readAcrossEpochs(member)
+		if err != nil {
+			return nil, err
+		}
+		if replacement, err := e.keeper.findReplacement(detail, others); err != nil || replacement != nil {
+			return &member, err
+		}
+	}
+	return nil, nil
+}
+
+// findCaseMember returns the listing of one of the tokens that was reported together with id, or zero.
+func (k *Keeper) findCaseMember(id risk.ListingID, lookups []risk.TokenLookup) (risk.ListingID, error) {
+	for _, lookup := range lookups {
+		listings, _, err := k.state.Reader().StandingAt(k.checker.Load().Version, lookup.Kind, lookup.Token, k.stateTime())
+		if err != nil {
+			return risk.ListingID{}, err
+		}
+		for i := range listings {
+			if isMember, err := k.inSameReport(id, listings[i].Listing.ID); err != nil || isMember {
+				return listings[i].Listing.ID, err
+			}
+		}
+	}
+	return risk.ListingID{}, nil
+}
+
+func (k *Keeper) inSameReport(a, b risk.ListingID) (bool, error) {
+	if a == b || k.moved.detector == nil {
+		return a == b, nil
+	}
+	k.moved.mu.Lock()
+	defer k.moved.mu.Unlock()
+	return k.moved.detector.InSameReport(a, b)
 }
 
 // findReplacement returns the candidate to which a listing has moved, or nil.

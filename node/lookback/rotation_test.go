@@ -270,6 +270,39 @@ func TestUnfinishedMoveIsLiftedOnlyIfTheOldEpochIsClosed(t *testing.T) {
 	}
 }
 
+// reportCase reports phone and payerCard as one case, and returns the phone's listing.
+func (node *rotatingNode) reportCase() risk.ListingID {
+	node.t.Helper()
+	card, err := node.keys.Current().Ring.TokenForListing(risk.KindCard, payerCard)
+	if err != nil {
+		node.t.Fatal(err)
+	}
+	return node.reportToken(node.phoneTokens(phone)[0], card)
+}
+
+func TestMovedCaseIsLiftedOnceIfOneOfItsSubjectsIsPaired(t *testing.T) {
+	subjects := []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: phone}, {Kind: "card", Role: "payer", Value: payerCard}}
+	for _, paired := range subjects {
+		t.Run(paired.Kind, func(t *testing.T) {
+			node := newRotatingNode(t)
+			old := node.reportCase()
+			node.checkSubjects("member", &apiv1.Payment{TransactionId: "T-1"}, subjects...)
+			node.rotate()
+			node.checkSubjects("member", &apiv1.Payment{TransactionId: "T-2"}, paired)
+			replacement, unrelated := node.reportCase(), node.report(risk.KindPhone, secondPhone)
+			node.want()
+			node.Change(node.Members[0], risk.ItemLift, risk.LiftKeepingCase, old)
+			node.want()
+			node.Change(node.Members[0], risk.ItemLift, risk.LiftKeepingCase, risk.ListingID{Leaf: old.Leaf, Item: 1})
+			node.want()
+			node.lift(node.Members[0], replacement)
+			node.want("lifted T-1", "lifted T-2")
+			node.lift(node.Members[0], unrelated)
+			node.wantNoRepeats()
+		})
+	}
+}
+
 func TestRetryAcrossRotationGetsOneAlert(t *testing.T) {
 	for delay, count := range map[time.Duration]int{time.Minute: 1, 25 * time.Hour: 2} {
 		t.Run(delay.String(), func(t *testing.T) {
@@ -296,6 +329,9 @@ func TestRetryAcrossRotationGetsOneAlert(t *testing.T) {
 func BenchmarkAcrossRotation(b *testing.B) {
 	const checkCount, payeeCount = 500_000, 1_000
 	d, payments := newRotatingNode(b), benchload.New(1_000_000, 0)
+	if err := d.checker.Rebuild(b.Context()); err != nil { // builds the filter, as a node does at its start
+		b.Fatal(err)
+	}
 	for i := range checkCount {
 		if i == checkCount/2 {
 			d.rotate()

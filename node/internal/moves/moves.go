@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// maxCachedLifts is the maximum number of commands in Detector.lifts.
+// maxCachedLifts is the maximum number of commands in each cache of a Detector.
 const maxCachedLifts = 1_000
 
 // State provides the ledger and the listings. The store implements it.
@@ -30,11 +30,13 @@ type State interface {
 type Detector struct {
 	state State
 	lifts map[uint64]*liftCommand // by ledger index
+	// reports caches, by ledger index, the first item of the report to which each item of a command belongs.
+	reports map[uint64][]uint16
 }
 
 // NewDetector returns a Detector with an empty cache.
 func NewDetector(state State) *Detector {
-	return &Detector{state, map[uint64]*liftCommand{}}
+	return &Detector{state, map[uint64]*liftCommand{}, map[uint64][]uint16{}}
 }
 
 // liftCommand is a command that has lifted listings.
@@ -172,6 +174,33 @@ func (d *Detector) findReplacement(view *check.View, lift *liftCommand, old list
 func (g listingGroup) mayReplace(old listingGroup, isInImport bool) bool {
 	mayBeMerged := isInImport && MergersAffect(g.kind)
 	return g.kind == old.kind && g.list == old.list && g.code == old.code && (g.epoch > old.epoch || mayBeMerged)
+}
+
+// InSameReport reports whether two listings were created as one case. Their records cannot tell after a move,
+// because a moved listing leaves its case.
+func (d *Detector) InSameReport(a, b risk.ListingID) (bool, error) {
+	if a.Leaf != b.Leaf {
+		return false, nil
+	}
+	firstItems, isCached := d.reports[a.Leaf]
+	if !isCached {
+		leaf, command, err := importrun.Read(d.state, a.Leaf)
+		if err != nil || leaf == nil {
+			return false, err
+		}
+		var first uint16
+		for i := range command.Items {
+			if command.Items[i].Op != risk.ItemAddIdentifier {
+				first = uint16(i)
+			}
+			firstItems = append(firstItems, first)
+		}
+		if len(d.reports) >= maxCachedLifts {
+			clear(d.reports)
+		}
+		d.reports[a.Leaf] = firstItems
+	}
+	return int(max(a.Item, b.Item)) < len(firstItems) && firstItems[a.Item] == firstItems[b.Item], nil
 }
 
 // MergersAffect reports whether a merger of institutions can change the tokens of a kind.
