@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/risknet/risknet/internal/i18n"
@@ -27,17 +29,40 @@ func listingReason(found subjectListing, role risk.Role, advice risk.Advice, sta
 		ReportedAt: listing.ReportedAt, Expires: listing.Item.Expiry, State: state, Taken: listing.Taken,
 		Kind: listing.Item.Kind, Role: role, Case: listing.Case,
 	}
-	if r.Text == "" {
-		r.Text = fmt.Sprintf("%s is on the %s, level %d, code %02d", listing.Item.Kind, listEN[min(int(r.List), len(listEN)-1)], r.Level, r.Code)
-	}
-	if r.TextZH == "" {
-		r.TextZH = fmt.Sprintf(i18n.Chinese("{reason}%s, level %d, code %02d"), listZH[min(int(r.List), len(listZH)-1)], r.Level, r.Code)
+	if r.Text == "" || r.TextZH == "" {
+		text := defaultTextOf(&listing.Item)
+		r.Text, r.TextZH = cmp.Or(r.Text, text.english), cmp.Or(r.TextZH, text.chinese)
 	}
 	// Exit holds the appeal instructions.
 	if body.Exit != (risk.AppealInstructions{}) {
 		r.Exit = &body.Exit
 	}
 	return r
+}
+
+// defaultText describes a listing that has no note.
+type defaultText struct {
+	key              uint64
+	english, chinese string
+}
+
+// defaultTexts is a direct-mapped cache, because formatting takes a fifth of a check that finds a listing.
+var defaultTexts [1021]atomic.Pointer[defaultText]
+
+func defaultTextOf(item *risk.Item) *defaultText {
+	key := uint64(item.Kind)<<32 | uint64(item.List)<<24 | uint64(item.Level)<<16 | uint64(item.Code)
+	cached := &defaultTexts[key%uint64(len(defaultTexts))]
+	if text := cached.Load(); text != nil && text.key == key {
+		return text
+	}
+	list := min(int(item.List), len(listEN)-1)
+	text := &defaultText{
+		key:     key,
+		english: fmt.Sprintf("%s is on the %s, level %d, code %02d", item.Kind, listEN[list], item.Level, item.Code),
+		chinese: fmt.Sprintf(i18n.Chinese("{reason}%s, level %d, code %02d"), listZH[list], item.Level, item.Code),
+	}
+	cached.Store(text)
+	return text
 }
 
 var (

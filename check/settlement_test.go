@@ -70,8 +70,9 @@ func settlementCases() []settlementCase {
 	}
 	ruledStepUp := func(detail *risk.ListingDetail) { detail.Listing.Dispute.AtMost = risk.StepUp }
 	faded := func(detail *risk.ListingDetail) {
-		detail.Body.Tier, detail.Body.OccurredFrom = 1, reportTime-90*24*time.Hour.Milliseconds()
+		detail.Body.OccurredFrom = reportTime - 90*24*time.Hour.Milliseconds()
 	}
+	tier1 := func(detail *risk.ListingDetail) { detail.Body.Tier = 1 }
 	holdOnMerchant, payerReport := newFirstHandReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), newFirstHandReport(accountKey, 2, 3, risk.StepUp)
 	mildReport := newFirstHandReport(merchantKey, 1, 9, risk.StepUp)
 	return []settlementCase{
@@ -102,9 +103,9 @@ func settlementCases() []settlementCase {
 		{name: "capped authority and one report at a protected payee", isProtected: true, want: "step_up", wantUnder8: "deny",
 			listings: list(newFirstHandReport(merchantKey, 1, 3, risk.StepUp, byCourt, ruledStepUp), newFirstHandReport(merchantKey, 2, 3, risk.Deny))},
 		{name: "a weak report beside a copy", want: "step_up", wantUnder8: "observe",
-			listings: list(newFirstHandReport(merchantKey, 1, 3, risk.Deny, asCopy), newFirstHandReport(merchantKey, 2, 3, risk.Deny, faded))},
+			listings: list(newFirstHandReport(merchantKey, 1, 3, risk.Deny, asCopy), newFirstHandReport(merchantKey, 2, 3, risk.Deny, tier1, faded))},
 		{name: "one of two reporters also copies a list", want: "deny", wantUnder8: "step_up", listings: list(
-			newFirstHandReport(merchantKey, 1, 3, risk.Deny), newFirstHandReport(merchantKey, 2, 3, risk.Deny),
+			newFirstHandReport(merchantKey, 1, 3, risk.Deny), newFirstHandReport(merchantKey, 2, 3, risk.Deny, faded),
 			newFirstHandReport(merchantKey, 2, 12, risk.Deny, asCopy, func(detail *risk.ListingDetail) { detail.Listing.ID.Item = 1 }))},
 
 		{name: "held payee", listings: list(holdOnMerchant), want: "hold_funds hold_funds"},

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
 )
 
 // Our institution has an exception that trusts the merchant. Another institution's node does not
@@ -13,12 +14,14 @@ func TestExceptionCancelsSettlementDelay(t *testing.T) {
 		OtherInstitution: &apiv1.OtherInstitution{OnError: "step_up"},
 		Reasons:          []*apiv1.Reason{{Listing: "9.0", Advice: "step_up", Code: 9}},
 		Weights:          []*apiv1.Weight{{WarnsPayer: true, DelaysSettlement: true, SettlementUntilMs: 5}}}
-	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: "local_override", Advice: "observe", Subject: 1})
-	if err := addReasonsToAdvice(answer, 1); err != nil || answer.Settlement != "delay_settlement" || answer.SettlementUntilMs != 5 || answer.PayerWarning == "" {
+	applier := exceptionApplier{keys: &Keyring{hasDuties: true}}
+	exception := &apiv1.Reason{Rule: "local_override", Advice: "observe", Subject: 1}
+	if err := applier.addReasons(answer, exception); err != nil || answer.Settlement != "delay_settlement" || answer.SettlementUntilMs != 5 || answer.PayerWarning == "" {
 		t.Fatalf("after an exception about another subject: %v, %v", answer, err)
 	}
 	// Subject 0 is the merchant.
-	if err := cancelListingsOfSubjects(answer, []int32{0}); err != nil || answer.Advice != "observe" || apiv1.SettlementOf(answer) != (apiv1.AnswerSettlement{}) {
+	cancelListingsOfSubjects(answer, []int32{0})
+	if err := applier.recomputeAdvice(answer, risk.Allow); err != nil || answer.Advice != "observe" || apiv1.SettlementOf(answer) != (apiv1.AnswerSettlement{}) {
 		t.Errorf("after an exception about the merchant: %v, %v", answer, err)
 	}
 }

@@ -131,6 +131,9 @@ func RoughlyStopped(result *apiv1.TrialResult) Text { return newlyStopped(result
 
 func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 	all, count := result.GetReach().GetPayments(), stoppedCount(result)
+	if all == nil {
+		all = result.GetPassing()
+	}
 	total := all.GetPayments()
 	switch {
 	case total == 0 && all.GetFew()+count.Few > 0:

@@ -43,7 +43,7 @@ func (d *Decision) decideOnEvidence(p *Program, f *Facts, byWords *bitset, spell
 	idx := &p.index[phaseOf(f.Payment.Phase)]
 	var buffer [4]selection
 	views := f.appendViews(buffer[:0])
-	listed := f.listed()
+	listed := f.groupsOf(f.allEvidence)
 	d.matches = d.matches[:0]
 	for _, view := range slices.Backward(views) { // ends with all evidence shown
 		d.findMatches(p, f, view, *byWords, spellings)
@@ -68,8 +68,12 @@ func (d *Decision) decideOnEvidence(p *Program, f *Facts, byWords *bitset, spell
 // findMatches evaluates the marked rules on one view. A partial view applies only to rules that read one of its
 // listings, so that a rule can still test for the absence of a listing.
 func (d *Decision) findMatches(p *Program, f *Facts, view selection, marked bitset, spellings *paymentSpellings) {
+	idx, listed := &p.index[phaseOf(f.Payment.Phase)], f.groupsOf(view)
+	isPartial, changed := view != f.allEvidence, f.groupsChangedBy(view)
+	if view&accusedVictims != 0 && changed&idx.victimsRead == 0 {
+		return
+	}
 	f.show(view)
-	idx, listed := &p.index[phaseOf(f.Payment.Phase)], f.listed()
 	idx.narrowToCandidates(f, listed, &marked)
 	if spellings != nil {
 		idx.markReaders(spellings.fields, &marked)
@@ -78,7 +82,7 @@ func (d *Decision) findMatches(p *Program, f *Facts, view selection, marked bits
 		for ; word != 0; word &= word - 1 {
 			position := w*64 + bits.TrailingZeros64(word)
 			r := idx.rules[position]
-			if view != f.allEvidence && r.listingsRead&listed == 0 {
+			if isPartial && (r.listingsRead&listed == 0 || r.listingsRead&changed == 0) {
 				continue
 			}
 			if result := outcomeOf(r.fires(p.table, f, spellings)); result != unmatched && !r.borrowsList(p.table, f, spellings) {
@@ -130,6 +134,9 @@ func (e *evaluation) addMatch(m match) {
 	capped := e.findCaps(m)
 	for result := fired; result <= failed; result++ {
 		total, advice := &e.findings[result], capped[result].advice
+		if advice == 0 {
+			continue
+		}
 		total.duties |= duty.Of(advice) | e.dutiesOfWeakerEvidence(m.view, result, advice)
 		if advice > total.advice {
 			total.advice, total.evidence = advice, capped[result].evidence
@@ -165,6 +172,9 @@ func (e *evaluation) findCaps(m match) (capped [failed + 1]finding) {
 func (e *evaluation) dutiesOfWeakerEvidence(view selection, result outcome, advice risk.Advice) (duties duty.Set) {
 	if advice <= risk.StepUp || advice == risk.Deny || e.read == 0 || e.run(0) == result {
 		return 0
+	}
+	if advice == risk.Limit { // it makes no difference whose listing it is
+		return duty.Verify
 	}
 	if limited := view & limitedEvidence; limited&e.read != 0 && e.run(limited) == result {
 		duties |= duty.Limit

@@ -41,6 +41,7 @@ type compiledRule struct {
 	arithmetic      flagFunc       // usually stands in for celProgram; may be nil
 	amount          *compiledLimit // nil if the rule names no amount
 	listingsRead    subjects       // subjects whose listings the condition or the amount reads
+	victimsRead     subjects       // subjects whose victim fact the condition reads
 	excludesWatch   subjects       // see watchlist.go
 	ownListings     subjects       // subjects whose listings an own rule reads
 	needsListingOf  subjects       // the rule fires only if one of these is listed; 0 if no listing is needed
@@ -281,6 +282,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
 	rule.addNeededFacts(closures)
 	rule.listingsRead, rule.excludesWatch = closures.listingsRead(), closures.groupsExcludingWatchList()
+	rule.victimsRead = closures.groupsWithFactRead("victim")
 	if c.reader.isOwn {
 		rule.ownListings = rule.listingsRead
 	}

@@ -122,11 +122,7 @@ func (f *Facts) show(selected selection) {
 
 // rebuild summarizes the shown evidence, except for any that omit selects. omit may be nil.
 func (f *Facts) rebuild(omit func(*Evidence) bool) {
-	var groups subjects
-	for i := range f.evidence {
-		groups |= f.evidence[i].groups
-	}
-	f.clearListings(groups)
+	f.clearListings(f.groupsOf(f.allEvidence))
 	for i := range f.evidence {
 		e := &f.evidence[i]
 		e.isHidden = e.class&f.shownEvidence == 0 || omit != nil && omit(e)
@@ -209,6 +205,16 @@ func (f *Facts) evidenceAbout(groups subjects) (found selection) {
 	return found
 }
 
+// groupsOf returns the groups that contain some of the selected evidence.
+func (f *Facts) groupsOf(selected selection) (groups subjects) {
+	for i := range f.evidence {
+		if e := &f.evidence[i]; e.class&selected != 0 {
+			groups |= e.groups
+		}
+	}
+	return groups
+}
+
 // secretCode returns the risk code of a secret listing, or zero.
 func (f *Facts) secretCode() uint16 {
 	for i := range f.evidence {
@@ -231,4 +237,15 @@ func (f *Facts) appendViews(views []selection) []selection {
 		views = append(views, suspects, strong|accusedVictims)
 	}
 	return views
+}
+
+// groupsChangedBy returns the groups in which a partial view differs from the wider view that it is derived from.
+func (f *Facts) groupsChangedBy(view selection) subjects {
+	switch {
+	case view&accusedVictims != 0:
+		return f.groupsOf(victimEvidence) & f.groupsOf(view&^victimEvidence)
+	case f.allEvidence&^view&victimEvidence != 0:
+		return f.groupsOf(victimEvidence)
+	}
+	return f.groupsOf(observedEvidence)
 }

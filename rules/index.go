@@ -34,6 +34,7 @@ type index struct {
 	byOtherFact         []valueIndex // by the values of all other facts
 	listingRequirements []listingRequirement
 	gates               []gateIndex
+	victimsRead         subjects                // the groups whose victim fact a rule reads
 	reads               [len(wordFields)]bitset // for each of wordFields, the rules that read it
 }
 
@@ -158,6 +159,7 @@ func newIndex(rules []*compiledRule, phase risk.Phase, gates map[string]*gate) i
 		}
 		i := len(x.rules)
 		x.rules = append(x.rules, r)
+		x.victimsRead |= r.victimsRead
 		for field := range x.reads {
 			if r.wordFieldsRead&(1<<field) != 0 {
 				x.reads[field].add(i)

@@ -10,19 +10,20 @@ import (
 // listings of a group, so a watch list entry with code 42 could still match beside an unrelated blacklist entry.
 
 // groupsExcludingWatchList returns the groups whose black or hint fact a condition reads, unless it also reads watch.
-func (c *closureCompiler) groupsExcludingWatchList() (groups subjects) {
-	readsWatch := false
-	c.eachFact(func(f *fact) {
-		switch _, attribute, _ := strings.Cut(f.name, "."); attribute {
-		case "black", "hint":
-			groups |= f.subjectSet
-		case "watch":
-			readsWatch = readsWatch || f.subjectSet != 0
-		}
-	})
-	if readsWatch {
+func (c *closureCompiler) groupsExcludingWatchList() subjects {
+	if c.groupsWithFactRead("watch") != 0 {
 		return 0
 	}
+	return c.groupsWithFactRead("black") | c.groupsWithFactRead("hint")
+}
+
+// groupsWithFactRead returns the groups for which a condition reads the fact with this name, such as "black".
+func (c *closureCompiler) groupsWithFactRead(name string) (groups subjects) {
+	c.eachFact(func(f *fact) {
+		if strings.HasSuffix(f.name, "."+name) {
+			groups |= f.subjectSet
+		}
+	})
 	return groups
 }
 

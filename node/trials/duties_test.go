@@ -29,16 +29,10 @@ func TestTrialPredictsThePaymentsThatGainADuty(t *testing.T) {
 	node := newPolicyNode(t)
 	phones := []string{unlistedPhone, goodPayeePhone, laterListedPhone, fraudsterPhone}
 	node.setPolicy(func(p *risk.Policy) { p.Deny = 1000 }) // two reports now reach only hold_funds
-	for i, tiers := range [][]risk.Tier{nil, {0}, {2}, {2, 2}} {
-		for member, tier := range tiers {
-			keys := node.keys.Current()
-			tokens, err := keys.Ring.AppendLookups(nil, risk.KindPhone, phones[i], keys.Scopes)
-			if err != nil {
-				t.Fatal(err)
-			}
-			node.Report(node.Members[member], tier, tokens[0].Token)
-		}
-	}
+	node.reportPhone(node.Members[0], goodPayeePhone)
+	node.reportPhone(node.Members[1], laterListedPhone)
+	node.reportPhone(node.Members[0], fraudsterPhone)
+	node.reportPhone(node.Members[1], fraudsterPhone)
 	before := node.dutiesOfAllPairs(phones, false)
 	random := rand.New(rand.NewPCG(1, 11))
 	conditions := []string{"payee.listed", "payer.listed", "any.reporters == 1", "payer.origins >= 2", "!payee.listed", "payment.amount > 0"}

@@ -120,7 +120,7 @@ func addListing(note *store.PaymentNote, r *apiv1.Reason) {
 		Subject: uint8(r.Subject), Level: risk.Level(r.Level), Code: uint16(r.Code), Expires: r.ExpiresAtMs,
 	}
 	told.Listing, _ = risk.ParseItemID(r.Listing)
-	told.Advice, _ = risk.ParseAdvice(r.Advice)
+	told.Advice, _ = risk.ParseAdvice(r.AdviceBeforeVerification())
 	told.List, _ = risk.ParseList(r.List)
 	for i := range note.Told {
 		if earlier := &note.Told[i]; earlier.Listing == told.Listing { // two subjects have the same identifier
