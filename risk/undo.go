@@ -298,12 +298,15 @@ func (u *listingUndo) hadSameCase() bool {
 }
 
 // refuseRelisted refuses to restore a listing whose subject the reporter has since listed again.
-// The subject is read from the listing's body. If the body is missing during a replay, the recorded
-// outcome is used instead.
+// A replay uses the recorded outcome instead. Its index lacks the listings whose bodies were destroyed,
+// and so may still point to a listing that one of them had replaced.
 func (u *listingUndo) refuseRelisted(member *listingWithHistory) error {
 	errRelisted := refuse(AlreadyExists, "listings", "the reporter of listing %s has since reported the same subject again", member.ID)
 	if u.recorded == (Outcome{Status: Refused, Refusal: AlreadyExists}) {
 		return errRelisted
+	}
+	if u.stateMachine.recorded != nil {
+		return nil
 	}
 	body, err := u.Body(member.previous.Rev)
 	if err != nil || body.Erased() {

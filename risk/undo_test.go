@@ -435,3 +435,21 @@ func TestNumberOfEarlierVersionsIsLimited(t *testing.T) {
 		t.Errorf("the undo of the last five changes: unexpected result %q with note %q", got, network.storedBody(id).Note)
 	}
 }
+
+// The third listing hides the second in the index, but not in a replay, which lacks its body.
+func TestReplayRestoresAListingBehindAnUndoneOne(t *testing.T) {
+	network := newTestNetwork(t)
+	network.raiseProtocol(10)
+	var ids []ListingID
+	for range 3 {
+		id := ListingID{Leaf: uint64(len(network.log))}
+		network.publish(acquirer, 1, reportOn(KindPhone, 1, network.now))
+		network.lift(acquirer, id, LiftWithdrawn)
+		ids = append(ids, id)
+	}
+	got := network.sendUndo(network.undoCommand(int(ids[0].Leaf)+1, ids[0], ids[2]))
+	if want := []string{"restored", "undone"}; !slices.Equal(got, want) {
+		t.Fatalf("got %v, want %v", got, want)
+	}
+	network.replay(t, true, func(_ int, id ItemID) bool { return network.state.bodies[id].Data != nil })
+}
