@@ -52,9 +52,21 @@ func computeMark(token Token, reporter ID, origin Origin) Token {
 func (l *Listing) remains(body *ListingBody) (remains [remainsLength]byte) {
 	mark := computeMark(body.Token, l.Reporter, l.Item.Origin)
 	copy(remains[:], mark[:])
-	copy(remains[16:], referenceHash(body.Reference))
-	copy(remains[20:], putU16(nil, fraudDay(body)))
+	evidence := fingerprintEvidence(body)
+	copy(remains[16:], evidence[:])
 	return remains
+}
+
+// evidenceFingerprint identifies the evidence of a report: reference 4 | u16 day.
+type evidenceFingerprint [6]byte
+
+func fingerprintEvidence(body *ListingBody) evidenceFingerprint {
+	return evidenceFingerprint(putU16(referenceHash(body.Reference), fraudDay(body)))
+}
+
+// isSupersededBy reports whether body has new evidence: a different reference or a later day of fraud.
+func (e evidenceFingerprint) isSupersededBy(body *ListingBody) bool {
+	return body.Reference != "" && string(referenceHash(body.Reference)) != string(e[:4]) || fraudDay(body) > uint16(e[4])<<8|uint16(e[5])
 }
 
 func referenceHash(reference string) []byte {
@@ -80,11 +92,9 @@ func (l *Listing) erasurePhase() uint8 {
 	return c[remainsLength]
 }
 
-// isNewEvidence reports whether body contains evidence that the cleared listing l lacked. New
-// evidence is a different reference or a later day of fraud.
-func (l *Listing) isNewEvidence(body *ListingBody) bool {
-	c := &l.Item.Commitment
-	return body.Reference != "" && string(referenceHash(body.Reference)) != string(c[16:20]) || fraudDay(body) > uint16(c[20])<<8|uint16(c[21])
+// remainingEvidence returns the evidence in the remains of a cleared listing.
+func (l *Listing) remainingEvidence() evidenceFingerprint {
+	return evidenceFingerprint(l.Item.Commitment[16:remainsLength])
 }
 
 // clearedBody returns the body of a cleared listing, which contains only the token or the mark.

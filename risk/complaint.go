@@ -474,7 +474,8 @@ func (p *SetHolidays) apply(s *stateMachine) error {
 // payment check needs no extra read. All listings of a [Case] have the same Dispute. Times are in
 // Unix milliseconds. The byte layout is:
 //
-//	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
+//	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed, 4 ruling)
+//	with flag 4, from protocol 11 on: the ruling; see ruling.go
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
 	Late      int64 // deadline after which the advice is at most step_up; zero if no complaint is open
@@ -484,11 +485,14 @@ type Dispute struct {
 	AtMost Advice // cap on the advice, set by the network's operator (the hub), or zero
 	Victim bool   // the hub ruled that the subject is a victim
 	Freed  bool   // a complaint ended the listing
+
+	ruling ruling // sets AtMost and Victim, unless the listing has new evidence
 }
 
 const (
 	disputeVictim = 1 << iota
 	disputeFreed
+	disputeHasRuling
 	firstUnknownDisputeFlag
 )
 
@@ -501,13 +505,19 @@ func (d *Dispute) appendTo(dst []byte) []byte {
 		flags |= disputeFreed
 	}
 	dst = putI64(putI64(putI64(append(dst, d.Complaint[:]...), d.Late), d.Ends), d.Expiry)
+	if d.storesRuling() {
+		return d.ruling.appendTo(append(dst, uint8(d.AtMost), flags|disputeHasRuling))
+	}
 	return append(dst, uint8(d.AtMost), flags)
 }
 
 func readDispute(r *reader) Dispute {
 	d := Dispute{Complaint: r.id(), Late: r.i64(), Ends: r.i64(), Expiry: r.i64(), AtMost: Advice(r.u8())}
 	flags := r.u8()
-	if r.err == nil && (flags >= firstUnknownDisputeFlag || d.Complaint.IsZero()) {
+	if flags&disputeHasRuling != 0 {
+		d.ruling = readRuling(r)
+	}
+	if r.err == nil && (flags >= firstUnknownDisputeFlag || d.Complaint.IsZero() && !d.storesRuling()) {
 		r.fail("a dispute has unknown flags (%d) or no complaint id", flags)
 	}
 	d.Victim, d.Freed = flags&disputeVictim != 0, flags&disputeFreed != 0

@@ -219,6 +219,11 @@ func TestTheLargestLeafFits(t *testing.T) {
 	if got := len(l.Encode()); got > MaxLeafBytes {
 		t.Errorf("512 items signed by 8 make a leaf of %d bytes", got)
 	}
+	ruled := l
+	ruled.Outcomes = slices.Repeat([]Outcome{{Status: Revised, DelayFrom: 1, ruling: rulingOutcome{source: ListingID{Leaf: 1}}}}, MaxItems)
+	if decoded, err := DecodeLeaf(ruled.Encode()); err != nil || !slices.Equal(decoded.Outcomes, ruled.Outcomes) {
+		t.Errorf("512 items with a delay and a ruling are not read back: %v", err)
+	}
 	l.Header = make([]byte, MaxHeaderBytes)
 	if got := len(l.Encode()); got > MaxLeafBytes {
 		t.Errorf("the largest header makes a leaf of %d bytes", got)

@@ -16,7 +16,7 @@ import (
 // drawNewerCommand and drawRulesChange.
 func runRandomHistory(t *rapid.T) *testNetwork {
 	network := newTestNetwork(t)
-	network.raiseProtocol(rapid.SampledFrom([]uint32{1, 2, 3, 3, 5, 6, 6, 7, 7, 8, 8, 9, 9, 9}).Draw(t, "protocol"))
+	network.raiseProtocol(rapid.SampledFrom([]uint32{1, 2, 3, 3, 5, 6, 6, 7, 7, 8, 8, 9, 9, 9, 11, 11}).Draw(t, "protocol"))
 	var sent []*Signed
 	for range rapid.IntRange(5, 25).Draw(t, "steps") {
 		switch rapid.IntRange(0, 13).Draw(t, "step") {

@@ -301,7 +301,7 @@ func (p *OpenEpoch) apply(s *stateMachine) error {
 	if err != nil {
 		return err
 	}
-	newest := epochs.Live[len(epochs.Live)-1].Epoch
+	newest := epochs.newest()
 	switch {
 	case p.Epoch != newest+1:
 		return refuse(BadField, "epoch", "the next epoch is %d", newest+1)

@@ -125,9 +125,13 @@ func (s *stateMachine) readReportIdentifiers(firstID ItemID, n int) ([]reportIde
 // createCase saves the listings of a new case. It increments the reporter's report count, unless
 // the report only relays information from another source.
 func (s *stateMachine) createCase(parts []reportIdentifier) error {
+	var dispute Dispute
+	if err := s.inheritCaseRuling(&dispute, parts); err != nil {
+		return err
+	}
 	members := partsToMembers(parts)
 	for i := range parts {
-		l := &Listing{State: Active, ChangedAt: s.now}
+		l := &Listing{State: Active, ChangedAt: s.now, Dispute: dispute}
 		if err := s.createPart(&parts[i], l, members); err != nil {
 			return err
 		}
@@ -218,6 +222,9 @@ func (s *stateMachine) continueCase(parts []reportIdentifier, base *reportIdenti
 			shared.Dispute = previous.Dispute
 			shared.setExpiry(expiry)
 		}
+	}
+	if err := s.inheritCaseRuling(&shared.Dispute, parts); err != nil {
+		return err
 	}
 	if err := s.extendCauseRetention(&shared); err != nil {
 		return err

@@ -105,7 +105,11 @@ func (s *stateMachine) fileComplaint(f *Filing, text *TextRecord) (Outcome, erro
 	if err != nil {
 		return Outcome{}, err
 	}
-	if !canAnswer {
+	isRepeat, err := s.mayRepeatRuling(l)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if !canAnswer || isRepeat {
 		c.State = Referred
 	}
 	l.Dispute.Complaint = c.ID
@@ -132,6 +136,11 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 		return refuse(AlreadyExists, "listing", "a complaint about listing %s is open", l.ID)
 	case l.Dispute.Complaint.IsZero():
 		return nil
+	case l.Dispute.Complaint == l.Dispute.ruling.complaint && !l.Dispute.isCapped():
+		return nil // the last complaint was about other evidence
+	}
+	if isRepeat, err := s.mayRepeatRuling(l); err != nil || isRepeat {
+		return err
 	}
 	lastComplaint, err := LoadComplaint(s, l.Dispute.Complaint)
 	if err != nil || lastComplaint == nil || l.Revisions != lastComplaint.Seen {
@@ -271,7 +280,7 @@ func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *TextRecord) (Ou
 		if err := s.closeComplaint(c, complaintRaw, complaintTransitions[a.Act].toState, s.now, text.ID); err != nil {
 			return out, err
 		}
-		return s.applyDecision(a, c, l, raw, penalty)
+		return s.applyDecision(a, c, l, raw, penalty, int(text.ID.Item))
 	}
 }
 
@@ -411,17 +420,23 @@ func (s *stateMachine) closeComplaint(c *Complaint, complaintRaw []byte, endStat
 	return s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: oldNext, NewDue: c.Next})
 }
 
-// applyDecision applies the result of a closed complaint to the listing.
-func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, penalty uint64) (Outcome, error) {
+// applyDecision applies the result of a closed complaint to the listing. item is the answer's index.
+func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listing, raw []byte, penalty uint64, item int) (Outcome, error) {
 	out := Outcome{Status: Noted, Target: l.ID}
-	if err := s.countComplaintEnd(l, c.State, penalty); err != nil {
+	isRepeat, err := s.repeatsRuling(l, a)
+	if err == nil && !isRepeat { // a ruling affects the reporter's reputation only once
+		err = s.countComplaintEnd(l, c.State, penalty)
+	}
+	if err != nil {
 		return out, err
 	}
 	oldPurgeAt := l.purgeAt()
 	l.setDeadlines(0, 0)
 	l.Dispute.Freed = c.State == Conceded || c.State == Overturned // the complaint ends the listing
-	if c.State == Mitigated {
-		l.Dispute.AtMost, l.Dispute.Victim = a.AtMost, a.AtMost == 0
+	if c.State == Mitigated || isRepeat {
+		if out.ruling, err = s.makeRuling(l, a, item); err != nil {
+			return out, err
+		}
 	}
 	if err := s.saveCase(l, raw, oldPurgeAt); err != nil || !l.Dispute.Freed {
 		return out, err

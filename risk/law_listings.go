@@ -47,6 +47,7 @@ func (p *Listings) apply(s *stateMachine) error {
 		return err
 	}
 	s.recordDelayStarts()
+	s.recordInheritedRulings()
 	if err := s.recordOpenImport(p.Import); err != nil {
 		return err
 	}
@@ -206,6 +207,9 @@ func (s *stateMachine) create(id ItemID, item *Item, body Body, key *ListingKey,
 	if isParallel {
 		l.Case = &Case{Beside: true}
 	}
+	if err := s.inheritRuling(&l.Dispute, id, item, key); err != nil {
+		return err
+	}
 	s.startSettlementDelay(l, id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {
 		return err
@@ -281,6 +285,9 @@ func (s *stateMachine) extend(l *Listing, raw []byte, item *Item) error {
 // that is due for review.
 func (s *stateMachine) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, renewed bool) error {
 	if err := s.reserveChanges(l); err != nil {
+		return err
+	}
+	if err := s.inheritRuling(&l.Dispute, id, item, nil, l); err != nil {
 		return err
 	}
 	defer s.startSavingVersions()()
@@ -462,7 +469,7 @@ func (s *stateMachine) refuseWithoutNewEvidence(l *Listing, item *Item, body Bod
 	}
 	if l.erasurePhase() != 0 { // the body of l was erased; compare with the hashes that were kept
 		content, err := DecodeListingBody(body.Data)
-		if err != nil || l.isNewEvidence(content) {
+		if err != nil || l.remainingEvidence().isSupersededBy(content) {
 			return err
 		}
 		return repeatedReportError(l)

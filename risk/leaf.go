@@ -65,7 +65,8 @@ func (s Status) hasRemains() bool { return s == Erased || s == StatusUndone || s
 // of each ended listing in the target's [Case].
 //
 // The encoding starts with a u8 status. If DelayFrom is set, 0x80 is added to the status, and i64
-// DelayFrom follows. The rest depends on the status:
+// DelayFrom follows. If the listing received a ruling, 0x40 is added, and 17 bytes come next; see
+// ruling.go. The rest depends on the status:
 //
 //	Created, CreatedAdditional, Kept:     nothing
 //	Refused:                              u8 refusal
@@ -78,13 +79,20 @@ type Outcome struct {
 	Left    string // the concatenated remains
 
 	DelayFrom int64 // from protocol 8 on; see [Listing.DelayFrom]
+
+	ruling rulingOutcome // from protocol 11 on
 }
 
 func (o Outcome) appendTo(dst []byte) []byte {
+	statusIndex := len(dst)
 	if o.DelayFrom == 0 {
 		dst = append(dst, uint8(o.Status))
 	} else {
 		dst = putI64(append(dst, uint8(o.Status)+outcomeHasDelayFlag), o.DelayFrom)
+	}
+	if !o.ruling.isZero() {
+		dst[statusIndex] |= outcomeHasRulingFlag
+		dst = o.ruling.appendTo(dst)
 	}
 	switch {
 	case o.Status.hasRemains():
@@ -100,8 +108,15 @@ func (o Outcome) appendTo(dst []byte) []byte {
 
 func readOutcome(r *reader) Outcome {
 	o := Outcome{Status: Status(r.u8())}
+	hasRuling := o.Status&outcomeHasRulingFlag != 0 && (o.Status &^ (outcomeHasRulingFlag | outcomeHasDelayFlag)).canHaveRuling()
+	if hasRuling {
+		o.Status -= outcomeHasRulingFlag
+	}
 	if o.Status > outcomeHasDelayFlag && (o.Status - outcomeHasDelayFlag).canStartDelay() {
 		o.Status, o.DelayFrom = o.Status-outcomeHasDelayFlag, readDelayTime(r)
+	}
+	if hasRuling {
+		o.ruling = readRulingOutcome(r)
 	}
 	switch {
 	case o.Status.hasRemains():

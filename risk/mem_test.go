@@ -18,6 +18,7 @@ type memState struct {
 	byDue          []dueKey // sorted by (due, key)
 	recordMultiset map[string]int
 	index          map[ListingKey][]ListingID
+	keysByToken    map[Token][]ListingKey // every key that was ever in the index
 	bodies         map[ItemID]Body
 
 	failAt int // this call and all later ones fail; 0 for none
@@ -37,13 +38,14 @@ var errBroken = errors.New("the disk is gone")
 
 func newMemState() *memState {
 	return &memState{records: map[string][]byte{}, dues: map[string]int64{}, recordMultiset: map[string]int{},
-		index: map[ListingKey][]ListingID{}, bodies: map[ItemID]Body{}}
+		index: map[ListingKey][]ListingID{}, keysByToken: map[Token][]ListingKey{}, bodies: map[ItemID]Body{}}
 }
 
 func (m *memState) clone() *memState {
 	c := *m
 	c.records, c.dues, c.recordMultiset = maps.Clone(m.records), maps.Clone(m.dues), maps.Clone(m.recordMultiset)
 	c.byDue, c.bodies = slices.Clone(m.byDue), maps.Clone(m.bodies)
+	c.keysByToken = maps.Clone(m.keysByToken)
 	c.index = map[ListingKey][]ListingID{}
 	for key, ids := range m.index {
 		c.index[key] = slices.Clone(ids)
@@ -155,6 +157,15 @@ func (m *memState) Beside(key ListingKey) ([]ListingID, error) {
 	return parallelIDs, m.countCall()
 }
 
+func (m *memState) FindAll(key ListingKey) (found []ListingID, err error) {
+	for _, one := range m.keysByToken[key.Token] {
+		if ids := m.index[one]; len(ids) > 0 && one.Kind == key.Kind && one.Reporter == key.Reporter {
+			found = append(found, ids[len(ids)-1])
+		}
+	}
+	return found, m.countCall()
+}
+
 func (m *memState) Link(key ListingKey, id ListingID) error {
 	ids := m.index[key]
 	if at := slices.Index(ids, id); at >= 0 { // a restored listing replaces a newer one
@@ -164,12 +175,19 @@ func (m *memState) Link(key ListingKey, id ListingID) error {
 		ids = slices.Delete(ids, at, at+1)
 	}
 	m.index[key] = append(ids, id)
+	if keys := m.keysByToken[key.Token]; !slices.Contains(keys, key) {
+		m.keysByToken[key.Token] = append(slices.Clip(keys), key)
+	}
 	return m.countCall()
 }
 
 func (m *memState) Unlink(key ListingKey, id ListingID) error {
 	at := slices.Index(m.index[key], id)
 	if at < 0 {
+		// indexClearedListing leaves out a cleared listing that would hide another.
+		if l, err := ReadListing(id, m.records[string(listingRecordKey(id))]); err == nil && l.erasurePhase() != 0 {
+			return m.countCall()
+		}
 		return fmt.Errorf("listing %s is not linked", id)
 	}
 	if m.index[key] = slices.Delete(m.index[key], at, at+1); len(m.index[key]) == 0 {

@@ -62,6 +62,8 @@ type stateMachine struct {
 	delayStarts []int64 // start of the settlement delay per item; nil if no report concerns prepayments
 	policy      *Policy // only set together with delayStarts
 
+	inheritedRulings map[int]rulingOutcome // by the index of the item
+
 	epochs       Epochs          // only set for listings and protections
 	maxLifetimes MaxLifetimes    // only set for listings
 	scopes       map[Scope]int64 // changes in the number of listings for each scope

@@ -185,11 +185,15 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
+	laterRulings, inherited, err := u.findLaterRulings(olderListings)
+	if err != nil {
+		return Outcome{}, err
+	}
 	remains, err := u.endNewListings(len(olderListings) > 0)
 	if err == nil {
-		err = u.restoreOlderListings(olderListings)
+		err = u.restoreOlderListings(olderListings, laterRulings)
 	}
-	out := Outcome{Status: StatusRestored, Target: id, Left: remains}
+	out := Outcome{Status: StatusRestored, Target: id, Left: remains, ruling: inherited}
 	if target.isNew {
 		out.Status = StatusUndone
 	}
@@ -592,9 +596,15 @@ func (p *UndoPreview) Update(st State, detail *ListingDetail) error {
 	if err != nil || body.Erased() {
 		return err
 	}
+	previous := restored.Dispute
 	restored.State, restored.Dispute = state, detail.Listing.Dispute
 	detail.Listing = restored
-	return detail.Body.decode(body.Data)
+	if err := detail.Body.decode(body.Data); err != nil || !restored.Dispute.storesRuling() {
+		return err
+	}
+	detail.Listing.Dispute.restoreRuling(&previous, p.from, restored.Dispute.withCap())
+	detail.Listing.Amend(&detail.Body)
+	return nil
 }
 
 // previewState adds the changes of a preview's earlier commands to a state. It hides the earlier
@@ -643,9 +653,14 @@ func (st *previewState) Beside(key ListingKey) ([]ListingID, error) {
 	return nil, nil
 }
 
+// FindAll implements subjectFinder.
+func (st *previewState) FindAll(key ListingKey) ([]ListingID, error) {
+	return findSubjectListings(st.State, key)
+}
+
 // restoreOlderListings restores the previous versions of listings that existed before the undone
 // changes.
-func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory) error {
+func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory, laterRulings []Dispute) error {
 	revisions := uint16(0)
 	var current *Listing // a listing of the case that has not ended
 	for _, member := range olderListings {
@@ -663,6 +678,9 @@ func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory) 
 		// An undo preserves Taken, the number of measures that institutions took because of the
 		// listing.
 		next.ReportedAt, next.ChangedAt, next.Taken, next.Dispute = member.ReportedAt, u.now, member.Taken, member.Dispute
+		if u.keepsRulings() {
+			next.Dispute.restoreRuling(&member.previous.Dispute, u.From, laterRulings...)
+		}
 		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
 		next.setExpiry(member.previous.reporterExpiry())

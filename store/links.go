@@ -24,6 +24,7 @@ type link struct {
 	version    uint64     // badger version before this transaction; 0 if the link did not exist
 	exists     bool       // the link exists
 	isModified bool       // this transaction has written or removed it
+	previous   *link      // the link of the same token that was modified before
 }
 
 // linkHashSeed is the seed of linkSum. It is different in each process, so these sums are never stored.
@@ -125,10 +126,40 @@ func (c *stateTxn) readAdditionalLinks(version uint64, k risk.ListingKey) error 
 	return nil
 }
 
+// FindAll returns the ids of all linked listings with the kind, token and reporter of k. The result includes
+// the changes of this transaction, because replicas divide the same commands into different transactions.
+func (c *stateTxn) FindAll(k risk.ListingKey) (ids []risk.ListingID, err error) {
+	add := func(l *link) {
+		if l.exists && l.key.Kind == k.Kind && l.key.Reporter == k.Reporter && !isPlainLink(l.key) {
+			c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committedVersion()
+			ids = append(ids, l.to)
+		}
+	}
+	for l := c.lastModifiedLinks[k.Token]; l != nil; l = l.previous {
+		add(l)
+	}
+	version := c.store.committed.Load().version()
+	if c.store.opts.Lacks(version, Key{k.Kind, k.Token}) {
+		return ids, nil
+	}
+	txn := c.meta.gen.db.NewTransactionAt(version, false)
+	defer txn.Discard()
+	err = walk(txn, append(subjectPrefix(k.Kind, k.Token), k.Reporter[:]...), func(item *badger.Item) error {
+		l, err := c.link(risk.ParseListingKey(item.Key()[1:]))
+		if err == nil && !l.isModified {
+			add(l)
+		}
+		return err
+	})
+	return ids, err
+}
+
 func (c *stateTxn) markModified(l *link) {
 	if !l.isModified {
 		l.isModified = true
 		c.modifiedLinks = append(c.modifiedLinks, l)
+		l.previous = c.lastModifiedLinks[l.key.Token]
+		c.lastModifiedLinks[l.key.Token] = l
 	}
 }
 

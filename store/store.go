@@ -77,10 +77,11 @@ type Store struct {
 	closingSignal   chan struct{}  // closed when the store closes
 	closing         sync.Once
 
-	hasher           *lthash.Hasher            // only for the goroutine that applies entries
-	links            map[risk.ListingKey]*link // of the current transaction; the map is reused
-	earliestDueTimes [dueSlots]int64           // lower bounds of the next due times; see dueSlot
-	inForceChanges   []inForceChange           // of the current transaction; the memory is reused
+	hasher            *lthash.Hasher            // only for the goroutine that applies entries
+	links             map[risk.ListingKey]*link // of the current transaction; the map is reused
+	lastModifiedLinks map[risk.Token]*link      // reused like links
+	earliestDueTimes  [dueSlots]int64           // lower bounds of the next due times; see dueSlot
+	inForceChanges    []inForceChange           // of the current transaction; the memory is reused
 
 	inForce inForceCounter
 }

@@ -69,6 +69,8 @@ type stateTxn struct {
 	additionalLinks map[risk.ListingKey][]*link         // links of additional listings, by shared key
 	measureChanges  map[risk.ListingID]map[risk.ID]bool // measures per listing: true if added, false if removed
 	requiredRecords map[string]uint64                   // records that must exist, with their version or 0
+
+	lastModifiedLinks map[risk.Token]*link // by token; see link.previous
 }
 
 // dueSlot returns a table's index in the arrays earliestDueTimes and addedDueTimes. They have one
@@ -99,10 +101,14 @@ func (s *Store) begin() *stateTxn {
 	if clear(s.links); s.links == nil {
 		s.links = map[risk.ListingKey]*link{}
 	}
+	if clear(s.lastModifiedLinks); s.lastModifiedLinks == nil {
+		s.lastModifiedLinks = map[risk.Token]*link{}
+	}
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	return &stateTxn{canGuess: s.opts.Sum != nil && err == nil && net != nil && net.Resets == 0, ahead: readAheadState{changed: map[risk.ListingID]bool{}},
 		store: s, meta: m.cloneForTxn(), txn: m.gen.db.NewTransactionAt(m.version(), true),
-		changed: map[byte]bool{}, pendingInForceChanges: s.inForceChanges[:0], earliestDueTimes: s.earliestDueTimes, removedDueTimes: map[string]bool{}, links: s.links, additionalLinks: map[risk.ListingKey][]*link{}, measureChanges: map[risk.ListingID]map[risk.ID]bool{}, requiredRecords: map[string]uint64{}, dueGroups: map[dueGroupID]*dueGroup{}}
+		changed: map[byte]bool{}, pendingInForceChanges: s.inForceChanges[:0], earliestDueTimes: s.earliestDueTimes, removedDueTimes: map[string]bool{}, links: s.links, additionalLinks: map[risk.ListingKey][]*link{}, measureChanges: map[risk.ListingID]map[risk.ID]bool{}, requiredRecords: map[string]uint64{}, dueGroups: map[dueGroupID]*dueGroup{},
+		lastModifiedLinks: s.lastModifiedLinks}
 }
 
 // end discards the changes if they were not committed.

@@ -107,6 +107,15 @@ func (s *shadowLedger) Beside(key risk.ListingKey) (ids []risk.ListingID, err er
 	return ids, nil
 }
 
+func (s *shadowLedger) FindAll(key risk.ListingKey) (ids []risk.ListingID, err error) {
+	for other, id := range s.index {
+		if other.Kind == key.Kind && other.Token == key.Token && other.Reporter == key.Reporter {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
 func (s *shadowLedger) Link(key risk.ListingKey, id risk.ListingID) error {
 	s.index[key] = id
 	return nil
