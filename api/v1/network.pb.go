@@ -1120,6 +1120,9 @@ type Listing struct {
 	// While that is open: from then on the listing advises step_up at most. When its reporter has
 	// to answer, expires_at_ms is when it ends if nobody does.
 	VerifiesFromMs int64 `protobuf:"varint,81,opt,name=verifies_from_ms,json=verifiesFromMs,proto3" json:"verifies_from_ms,omitempty"`
+	// Set if the hub has capped the advice, or ruled that the subject is a victim: "binding"; "repeated"
+	// if it did so after a key rotation, so that the listing may move; or "superseded" by new evidence.
+	Ruling string `protobuf:"bytes,82,opt,name=ruling,proto3" json:"ruling,omitempty"`
 	// What institutions say that they have found out; of Listings alone, from protocol 6 on.
 	Findings []*Finding `protobuf:"bytes,90,rep,name=findings,proto3" json:"findings,omitempty"`
 	// From protocol 9 on: the token of the subject's plain spelling, such as a name without accents,
@@ -1458,6 +1461,13 @@ func (x *Listing) GetVerifiesFromMs() int64 {
 		return x.VerifiesFromMs
 	}
 	return 0
+}
+
+func (x *Listing) GetRuling() string {
+	if x != nil {
+		return x.Ruling
+	}
+	return ""
 }
 
 func (x *Listing) GetFindings() []*Finding {
@@ -6547,7 +6557,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05token\x18\x02 \x01(\fR\x05token\"i\n" +
 	"\x10ListingsResponse\x12/\n" +
 	"\blistings\x18\x01 \x03(\v2\x13.risknet.v1.ListingR\blistings\x12$\n" +
-	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\xd9\n" +
+	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\xf1\n" +
 	"\n" +
 	"\aListing\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -6595,7 +6605,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\videntifiers\x18= \x03(\v2\x17.risknet.v1.CaseListingR\videntifiers\x12\x10\n" +
 	"\x03why\x18F \x01(\tR\x03why\x12\x1c\n" +
 	"\tcomplaint\x18P \x01(\tR\tcomplaint\x12(\n" +
-	"\x10verifies_from_ms\x18Q \x01(\x03R\x0everifiesFromMs\x12/\n" +
+	"\x10verifies_from_ms\x18Q \x01(\x03R\x0everifiesFromMs\x12\x16\n" +
+	"\x06ruling\x18R \x01(\tR\x06ruling\x12/\n" +
 	"\bfindings\x18Z \x03(\v2\x13.risknet.v1.FindingR\bfindings\x12\x1f\n" +
 	"\vplain_token\x18[ \x01(\fR\n" +
 	"plainToken\"E\n" +

@@ -1027,6 +1027,15 @@ func (m *Listing) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0xd2
 		}
 	}
+	if len(m.Ruling) > 0 {
+		i -= len(m.Ruling)
+		copy(dAtA[i:], m.Ruling)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Ruling)))
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x92
+	}
 	if m.VerifiesFromMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.VerifiesFromMs))
 		i--
@@ -6322,6 +6331,10 @@ func (m *Listing) SizeVT() (n int) {
 	}
 	if m.VerifiesFromMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.VerifiesFromMs))
+	}
+	l = len(m.Ruling)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if len(m.Findings) > 0 {
 		for _, e := range m.Findings {
@@ -11777,6 +11790,38 @@ func (m *Listing) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 82:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Ruling", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Ruling = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		case 90:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Findings", wireType)

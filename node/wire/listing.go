@@ -20,6 +20,7 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		EffectiveMs: body.Effective, ReviewMs: body.Review, Channel: body.Channel, Reference: body.Reference,
 		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: AppealInstructions(&body.Exit), // Exit holds the appeal instructions
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
+		Ruling: detail.RulingState(),
 	}
 	if body.PlainToken != (risk.Token{}) {
 		message.PlainToken = append([]byte(nil), body.PlainToken[:]...)

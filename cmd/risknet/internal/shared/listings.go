@@ -57,6 +57,7 @@ type ListingJSON struct {
 	// the person again).
 	Complaint    string `json:"complaint,omitempty"`
 	VerifiesFrom string `json:"verifies_from,omitempty"`
+	Ruling       string `json:"ruling,omitempty"` // see package rulingstate
 
 	// These fields are set only for a case, which is a report with several identifiers. The
 	// Identifiers field contains all listings of the case. Matched contains the kinds of identifier
@@ -81,6 +82,7 @@ func listingOf(l *apiv1.Listing) ListingJSON {
 		FindingCounts: findings,
 		Complaint:     l.Complaint,
 		VerifiesFrom:  cli.TimeText(l.VerifiesFromMs),
+		Ruling:        l.Ruling,
 		ID:            l.Id,
 		Kind:          l.Kind,
 		Code:          l.Code,
