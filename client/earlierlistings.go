@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,6 +22,7 @@ type earlierListing struct {
 	sourceDate int64
 	advice     risk.Advice
 	decision   decided.Decision
+	ruling     string // see package rulingstate; always None before protocol 11
 	isVictim   bool
 	isCurrent  bool
 }
@@ -28,7 +30,9 @@ type earlierListing struct {
 // earlierListings indexes our listings, including ended ones. The keys have no origin.
 type earlierListings struct {
 	byKey map[listingKey][]earlierListing
-	// mayRestrictMoves is false if no listing has a decision, can have a link, or outlasts the default expiry.
+	// withRuling holds one listing with a ruling per subject. Its keys have only a kind and a token.
+	withRuling map[listingKey]*earlierListing
+	// mayRestrictMoves is false if no listing has a decision or a ruling, can have a link, or outlasts the default expiry.
 	mayRestrictMoves bool
 	// hasFormerOrigin is set if a current listing has one of the imported list's former origins.
 	hasFormerOrigin bool
@@ -64,11 +68,23 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 		}
 	}
 	copy(e.plainToken[:], l.PlainToken)
+	if l.Ruling != rulingstate.None && run.Keys.keepsRulings {
+		e.ruling = l.Ruling
+		index.addRuling(stored, e)
+	}
 	stored.origin = risk.Origin{}
 	index.byKey[stored] = append(index.byKey[stored], e)
 	outlastsDefault := run.HasDefaultExpiry && e.isCurrent && e.expiry > run.Template.Item.Expiry
 	index.mayRestrictMoves = index.mayRestrictMoves || outlastsDefault || e.decision != decided.None || stored.kind == risk.KindCompany
 	return nil
+}
+
+func (index *earlierListings) addRuling(key listingKey, e earlierListing) {
+	if index.withRuling == nil {
+		index.withRuling = map[listingKey]*earlierListing{}
+	}
+	index.withRuling[listingKey{kind: key.kind, token: key.token}] = &e
+	index.mayRestrictMoves = true
 }
 
 // mayMoveAcrossOrigins reports whether the import may replace a listing that has a former origin of its list.

@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -38,6 +39,8 @@ type Keyring struct {
 	marksPastPayments bool
 	// hasCases is set if the network supports cases, and so [risk.LiftKeepingCase].
 	hasCases bool
+	// keepsRulings is set if new listings inherit the hub's rulings.
+	keepsRulings bool
 }
 
 // pastPaymentsProtocol is the first protocol in which a check can be marked as past.
@@ -49,6 +52,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
 	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.hasCases = in.Protocol >= CasesProtocol
+	k.keepsRulings = in.Protocol >= rulingstate.FirstProtocol
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key
 	for _, key := range in.Keys {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -12,6 +13,9 @@ import (
 // an import reports it under that token. The network then treats the record as it did before the token changed:
 // it renews a suspended, disputed or capped listing, and refuses a cleared subject without new evidence.
 // Once no decision applies, the next import moves the listing.
+//
+// From protocol 11 on, a capped listing moves once the hub has repeated its ruling. The new report cites the old
+// listing, and the network copies the ruling from there, so the subject is never listed without its cap.
 
 // chooseTokens prepares a record that was built with its newest tokens. It either records the move, or
 // rewrites the parts to use older tokens. It also fits the record's expiry to its earlier listings.
@@ -52,14 +56,17 @@ func (run *importRun) chooseTokens(parts []casePart) error {
 	return nil
 }
 
-// findDecisions returns the listings whose tokens a record must keep.
+// findDecisions returns the listings whose tokens a record must keep. If there are none, the record cites
+// the rulings that move with it.
 func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLookup) (staying []earlierMatch, err error) {
-	matches, err := run.findEarlierListings(parts, tokens)
-	if err != nil || len(matches) == 0 {
+	index, err := run.loadEarlierListings(parts, tokens)
+	if err != nil || !index.mayRestrictMoves {
 		return nil, err
 	}
+	matches := run.matchListings(index, parts, tokens)
 	reports := continuedReports(matches, parts)
-	for _, r := range reportsToUpdate(reports, len(parts)) {
+	replaced := reportsToUpdate(reports, len(parts))
+	for _, r := range replaced {
 		mustStay, err := run.mustStay(r, parts)
 		if err != nil {
 			return nil, err
@@ -71,7 +78,46 @@ func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLooku
 	if len(staying) > 0 {
 		return staying, nil
 	}
-	return findClearing(matches, reports, parts[0].item.Origin), nil
+	if cleared := findClearing(matches, reports, parts[0].item.Origin); len(cleared) > 0 {
+		return cleared, nil
+	}
+	if !slices.ContainsFunc(reports, func(r earlierReport) bool { return r[0].isCurrent }) {
+		return index.findOldRuling(tokens[0]), nil
+	}
+	return citeRulings(&parts[0], replaced), nil
+}
+
+// findOldRuling returns a listing whose ruling a new listing of the subject can inherit only under an older
+// token. It may be on any list, and have any risk code. tokens holds the subject's tokens, the newest first.
+func (index *earlierListings) findOldRuling(tokens []risk.TokenLookup) []earlierMatch {
+	for n, lookup := range tokens {
+		ruled := index.withRuling[listingKey{kind: lookup.Kind, token: lookup.Token}]
+		if ruled == nil {
+			continue
+		}
+		if n == 0 {
+			return nil
+		}
+		// The record does not update that listing, so it takes only the token.
+		return []earlierMatch{{earlierListing: &earlierListing{plainToken: ruled.plainToken, ruling: ruled.ruling}, under: lookup, isOld: true}}
+	}
+	return nil
+}
+
+// citeRulings makes a record inherit the rulings of the reports that it replaces. If the record has no space
+// for a citation, it returns that report, which must stay.
+func citeRulings(subject *casePart, replaced []earlierReport) (staying []earlierMatch) {
+	for _, r := range replaced {
+		if r[0].ruling == rulingstate.None {
+			continue
+		}
+		citation := risk.Evidence{Type: rulingstate.EvidenceType}
+		copy(citation.Hash[:], r[0].id.AppendTo(nil))
+		if subject.editBody(func(content *risk.ListingBody) { content.Evidence = append(content.Evidence, citation) }) != nil {
+			return r
+		}
+	}
+	return nil
 }
 
 // reportsToUpdate returns the current reports under older tokens that a record of this size updates or replaces.
@@ -100,12 +146,13 @@ func reportsToUpdate(reports []earlierReport, size int) []earlierReport {
 // as one, because it ends with its source.
 func (run *importRun) mustStay(r earlierReport, parts []casePart) (bool, error) {
 	for _, m := range r {
-		if m.decision == decided.Suspended || m.decision == decided.Disputed {
+		if m.decision == decided.Suspended || m.decision == decided.Disputed || m.ruling == rulingstate.Binding {
 			return true, nil
 		}
-		if m.decision != decided.Capped {
+		if m.decision != decided.Capped || run.Keys.keepsRulings {
 			continue
 		}
+		// Before protocol 11, a capped listing moves if the record asks for no more than the cap.
 		content, err := risk.DecodeListingBody(parts[m.part].body.Data)
 		if err != nil {
 			return false, err
@@ -166,7 +213,7 @@ func (run *importRun) useOldTokens(parts []casePart, listings []earlierMatch) er
 			return err
 		}
 	}
-	if first.isCurrent && first.under.Epoch != ring.Newest() {
+	if (first.isCurrent || first.ruling == rulingstate.Binding) && first.under.Epoch != ring.Newest() {
 		run.count(&run.result.Unmoved)
 	}
 	return nil

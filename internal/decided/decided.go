@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -43,6 +44,8 @@ func Of(l *apiv1.Listing, now time.Time) Decision {
 		return Suspended
 	case l.VerifiesFromMs != 0:
 		return Disputed
+	case l.Ruling == rulingstate.Repeated || l.Ruling == rulingstate.Superseded:
+		return None // the ruling moves with the listing
 	case hadComplaint && (l.Advice != risk.Deny.String() || l.Role == risk.CaseRoleVictim.String()):
 		return Capped
 	}
