@@ -18,7 +18,7 @@ import (
 func TestOutcomesReachOnePaymentAtAnOlderSibling(t *testing.T) {
 	t.Parallel()
 	const upgraded, old = 1, 2
-	oldProgram, newProgram := releases.Before(11).Program(t), releases.CurrentProgram(t)
+	oldProgram, newProgram := releases.Named("v0.5.0").Program(t), releases.CurrentProgram(t)
 	n := startReleasedNetwork(t, oldProgram, "--institutions", "hub,member-1,member-1")
 	rules := fmt.Sprintf("utc_offset: \"%+03d:00\"\n%s", 12-time.Now().UTC().Hour(), dailyLimit)
 	if err := os.WriteFile(filepath.Join(n.dir, "own.yaml"), []byte(rules), 0o600); err != nil {

@@ -43,6 +43,9 @@ func TestOpenReleasedData(t *testing.T) {
 				wantRecorded(t, r.facts, protocol10Facts)
 				n.resumeExport(t, r) // before any check adds to the feed
 			}
+			if r.hasPaymentRecords() {
+				wantRecorded(t, r.facts, paymentRecordFacts)
+			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
@@ -58,6 +61,9 @@ func TestOpenReleasedData(t *testing.T) {
 			}
 			if r.hasProtocol10Data() {
 				n.continueAttempts(t)
+			}
+			if r.hasPaymentRecords() {
+				n.continueSplitOrder(t)
 			}
 		})
 		if i < len(releases)-tier.Count(1, len(releases)) {
@@ -77,6 +83,9 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol10Data() {
 				n.continueAttempts(t)
 			}
+			if r.hasPaymentRecords() {
+				n.continueSplitOrder(t)
+			}
 		})
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
@@ -86,6 +95,9 @@ func TestOpenReleasedData(t *testing.T) {
 			n.verifyLedger(t)
 			if r.hasProtocol10Data() {
 				n.continueAttempts(t)
+			}
+			if r.hasPaymentRecords() {
+				n.continueSplitOrder(t)
 			}
 		})
 		if r.hasOwnData() {

@@ -36,7 +36,7 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	n.wantResult(oldProgram, "hub", "", "institution", "code", "add", "0102", "member-1", "--kind", "merchant")
 	// member-1 applies for a permit, which allows an acquirer to use a payment product.
 	n.wantResult(newProgram, "member-1", "", "permit", "ask", "--product", "app", "--acquirer", "0102")
-	n.awaitOutput("member-1 asks for app", oldProgram, "hub", "permit", "list")
+	n.awaitOutput("member-1 requested app", oldProgram, "hub", "permit", "list")
 	n.wantResult(oldProgram, "hub", "", "permit", "grant", "--product", "app", "--acquirer", "0102", "--until", time.Now().AddDate(1, 0, 0).Format(time.DateOnly))
 	n.awaitOutput("yes", newProgram, "member-1", "permit", "check", "--product", "app", "--subject", "merchant=0102/4711")
 	n.awaitOutput("yes", oldProgram, "member-2", "permit", "check", "--product", "app", "--subject", "merchant=0102/4711")

@@ -93,6 +93,7 @@ func (s *fixtureBuilder) runAll() {
 	}
 	if s.firstProtocol >= namedListsProtocol {
 		s.useProtocol10()
+		s.makePaymentRecords()
 	}
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()

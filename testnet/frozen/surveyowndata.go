@@ -34,6 +34,7 @@ func (s *surveyor) readOwnData(localClient *client.Client) {
 	s.readAdvice(localClient, "card", cardWithoutLuhnDigit)
 	if network.GetProtocol() >= namedListsProtocol {
 		s.readProtocol10(localClient)
+		s.readPaymentRecords(localClient)
 	}
 }
 

@@ -21,10 +21,21 @@ var All = []Release{
 	{"v0.3.0", "5d24b7dd", 8},
 	{"v0.4.0", "867b47ad", 9},
 	{"v0.5.0", "0658fde04", 10},
+	{"v0.6.0", "a38a22ed1", 10},
 }
 
 // Newest returns the last release.
 func Newest() Release { return All[len(All)-1] }
+
+// Named returns the release with a name such as "v0.5.0". It panics if there is none.
+func Named(name string) Release {
+	for _, release := range All {
+		if release.Name == name {
+			return release
+		}
+	}
+	panic("there is no release " + name)
+}
 
 // Before returns the newest release that does not support a protocol. It panics if all do.
 func Before(protocol uint32) Release {
