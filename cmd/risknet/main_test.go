@@ -105,10 +105,11 @@ func runScripts(t *testing.T, dir string) {
 		Dir:       dir,
 		Condition: installed.ScriptCondition,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"usage": requireExitCode(2),
-			"fails": requireExitCode(1),
-			"same":  compareAnswers,
-			"nodes": controlNodes,
+			"usage":  requireExitCode(2),
+			"fails":  requireExitCode(1),
+			"same":   compareAnswers,
+			"nodes":  controlNodes,
+			"expand": expandFiles,
 		},
 		Setup: func(env *testscript.Env) error {
 			env.Defer(func() {
@@ -126,13 +127,36 @@ func runScripts(t *testing.T, dir string) {
 			env.Setenv("DOCS", docs)
 			env.Setenv("PAYMENTS", os.Getenv("RISKNET_PAYMENTS")) // the number of payments in monthsums.txtar
 			env.Setenv("GOGC", os.Getenv("GOGC"))
-			// Payment totals can be submitted only for past days, so scripts use the previous two months.
-			lastMonth := time.Now().AddDate(0, 0, -time.Now().Day())
-			env.Setenv("LAST_MONTH", lastMonth.Format("2006-01"))
-			env.Setenv("MONTH_BEFORE", lastMonth.AddDate(0, 0, -lastMonth.Day()).Format("2006-01"))
+			setDates(env, time.Now())
 			return err
 		},
 	})
+}
+
+// setDates defines the dates that scripts use where a fixed date would expire or become too old.
+func setDates(env *testscript.Env, now time.Time) {
+	month := func(offset time.Month) string {
+		return time.Date(now.Year(), now.Month()+offset, 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+	}
+	// Payment totals can be submitted only for past days, so scripts use the previous two months.
+	env.Setenv("MONTH_BEFORE", month(-2))
+	env.Setenv("LAST_MONTH", month(-1))
+	env.Setenv("A_WEEK_AGO", now.AddDate(0, 0, -7).Format(time.DateOnly))
+	env.Setenv("NEXT_MONTH", month(1))
+	env.Setenv("NEXT_YEAR", strconv.Itoa(now.Year()+1))
+	// It is about noon in this time zone, so the day does not change while a script runs.
+	env.Setenv("NOON_ZONE", fmt.Sprintf("Etc/GMT%+d", now.UTC().Hour()-12))
+}
+
+// expandFiles replaces variables such as ${NEXT_MONTH} in a script's files.
+func expandFiles(ts *testscript.TestScript, neg bool, files []string) {
+	if neg || len(files) == 0 {
+		ts.Fatalf("usage: expand FILE...")
+	}
+	for _, file := range files {
+		text := os.Expand(ts.ReadFile(file), ts.Getenv)
+		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(text), 0o600))
+	}
 }
 
 // requireExitCode runs a command that must end with this exit code.
