@@ -28,12 +28,13 @@ func TestHubGrantsRequestedProduct(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
 	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: "0103"}, Institution: "member-2"}}
 	web := openConsole(t, node, "")
+	until := time.Now().AddDate(1, 0, 0).Format(time.DateOnly)
 	wantTexts(t, web.get(200, "permits"), "App payment", "member-2", "0102 = MEMBER-1", "enabled until", "pass the tests")
-	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0103&until=2027-12-31"), "enables app for acquirer 0103 until ", "Last day")
+	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0103&until="+until), "enables app for acquirer 0103 until ", "Last day")
 	wantTexts(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"), "declines app for acquirer 0103", "connect your production")
 	wantTexts(t, web.get(400, "permits/change?act=grant&product=app&acquirer=0199"), "no institution uses the code or name")
 	web.get(404, "permits/change?act=ask&product=app&acquirer=0103")
-	signHubCommand(t, web, "permits/change", "act", "grant", "product", "app", "acquirer", "0103", "until", "2027-12-31")
+	signHubCommand(t, web, "permits/change", "act", "grant", "product", "app", "acquirer", "0103", "until", until)
 	if len(node.sentCommands) != 1 || len(node.permitRequests) != 0 {
 		t.Fatalf("got %d commands and %d waiting requests, want 1 and 0", len(node.sentCommands), len(node.permitRequests))
 	}
@@ -69,12 +70,13 @@ func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 
 func TestPermitEndingMiddayShowsTime(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
-	node.permits.Permits[0].UntilMs = time.Date(2027, 12, 31, 14, 0, 0, 0, time.Local).UnixMilli()
+	until := time.Date(time.Now().Year()+1, 12, 31, 14, 0, 0, 0, time.Local)
+	node.permits.Permits[0].UntilMs = until.UnixMilli()
 	web := openConsole(t, node, "")
 	want := "enabled until " + client.LastDay(node.permits.Permits[0].UntilMs)
 	wantTexts(t, web.get(200, "permits"), want+"<")
 	wantTexts(t, web.get(200, "permits.csv"), want+",")
-	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0102"), `value="2027-12-31"`)
+	wantTexts(t, web.get(200, "permits/change?act=grant&product=app&acquirer=0102"), `value="`+until.Format(time.DateOnly)+`"`)
 }
 
 func TestMemberListsAndRequestsProducts(t *testing.T) {
