@@ -71,7 +71,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 func (p *Policy) WeighUnder(protocol uint32, now int64, all []*ListingDetail) Weight {
 	w := Weight{Precision: 1000, AtMost: Observe, Policy: p.Version}
 	weights := make([]reportWeight, 0, 4) // on the stack
-	unansweredWeight := int64(0) // largest weight among listings with an overdue complaint
+	unansweredWeight := int64(0)          // largest weight among listings with an overdue complaint
 	for _, s := range all {
 		if s.Body.Part == CaseRoleVictim || !s.ActiveAt(now) {
 			continue

@@ -228,17 +228,23 @@ func (p *Program) UnknownWordsEffect(f *Facts, d *Decision) (effect Effect) {
 		return Effect{}
 	}
 	defer f.show(f.allEvidence)
+	// A rule that was capped might have given its full advice with another word.
+	isSettled := func(r *compiledRule, spellings *paymentSpellings) bool {
+		i := slices.Index(d.Fired, r.Rule)
+		if i < 0 || f.allEvidence == 0 || d.Given[i] == r.Advice {
+			return d.hasMatched(r, spellings)
+		}
+		return outcomeOf(r.firesWithoutIndex(p.table, f, spellings)) != unmatched
+	}
 	findRule := func(selected selection) *Rule {
 		f.show(selected)
-		return p.RuleAffectedByUnknownWords(f, d)
+		return p.findRuleAffectedByUnknownWords(f, d, isSettled)
 	}
-	for _, view := range f.appendViews(nil) {
+	var buffer [4]selection
+	for _, view := range f.appendViews(buffer[:0]) {
 		for selected := view; ; selected = selected.above(selected.lowestCap()) {
-			rule := findRule(selected)
-			if rule == nil {
-				break
-			}
-			if advice := min(p.OnError(f.Payment.Phase), selected.lowestCap()); advice > effect.Advice {
+			advice := min(p.OnError(f.Payment.Phase), selected.lowestCap())
+			if rule := findRule(selected); rule != nil && advice > effect.Advice {
 				effect = Effect{Rule: rule, Advice: advice, HasFailed: true}
 				if selected&secretEvidence != 0 && findRule(selected&^secretEvidence) == nil {
 					effect.SecretCode = f.secretCode()

@@ -147,6 +147,14 @@ const maxSpellingTries = 4096
 // missed it only because of a different spelling. RuleAffectedByUnknownWords returns nil if there is no
 // such rule. f and d must come from the same call of [Program.Decide].
 func (p *Program) RuleAffectedByUnknownWords(f *Facts, d *Decision) *Rule {
+	return p.findRuleAffectedByUnknownWords(f, d, d.hasMatched)
+}
+
+func (d *Decision) hasMatched(r *compiledRule, _ *paymentSpellings) bool {
+	return slices.Contains(d.Fired, r.Rule) || slices.Contains(d.Failed, r.Rule)
+}
+
+func (p *Program) findRuleAffectedByUnknownWords(f *Facts, d *Decision, skip func(*compiledRule, *paymentSpellings) bool) *Rule {
 	var unknown wordSet
 	for i := range wordFields {
 		if slices.ContainsFunc(d.Unknown, func(u UnknownWord) bool { return u.Field == wordFields[i].name }) {
@@ -158,7 +166,7 @@ func (p *Program) RuleAffectedByUnknownWords(f *Facts, d *Decision) *Rule {
 	}
 	spellings, _ := p.findSpellings(&f.Payment, nil)
 	for _, rule := range p.index[phaseOf(f.Payment.Phase)].rules {
-		if rule.wordFieldsRead&unknown == 0 || rule.Mode == Shadow || slices.Contains(d.Fired, rule.Rule) || slices.Contains(d.Failed, rule.Rule) ||
+		if rule.wordFieldsRead&unknown == 0 || rule.Mode == Shadow || skip(rule, spellings) ||
 			!rule.otherConditionsHold(unknown|spellings.fields, f) {
 			continue
 		}
