@@ -68,6 +68,18 @@ func (a *activeRules) withBraked(ids []string, now int64) *activeRules {
 // BrakedRules returns the ids of the braked rules. The caller must not change the list.
 func (c *Checker) BrakedRules() []string { return c.Load().rules.brakedRules }
 
+// Braked returns the ids of the braked rules of the hub's or the own set, and the program that runs in their place,
+// which may be nil. It returns nothing unless program is one of these two sets.
+func (v *View) Braked(program *rules.Program) (ids []string, fallback *rules.Program) {
+	switch {
+	case v.own != nil && v.own.Program == program:
+		return v.own.Braked, v.own.brakeFallback
+	case program != nil && v.Program != nil && v.Program.Hash() == program.Hash():
+		return v.rules.brakedRules, v.rules.periodAt(v.Time).brakeFallback
+	}
+	return nil, nil
+}
+
 // StopLimitPPM returns the share of payments, in parts per million, that the active set may stop
 // beyond what the former set stops. See [Batch].
 func (v *View) StopLimitPPM() uint32 { return v.rules.stopLimit }

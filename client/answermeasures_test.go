@@ -14,14 +14,13 @@ func TestExceptionCancelsSettlementDelay(t *testing.T) {
 		OtherInstitution: &apiv1.OtherInstitution{OnError: "step_up"},
 		Reasons:          []*apiv1.Reason{{Listing: "9.0", Advice: "step_up", Code: 9}},
 		Weights:          []*apiv1.Weight{{WarnsPayer: true, DelaysSettlement: true, SettlementUntilMs: 5}}}
-	applier := exceptionApplier{keys: &Keyring{hasDuties: true}}
 	exception := &apiv1.Reason{Rule: "local_override", Advice: "observe", Subject: 1}
-	if err := applier.addReasons(answer, exception); err != nil || answer.Settlement != "delay_settlement" || answer.SettlementUntilMs != 5 || answer.PayerWarning == "" {
+	if err := addReasons(answer, exception); err != nil || answer.Settlement != "delay_settlement" || answer.SettlementUntilMs != 5 || answer.PayerWarning == "" {
 		t.Fatalf("after an exception about another subject: %v, %v", answer, err)
 	}
 	// Subject 0 is the merchant.
 	cancelListingsOfSubjects(answer, []int32{0})
-	if err := applier.recomputeAdvice(answer, risk.Allow); err != nil || answer.Advice != "observe" || apiv1.SettlementOf(answer) != (apiv1.AnswerSettlement{}) {
+	if err := recomputeAdvice(answer, risk.Allow); err != nil || answer.Advice != "observe" || apiv1.SettlementOf(answer) != (apiv1.AnswerSettlement{}) {
 		t.Errorf("after an exception about the merchant: %v, %v", answer, err)
 	}
 }

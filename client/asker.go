@@ -730,17 +730,15 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 				!slices.Contains(replacedSubjects, int32(i)):
 				replacedSubjects = append(replacedSubjects, int32(i))
 			}
-			reason := exception.reason(int32(i))
-			reason.OfPayer = a.keys.payerAdviceFirst && !subject.isOnPayeesSide()
-			newReasons = append(newReasons, reason)
+			newReasons = append(newReasons, exception.reason(int32(i)))
 		}
 	}
 	if len(replacedSubjects) == 0 || !answer.Listed {
-		return a.addReasons(answer, newReasons...)
+		return addReasons(answer, newReasons...)
 	}
 	answer.Reasons = append(answer.Reasons, newReasons...)
 	cancelListingsOfSubjects(answer, replacedSubjects)
-	return a.recomputeAdvice(answer, risk.Allow)
+	return recomputeAdvice(answer, risk.Allow)
 }
 
 // raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
@@ -753,12 +751,11 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule 
 			return err
 		}
 	}
-	// OfPayer matters only up to protocol 10, and is set as a node sets it for a fault.
-	return a.addReasons(answer, &apiv1.Reason{
+	return addReasons(answer, &apiv1.Reason{
 		Rule:    rule,
 		Advice:  errorAdvice.String(),
 		Subject: -1,
-		OfPayer: errorAdvice > risk.Limit,
+		OfPayer: errorAdvice.StopsPayer(),
 		Text:    fmt.Sprintf("the response came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
 		TextZh:  i18n.Fill("the response came from another institution's node, but %s", cause.Chinese()),
 	})
@@ -778,6 +775,7 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 		TextZh:      i18n.Chinese("this institution's own exception"),
 		Subject:     subject,
 		ExpiresAtMs: e.expiresMs,
+		OfPayer:     e.advice.StopsPayer(),
 	}
 }
 

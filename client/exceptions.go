@@ -659,11 +659,3 @@ func (c *Client) listExceptions(ctx context.Context, conn grpc.ClientConnInterfa
 	x.sortTokens()
 	return x, nil
 }
-
-func (s *questionSubject) isOnPayeesSide() bool {
-	role, err := risk.ParseRole(s.role)
-	if err != nil { // the caller specified no valid role
-		role = risk.RoleOther
-	}
-	return risk.IsOnPayeesSide(s.subject.Kind, role)
-}

@@ -10,7 +10,7 @@ import (
 
 // addReasons appends reasons to an answer, and recomputes its advice. The node's advice still counts, even if no
 // reason explains it.
-func (a *exceptionApplier) addReasons(answer *apiv1.CheckResponse, reasons ...*apiv1.Reason) error {
+func addReasons(answer *apiv1.CheckResponse, reasons ...*apiv1.Reason) error {
 	unexplained, err := risk.ParseAdvice(answer.Advice)
 	if err != nil || len(reasons) == 0 {
 		return err
@@ -19,28 +19,21 @@ func (a *exceptionApplier) addReasons(answer *apiv1.CheckResponse, reasons ...*a
 		unexplained = risk.Allow
 	}
 	answer.Reasons = append(answer.Reasons, reasons...)
-	return a.recomputeAdvice(answer, unexplained)
+	return recomputeAdvice(answer, unexplained)
 }
 
 // recomputeAdvice derives the answer's advice, limit, settlement and warning as a node does, from its reasons and
-// from extra advice.
-func (a *exceptionApplier) recomputeAdvice(answer *apiv1.CheckResponse, extra risk.Advice) error {
-	var protocol10 risk.Measures
-	protocol10.AddReason(extra, false)
+// from extra advice. It keeps all duties under every protocol, because a running client is not told of a raise.
+func recomputeAdvice(answer *apiv1.CheckResponse, extra risk.Advice) error {
 	for _, r := range answer.Reasons {
-		advice, err := risk.ParseAdvice(r.Advice)
-		if err != nil {
+		if _, err := risk.ParseAdvice(r.Advice); err != nil {
 			return err
 		}
-		protocol10.AddReason(advice, r.OfPayer)
 	}
 	fold := stored.FoldAnswer(answer, func(*apiv1.Reason) bool { return true })
 	fold.Add(extra, risk.AmountLimit{})
 	var v risk.Verdict
 	fold.Fill(&v)
-	if !a.keys.hasDuties {
-		v.Advice = protocol10.Advice()
-	}
 
 	answer.Advice, answer.LimitAmount = v.Advice.String(), nil
 	if v.Limit.IsSet && v.Advice == risk.Limit {

@@ -8,21 +8,18 @@ import (
 
 func TestExceptionOnFailoverRemovesNoDuty(t *testing.T) {
 	for _, c := range []struct {
-		node, exception      *apiv1.Reason
-		want, wantProtocol10 string
-		wantAmount           int64
+		node, exception *apiv1.Reason
+		want            string
+		wantAmount      int64
 	}{
-		{&apiv1.Reason{Advice: "step_up", OfPayer: true}, &apiv1.Reason{Advice: "hold_funds", OfPayer: true}, "step_up", "hold_funds", 0},
-		{&apiv1.Reason{Advice: "hold_funds"}, &apiv1.Reason{Advice: "step_up"}, "step_up", "hold_funds", 0},
-		{&apiv1.Reason{Advice: "limit", OfPayer: true, LimitAmount: new(int64(500))}, &apiv1.Reason{Advice: "hold_funds"}, "limit", "limit", 500},
+		{&apiv1.Reason{Advice: "step_up", OfPayer: true}, &apiv1.Reason{Advice: "hold_funds", OfPayer: true}, "step_up", 0},
+		{&apiv1.Reason{Advice: "hold_funds"}, &apiv1.Reason{Advice: "step_up"}, "step_up", 0},
+		{&apiv1.Reason{Advice: "limit", OfPayer: true, LimitAmount: new(int64(500))}, &apiv1.Reason{Advice: "hold_funds"}, "limit", 500},
 	} {
-		for hasDuties, want := range map[bool]string{true: c.want, false: c.wantProtocol10} {
-			answer := &apiv1.CheckResponse{Advice: c.node.Advice, Reasons: []*apiv1.Reason{c.node}}
-			applier := exceptionApplier{keys: &Keyring{hasDuties: hasDuties}}
-			err := applier.addReasons(answer, c.exception)
-			if err != nil || answer.Advice != want || answer.Settlement != "hold_funds" || answer.GetLimitAmount() != c.wantAmount {
-				t.Errorf("got %v, %v; want %s with held funds and the amount %d", answer, err, want, c.wantAmount)
-			}
+		answer := &apiv1.CheckResponse{Advice: c.node.Advice, Reasons: []*apiv1.Reason{c.node}}
+		err := addReasons(answer, c.exception)
+		if err != nil || answer.Advice != c.want || answer.Settlement != "hold_funds" || answer.GetLimitAmount() != c.wantAmount {
+			t.Errorf("got %v, %v; want %s with held funds and the amount %d", answer, err, c.want, c.wantAmount)
 		}
 	}
 }

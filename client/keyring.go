@@ -28,11 +28,6 @@ type Keyring struct {
 
 	// sendsAcquirer is set if the network supports product permits. Rules may then refer to a merchant's acquirer.
 	sendsAcquirer bool
-	// payerAdviceFirst is set if step_up or limit for the payer takes precedence. Any advice to delay or hold the
-	// money then appears only as settlement advice; see [risk.Measures].
-	payerAdviceFirst bool
-	// hasDuties is set if advice about the money never replaces a step_up or limit.
-	hasDuties bool
 	// hasCardsWithoutLuhn is set if the network can list a [token.CardWithoutLuhn].
 	hasCardsWithoutLuhn bool
 	// marksPastPayments is set if all nodes accept the field "past" in a check.
@@ -48,9 +43,8 @@ const pastPaymentsProtocol = 9
 
 // NewKeyring builds a keyring from a node's response.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
-	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerAdviceFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
+	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
-	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.hasCases = in.Protocol >= CasesProtocol
 	k.keepsRulings = in.Protocol >= rulingstate.FirstProtocol
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol

@@ -58,7 +58,8 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 		return nil, problem.Errorf("decision: the payment was allowed, so no notice is needed")
 	}
 	var reasons []apiv1.AnswerReason
-	hasSecret, hasPublicCause := false, false
+	var publicDuties duty.Set
+	measures, hasSecret := measuresOf(answer), false
 	for _, r := range apiv1.ReasonsOf(answer.Reasons) {
 		if !isInNotice(answer, &r) {
 			continue
@@ -67,19 +68,25 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 			hasSecret = true
 			continue
 		}
-		hasPublicCause = hasPublicCause || imposesDuty(answer, &r)
-		if !slices.Contains(measuresOf(answer), r.Advice) {
+		publicDuties |= dutiesOfReason(answer, &r)
+		if !slices.Contains(measures, r.Advice) {
 			r.PublicText = "" // it may describe a measure that was not taken
 		}
 		r.IsOwn = r.IsOwn || r.Rule == risk.ReasonOverride
 		reasons = append(reasons, r)
 	}
-	if hasSecret && !hasPublicCause {
+	if hasSecret { // a measure that no public reason explains would reveal the secret one
+		measures = slices.DeleteFunc(measures, func(measure string) bool {
+			advice, _ := risk.ParseAdvice(measure)
+			return duty.Of(advice)&^publicDuties != 0
+		})
+	}
+	if len(measures) == 0 {
 		return nil, ErrNoticeForbidden
 	}
 	w := noticeWriter{chinese: chinese}
 	n := &Notice{Title: w.text(i18n.Textf("{notice}Notice about a payment that was not processed as requested"))}
-	n.add(w.text(i18n.Textf("{notice}Action taken")), w.describeMeasure(d))
+	n.add(w.text(i18n.Textf("{notice}Action taken")), w.describeMeasure(d, describeAdvice(measures)))
 	n.add(w.text(i18n.Textf("{notice}Reason")), w.describeReasons(reasons)...)
 	institution = cmp.Or(institution, w.text(i18n.Textf("{notice}The institution that gave you this notice")))
 	responsible := i18n.Textf("{notice}%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.", institution)
@@ -103,18 +110,19 @@ func isInNotice(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
 	isOwnDecision := err == nil && networkAdvice <= risk.Observe &&
 		!slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement)
 	mayHaveTriggeredRule := r.Rule == "" && (r.Advice == risk.Observe.String() || r.IsSatisfied)
-	return (imposesDuty(answer, r) || mayHaveTriggeredRule) && (r.IsOwn || !isOwnDecision)
+	return (dutiesOfReason(answer, r) != 0 || mayHaveTriggeredRule) && (r.IsOwn || !isOwnDecision)
 }
 
-// imposesDuty reports whether a reason imposes a duty by itself. A listing can still delay the settlement after an
-// identity check has satisfied it.
-func imposesDuty(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
-	if r.IsSatisfied {
-		return r.Rule == "" && risk.EndangersPrepayments(uint16(r.Code)) &&
-			slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement)
+// dutiesOfReason returns the duties that a reason imposes. A listing can delay the settlement to protect prepayments,
+// even after an identity check has satisfied it.
+func dutiesOfReason(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) duty.Set {
+	advice, _ := risk.ParseAdvice(r.Advice)
+	duties := duty.Of(advice)
+	mayDelay := r.Rule == "" && (duties != 0 || r.IsSatisfied) && risk.EndangersPrepayments(uint16(r.Code))
+	if mayDelay && slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement) {
+		duties |= duty.Delay
 	}
-	advice, err := risk.ParseAdvice(r.Advice)
-	return err != nil || duty.Of(advice) != 0
+	return duties
 }
 
 // measuresOf returns the advice for each duty that the payment system had to carry out.
@@ -191,9 +199,9 @@ func measureText(advice string) i18n.Text {
 	return i18n.Pair(advice, "")
 }
 
-// describeAdvice returns the text for all measures of an answer.
-func describeAdvice(answer *apiv1.CheckResponse) (text i18n.Text) {
-	for i, measure := range measuresOf(answer) {
+// describeAdvice returns the text that lists the measures.
+func describeAdvice(measures []string) (text i18n.Text) {
+	for i, measure := range measures {
 		if i == 0 {
 			text = measureText(measure)
 		} else {
@@ -203,14 +211,13 @@ func describeAdvice(answer *apiv1.CheckResponse) (text i18n.Text) {
 	return text
 }
 
-func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
+func (w noticeWriter) describeMeasure(d *apiv1.Decision, measures i18n.Text) string {
 	timestamp := time.UnixMilli(d.AtMs).Format("2006-01-02 15:04 -07:00")
 	var amount string
 	transactionID := d.Payment.GetTransactionId()
 	if d.Payment.GetAmount() != 0 {
 		amount = AmountText(d.Payment.Amount, d.Payment.Currency)
 	}
-	measures := describeAdvice(d.Answer)
 	switch {
 	case amount != "" && transactionID != "":
 		return w.text(i18n.Textf("{notice}This notice concerns a payment on %s for %s (%s). After a risk check, %s.", timestamp, amount, transactionID, measures))

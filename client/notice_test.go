@@ -96,11 +96,13 @@ func TestNoticeOfADeniedPaymentDoesNotMentionMilderMeasures(t *testing.T) {
 	}
 }
 
-func TestNoticeNeedsAPublicReasonThatImposesADuty(t *testing.T) {
+func TestNoticeNeedsAPublicReasonForTheMeasure(t *testing.T) {
 	secret := &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "deny"}
 	for _, other := range []*apiv1.Reason{
 		{Listing: "42.0", Code: 12, Advice: "observe"},
 		{Listing: "42.0", Code: 12, Advice: "allow", Satisfied: true},
+		{Listing: "42.0", Code: 1004, Advice: "step_up"},
+		{Rule: "own/daily", Own: true, Advice: "limit"},
 		{Rule: "night-listed", Code: 29, Advice: "limit"},
 	} {
 		if n, err := NoticeOf(newDenyDecision(secret, other), "acme", nil, false); !errors.Is(err, ErrNoticeForbidden) {
@@ -114,5 +116,19 @@ func TestNoticeNamesTheListingThatDelaysAVerifiedPayment(t *testing.T) {
 	d.Answer.Advice, d.Answer.Settlement, d.Answer.Weights = "allow", "delay_settlement", []*apiv1.Weight{{DelaysSettlement: true}}
 	if n, err := NoticeOf(d, "acme", nil, false); err != nil || !strings.Contains(n.String(), "42.0") {
 		t.Errorf("got %v, %v", n, err)
+	}
+}
+
+func TestSecretHoldLeavesNoTraceInANotice(t *testing.T) {
+	d := newDenyDecision(&apiv1.Reason{Rule: "static-code-limit", Advice: "limit", Subject: -1})
+	d.Answer.Advice = "limit"
+	want, err := NoticeOf(d, "acme", nil, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.Answer.Settlement = "hold_funds"
+	d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "hold_funds"})
+	if got, err := NoticeOf(d, "acme", nil, false); err != nil || got.String() != want.String() {
+		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }

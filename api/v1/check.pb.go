@@ -1493,7 +1493,8 @@ type Reason struct {
 	// then allow. From protocol 11 on.
 	Satisfied bool `protobuf:"varint,22,opt,name=satisfied,proto3" json:"satisfied,omitempty"`
 	// The id of the case, if the report covered several identifiers. All matching listings of a case
-	// are combined into one reason, with the strictest advice among them.
+	// are combined into one reason, with the strictest advice among them. Any further duty gets a
+	// reason of its own.
 	CaseId string `protobuf:"bytes,60,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	// For a case, those of its identifiers that appear in the check.
 	Matched       []*Matched `protobuf:"bytes,61,rep,name=matched,proto3" json:"matched,omitempty"`

@@ -75,3 +75,27 @@ func (node *policyNode) dutiesOfAllPairs(phones []string, isLookUp bool) (duties
 	}
 	return duties
 }
+
+func TestBrakedRuleHidesNoDutyFromATrial(t *testing.T) {
+	ownSet := func(advice string) *rules.Program {
+		program, err := rules.CompileOwn(fmt.Appendf([]byte(ruleSetHeader),
+			"  - {id: all, phase: in, advice: %s, when: payment.amount > 0, reason: {en: x, zh: x}}\n", advice))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return program
+	}
+	node := newPolicyNode(t)
+	node.checker.SetOwnRules(check.OwnRules{Program: ownSet("deny"), Former: ownSet("delay_settlement"), Braked: []string{"own/all"}})
+	node.checkPayment("1", unlistedPhone, "delay_settlement")
+	service := &Service{checker: node.checker, state: node.Store}
+	for advice, want := range map[string]uint64{"step_up": 1, "delay_settlement": 0, "deny": 0} { // an unchanged rule stays braked
+		trial, err := service.newTrial(node.checker.Load(), candidate{isOwn: true, program: ownSet(advice)}, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := node.runTrial(trial).Stopped.All.All.Payments; got != want {
+			t.Errorf("%s: the trial finds %d payments, want %d", advice, got, want)
+		}
+	}
+}

@@ -94,16 +94,11 @@ func (s *Service) newOwnTrial(active, candidate *rules.Program, examples int) *T
 	return t
 }
 
-// decideWithOwnSets returns the duties with the active own set and with the candidate.
-func (t *Trial) decideWithOwnSets(d *apiv1.Decision) (active, candidate duty.Fold) {
-	network := stored.FoldAnswer(d.Answer, func(r *apiv1.Reason) bool { return !r.Own || r.Rule == risk.ReasonStale })
+// prepareOwnSets loads a decision's own facts, and returns its duties without own rules.
+func (t *Trial) prepareOwnSets(d *apiv1.Decision) duty.Fold {
 	t.own.stored = appendOwnFacts(t.own.stored[:0], d)
 	t.facts.Own = &t.own.read
-	decide := func(e *evaluator) duty.Fold {
-		e.program.ReadFacts(t.own.stored, t.facts.Own)
-		return e.decide(&t.facts, network)
-	}
-	return decide(&t.active), decide(&t.candidate)
+	return stored.FoldAnswer(d.Answer, func(r *apiv1.Reason) bool { return !r.Own || r.Rule == risk.ReasonStale })
 }
 
 // newOwnHits counts for the own set in force, also in answers of earlier sets with the same condition.

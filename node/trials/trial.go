@@ -27,6 +27,9 @@ type Trial struct {
 	maxExamples            int
 	policies               *policyComparison // nil unless a policy is being tried
 	own                    *ownComparison    // nil unless an own set is being tried
+
+	braked, stillBraked []string // ids of the active and the candidate rules that do not run
+	brakeFallback       evaluator
 }
 
 // evaluator applies a rule set to payments.
@@ -90,29 +93,7 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 		return nil
 	}
 	readFacts(decision, &t.facts)
-	var active, candidate duty.Fold
-	listingsKnown := true
-	switch {
-	case t.policies != nil:
-		active, candidate, listingsKnown = t.decideUnderPolicies(decision)
-	case t.own != nil:
-		active, candidate = t.decideWithOwnSets(decision)
-	default:
-		base := foldWithoutRules(decision.Answer)
-		active, candidate = t.active.decide(&t.facts, base), t.candidate.decide(&t.facts, base)
-	}
-	if isPayerVerified(decision.Answer) {
-		active.SatisfyVerification()
-		candidate.SatisfyVerification()
-	}
-	amount := t.facts.Payment.Amount
-	m := marks{
-		activeAdvice: active.Advice(), activeDuties: active.Duties(amount),
-		candidateAdvice: candidate.Advice(), candidateDuties: candidate.Duties(amount),
-		hasUnknownListings: !listingsKnown,
-	}
-	m.ruleListIndex = t.addRules(0, t.active.rulesImposing(m.activeDuties, amount))
-	m.candidateRuleListIndex = t.addRules(0, t.candidate.rulesImposing(m.gainedDuties(), amount))
+	m := t.compare(decision)
 	if t.policies == nil {
 		m.untestable = t.findUntestable(setsOf(decision.Answer))
 	}
@@ -124,6 +105,48 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 	decision.Answer = answer // whether a later check is a retry depends on the advice that was given
 	t.addCheck(decision, m, m.gainedDuties() != 0 || m.isReleased())
 	return nil
+}
+
+// compare decides a check, whose facts are in t.facts, under the active and the candidate set or policy.
+func (t *Trial) compare(decision *apiv1.Decision) (m marks) {
+	var base, active, candidate duty.Fold
+	if t.policies != nil {
+		var listingsKnown bool
+		active, candidate, listingsKnown = t.decideUnderPolicies(decision)
+		m.hasUnknownListings = !listingsKnown
+	} else {
+		if t.own != nil {
+			base = t.prepareOwnSets(decision)
+		} else {
+			base = foldWithoutRules(decision.Answer)
+		}
+		active, candidate = t.decide(&t.active, base), t.decide(&t.candidate, base)
+	}
+	amount, isVerified := t.facts.Payment.Amount, isPayerVerified(decision.Answer)
+	resolve := func(fold duty.Fold) (risk.Advice, duty.Set) {
+		if isVerified {
+			fold.SatisfyVerification()
+		}
+		return fold.Advice(), fold.Duties(amount)
+	}
+	m.activeAdvice, m.activeDuties = resolve(active)
+	m.candidateAdvice, m.candidateDuties = resolve(candidate)
+	m.ruleListIndex = t.addRules(0, t.active.rulesImposing(m.activeDuties, amount))
+	if len(t.braked) > 0 {
+		active, candidate = t.foldsUnderBrake(base)
+		_, m.activeDuties = resolve(active)
+		_, m.candidateDuties = resolve(candidate)
+	}
+	m.candidateRuleListIndex = t.addRules(0, t.candidate.rulesImposing(m.gainedDuties(), amount))
+	return m
+}
+
+// decide runs a set on t.facts, with the own facts as that set declares them.
+func (t *Trial) decide(e *evaluator, base duty.Fold) duty.Fold {
+	if t.own != nil {
+		e.program.ReadFacts(t.own.stored, t.facts.Own)
+	}
+	return e.decide(&t.facts, base)
 }
 
 // maxExampleCandidates limits the pool from which examples are chosen. The pool holds the newest

@@ -126,7 +126,7 @@ func TestIdentifiedPayerIsStoppedOnlyByStricterRules(t *testing.T) {
 	}
 	trial := New(nil, compileRules(t, "small step_up payment.amount > 1500", "large limit payment.amount > 2500"), 0, withoutCounters(t))
 	result := runTrial(t, trial, []*apiv1.Decision{newDecision(1, "T-1", 2, 1, identified), newDecision(2, "T-2", 3, 1, identified), newDecision(3, "T-3", 2, 1)})
-	if got := formatChange(result.Stopped); !strings.HasPrefix(got, "2; small 2; large 1; ") {
+	if got := formatChange(result.Stopped); !strings.HasPrefix(got, "2; small 1; large 1; ") {
 		t.Error(got)
 	}
 }

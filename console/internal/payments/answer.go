@@ -109,7 +109,8 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 		}
 		// Omit the condition of a rule in BrakedRules. The node has rolled that rule back to an
 		// earlier version, whose condition may differ.
-		if rule := rulesByID[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
+		isRepeated := slices.ContainsFunc(view.Reasons, func(earlier reasonView) bool { return earlier.Rule == r.Rule })
+		if rule := rulesByID[r.Rule]; rule != nil && !isRepeated && !slices.Contains(view.BrakedRules, r.Rule) {
 			reason.Condition = rule.When
 		}
 		view.Reasons = append(view.Reasons, reason)

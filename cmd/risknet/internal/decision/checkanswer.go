@@ -136,7 +136,7 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 	listingsByAppeal := map[apiv1.AnswerExit][]string{}
 	var appeals []apiv1.AnswerExit
 	for _, r := range reasons {
-		if r.Exit == nil {
+		if r.Exit == nil || slices.Contains(listingsByAppeal[*r.Exit], r.Listing) {
 			continue
 		}
 		if listingsByAppeal[*r.Exit] == nil {

@@ -44,7 +44,11 @@ func printAddEffect(cmd *cobra.Command, c *client.Client, request *usecase.Impor
 	}
 	cli.Printf(w, "a check at your node now advises %s\n", cli.AdviceText(effect.answer.Advice))
 	advice, err := risk.ParseAdvice(effect.answer.Advice)
-	if wanted := effect.wantedAdvice(); err == nil && advice < wanted && effect.listing != nil {
+	settlement, _ := risk.ParseAdvice(effect.answer.Settlement)
+	if settlement > advice {
+		cli.Printf(w, "it also advises %s for the payee's funds\n", cli.AdviceText(settlement.String()))
+	}
+	if wanted := effect.wantedAdvice(); err == nil && max(advice, settlement) < wanted && effect.listing != nil {
 		cli.Printf(w, "this is less strict than %s, because %s\n", cli.AdviceText(wanted.String()), effect.explainMilderAdvice())
 	}
 }
@@ -100,7 +104,7 @@ func (e *addEffect) explainMilderAdvice() i18n.Text {
 		return i18n.Textf("a victim is warned, not denied; for stricter advice at your own nodes, use risknet override put")
 	case e.hasAdviceOfListings():
 		return i18n.Textf("the reports so far justify at most %s; for stricter advice at your own nodes, add --here %s",
-			e.answer.Advice, e.wantedAdvice().String())
+			e.adviceOfListings().String(), e.wantedAdvice().String())
 	}
 	return i18n.Textf("the listing does not fully apply to a check before a payment; see risknet list show and risknet check --explain")
 }
@@ -113,15 +117,23 @@ func (e *addEffect) hasReason(rule string) bool {
 
 // hasAdviceOfHere reports whether the answer is what --here asked for.
 func (e *addEffect) hasAdviceOfHere() bool {
-	return e.request.Here != nil && e.request.Here.String() == e.answer.Advice
+	return e.request.Here != nil && slices.Contains([]string{e.answer.Advice, e.answer.Settlement}, e.request.Here.String())
 }
 
-// hasAdviceOfListings reports whether the listing applies before a payment, and listings determine the answer.
+// hasAdviceOfListings reports whether the listing applies before a payment, and listings contribute to the answer.
 func (e *addEffect) hasAdviceOfListings() bool {
 	if len(e.listing.Phases) > 0 && !slices.Contains(e.listing.Phases, risk.PhasePre.String()) {
 		return false
 	}
-	return slices.ContainsFunc(e.answer.Reasons, func(r *apiv1.Reason) bool {
-		return r.Rule == "" && r.Advice == e.answer.Advice && r.Advice != risk.Allow.String() // a listing's reason has no rule
-	})
+	return e.adviceOfListings() > risk.Allow
+}
+
+// adviceOfListings returns the strictest advice of a single listing.
+func (e *addEffect) adviceOfListings() (strictest risk.Advice) {
+	for _, r := range e.answer.Reasons {
+		if advice, _ := risk.ParseAdvice(r.Advice); r.Rule == "" { // a listing's reason has no rule
+			strictest = max(strictest, advice)
+		}
+	}
+	return strictest
 }

@@ -232,9 +232,9 @@ func newPolicyTryCommand() *cobra.Command {
 		Use:   "try FILE",
 		Short: "Show which past payments a policy would have stopped",
 		Long: `Repeats the past checks that your nodes have stored, using the policy in FILE and the active rules.
-The output shows which allowed payments the policy would have stopped, and which stopped payments it
-would have allowed. If you have recorded their outcomes with "risknet decision outcome", it also
-shows how many were fraud.
+The output shows which payments the policy would have stopped or restricted further, and which
+stopped payments it would have allowed. If you have recorded their outcomes with
+"risknet decision outcome", it also shows how many were fraud.
 
 The trial uses each listing as it was when the payment was checked. If the original decision can no
 longer be reproduced, the result for that payment is unknown. This can happen if a listing was

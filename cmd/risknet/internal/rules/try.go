@@ -26,9 +26,9 @@ func newRulesTryCommand() *cobra.Command {
 		Use:   "try FILE|VERSION",
 		Short: "Show which past payments a rule set would have stopped",
 		Long: `Runs a rule set on the past payments that your nodes have stored, and compares the result with the
-active set. The output shows which allowed payments the new set would have stopped, and which
-stopped payments it would have allowed. "Stopped" means any advice stricter than observe. Advice
-that came from a listing is not recalculated.
+active set. The output shows which payments the new set would have stopped or restricted further,
+and which stopped payments it would have allowed. "Stopped" means any advice stricter than observe.
+Advice that came from a listing is not recalculated.
 
 The payments are grouped by rule, advice, channel and amount. If you have recorded their outcomes
 with "risknet decision outcome", the output also shows how many were fraud.
