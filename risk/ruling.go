@@ -238,7 +238,8 @@ func (s *stateMachine) applyRuling(d *Dispute, reporter ID, out rulingOutcome) e
 	return nil
 }
 
-// findRuling returns the newest ruling that caps a report, or else the newest ruling that it supersedes.
+// findRuling returns a ruling that caps a report, or else a ruling that it supersedes. Among several, it prefers
+// those of listings with the report's list and risk code, and then the newest.
 func (s *stateMachine) findRuling(reporter ID, item *Item, body Body, newKey *ListingKey, continued []*Listing) (best rulingOutcome, err error) {
 	if reporter == s.net.Hub && item.Origin.Kind == OriginAuthority {
 		return best, nil // the hub cannot rule on an authority's listing
@@ -251,7 +252,7 @@ func (s *stateMachine) findRuling(reporter ID, item *Item, body Body, newKey *Li
 	if err != nil {
 		return best, err
 	}
-	bestLeaf := uint64(0)
+	bestLeaf, isBestExact := uint64(0), false
 	for _, l := range append(related, continued...) {
 		// The hub reports links, but their evidence is another reporter's.
 		if !l.Dispute.hasRuling() || l.Reporter != reporter || l.IsMerchantLink() != (item.Origin.Kind == OriginLink) {
@@ -262,12 +263,18 @@ func (s *stateMachine) findRuling(reporter ID, item *Item, body Body, newKey *Li
 			return best, err
 		}
 		isSuperseded := evidence.isSupersededBy(&content)
-		isBetter := !isSuperseded
-		if isSuperseded == best.isSuperseded {
+		isExact := l.Item.List == item.List && l.Item.Code == item.Code
+		var isBetter bool
+		switch {
+		case isSuperseded != best.isSuperseded:
+			isBetter = !isSuperseded
+		case isExact != isBestExact:
+			isBetter = isExact
+		default:
 			isBetter = l.Dispute.ruling.leaf >= bestLeaf
 		}
 		if best.isZero() || isBetter {
-			best, bestLeaf = rulingOutcome{l.ID, evidence, isSuperseded}, l.Dispute.ruling.leaf
+			best, bestLeaf, isBestExact = rulingOutcome{l.ID, evidence, isSuperseded}, l.Dispute.ruling.leaf, isExact
 		}
 	}
 	return best, nil

@@ -168,6 +168,44 @@ func TestNewEvidenceAllowsANewRuling(t *testing.T) {
 	n.requireCap(n.id, true, StepUp)
 }
 
+func TestRulingOfTheSameListAndCodeComesFirst(t *testing.T) {
+	for name, other := range map[string]func(*report){
+		"another code": func(r *report) { r.item.Code = 9 },
+		"another list": func(r *report) { r.item.List = ListHint },
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, caps := range [][2]Advice{{Observe, StepUp}, {StepUp, Observe}} {
+				n := newRulingTest(t, 11)
+				ids := []ListingID{n.id}
+				n.report(other)
+				ids = append(ids, n.id)
+				for i, id := range ids {
+					n.id = id
+					n.rule(caps[i])
+				}
+				for i, change := range []func(*report){nil, other} {
+					n.id = ids[i]
+					n.withdraw()
+					n.report(change)
+					n.requireCap(n.id, true, caps[i])
+				}
+				n.requireSameReplay()
+			}
+		})
+	}
+}
+
+func TestListingStoresOnlyItsLatestRuling(t *testing.T) {
+	n := newRulingTest(t, 11)
+	n.rule(Observe)
+	n.report(withReference("new"))
+	n.rule(StepUp)
+	n.report(nil)
+	n.requireCap(n.id, false, 0)
+	n.rule(Observe)
+	n.requireCap(n.id, true, Observe)
+}
+
 func TestRulingStaysWithItsListingInProtocol10(t *testing.T) {
 	n := newRulingTest(t, 10)
 	n.rule(Observe)
