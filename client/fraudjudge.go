@@ -3,12 +3,15 @@ package client
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -151,16 +154,21 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	current := reportOfListing(c.current)
 	isUnfounded := j.isAutomaticReport(c.current) && len(c.withdrawnTimes) > 0 && current.Outranks(v.asReported) && current.Outranks(v.Report)
 	hasNews := j.hasNews(c, v) && !c.hasUndoneRaise
+	hasWithdrawnEvidence := j.hasWithdrawnEvidence(c)
 	switch {
-	case !j.isUnderNewestKey(c.current) && j.hasDecision(c.current):
-		c.leaveOut(i18n.Textf("listing %s stays under the old token key, because replacing it would override a complaint or a suspension", c.current.Id))
+	case !j.isUnderNewestKey(c.current) && !j.mayReviseUnderOldKey(c.current):
+		c.leaveOut(staysUnderOldKey(c.current))
 	case isUnfounded && j.hasAllFrauds(c):
 		j.lower(c, v)
 	case hasNews && v.Replaces(current):
 		j.report(c, v)
+	case hasWithdrawnEvidence && j.hasAllFrauds(c):
+		j.correctDates(c, v)
+	case !j.isUnderNewestKey(c.current) && c.current.Ruling == rulingstate.Binding:
+		c.leaveOut(staysUnderOldKey(c.current))
 	case !j.isUnderNewestKey(c.current) && j.isAutomaticReport(c.current):
 		j.moveToNewestKey(c)
-	case isUnfounded:
+	case isUnfounded || hasWithdrawnEvidence:
 		c.newestLine(false).isShown = true
 		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s is unchanged because some decisions are missing; if it is wrong, remove it with risknet list lift", c.current.Id))
 	case c.hasUndoneRaise:
@@ -170,6 +178,23 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	default:
 		c.leaveOut(alreadyReported(c.current))
 	}
+}
+
+// mayReviseUnderOldKey reports whether the run may send a record for a listing under an older token key. From
+// protocol 11 on, a cap is no obstacle: the importer keeps the old token, and the network compares the evidence.
+func (j *fraudJudge) mayReviseUnderOldKey(l *apiv1.Listing) bool {
+	decision := decided.Of(l, time.UnixMilli(j.now))
+	return decision == decided.None || decision == decided.Capped && j.keys.keepsRulings
+}
+
+// hasWithdrawnEvidence reports whether the current listing supersedes a ruling, but its last fraud was withdrawn
+// and only earlier frauds remain.
+func (j *fraudJudge) hasWithdrawnEvidence(c *fraudCase) bool {
+	l := c.current
+	if l.Ruling != rulingstate.Superseded || !j.isAutomaticReport(l) || j.hasUserDates() {
+		return false
+	}
+	return slices.Contains(c.withdrawnTimes, l.OccurredToMs) && len(c.fraudTimes) > 0 && slices.Max(c.fraudTimes) < l.OccurredToMs
 }
 
 // hasNews reports whether the evidence goes beyond the current listing.
@@ -204,9 +229,23 @@ func (j *fraudJudge) lower(c *fraudCase, v verdict) {
 	line.setBlame(i18n.Textf("downgrades listing %s after confirmed_good: %s", c.current.Id, j.explain(c, v)))
 }
 
+// correctDates revises only the fraud dates of the current listing, so that the network can restore its cap.
+func (j *fraudJudge) correctDates(c *fraudCase, v verdict) {
+	line, record := c.newestLine(false), j.recordOfListing(c.current)
+	remaining := j.recordOf(c, v.reason, v.Report)
+	record.from, record.to = remaining.from, remaining.to
+	if c.current.VerifiesFromMs != 0 {
+		// An open complaint shortens the visible expiry. The network ignores a later expiry with the same
+		// source date, so this keeps the expiry that we reported.
+		record.Until = max(record.Until, record.MadeAt+j.lifetimes[j.codeOf(c)])
+	}
+	j.addRecord(c, line, record)
+	line.setBlame(i18n.Textf("corrects the fraud dates of listing %s after confirmed_good", c.current.Id))
+}
+
 func (j *fraudJudge) moveToNewestKey(c *fraudCase) {
 	l, line := c.current, c.newestLine(true)
-	j.addRecord(c, line, fraudRecord{Report: reportOfListing(l), advice: l.Advice, from: l.OccurredFromMs, to: l.OccurredToMs, found: l.FoundMs})
+	j.addRecord(c, line, j.recordOfListing(l))
 	line.setBlame(i18n.Textf("moves listing %s to the new token key", l.Id))
 }
 
@@ -222,6 +261,10 @@ func (j *fraudJudge) explain(c *fraudCase, v verdict) i18n.Text {
 
 func alreadyReported(l *apiv1.Listing) i18n.Text {
 	return i18n.Textf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
+}
+
+func staysUnderOldKey(l *apiv1.Listing) i18n.Text {
+	return i18n.Textf("listing %s stays under the old token key, because replacing it would override a complaint or a suspension", l.Id)
 }
 
 func reportOfListing(l *apiv1.Listing) blame.Report {

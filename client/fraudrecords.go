@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment/blame"
+	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -44,6 +46,20 @@ func (j *fraudJudge) recordOf(c *fraudCase, reason blame.Reason, report blame.Re
 		record.from, record.to = blame.Dates(times, blame.CaseLifetime(j.policy, j.codeOf(c)))
 	}
 	record.found = max(record.to, c.confirmedAt)
+	return record
+}
+
+// recordOfListing returns a record that repeats an automatic report.
+func (j *fraudJudge) recordOfListing(l *apiv1.Listing) fraudRecord {
+	record := fraudRecord{Report: reportOfListing(l), advice: l.Advice, from: l.OccurredFromMs, to: l.OccurredToMs, found: l.FoundMs}
+	if l.Ruling == rulingstate.Repeated {
+		// The API shows the capped advice. If we reported that as our own, it would outlast the ruling.
+		advice := j.usualAdvice()
+		if record.Tier == blame.SomeVictims.Tier() {
+			advice = blame.SomeVictims.Advice(advice)
+		}
+		record.advice = advice.String()
+	}
 	return record
 }
 
