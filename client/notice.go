@@ -116,7 +116,10 @@ func isInNotice(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) bool {
 // dutiesOfReason returns the duties that a reason imposes. A listing can delay the settlement to protect prepayments,
 // even after an identity check has satisfied it.
 func dutiesOfReason(answer *apiv1.CheckResponse, r *apiv1.AnswerReason) duty.Set {
-	advice, _ := risk.ParseAdvice(r.Advice)
+	advice, err := risk.ParseAdvice(r.Advice)
+	if err != nil { // missing or unknown advice may explain any measure
+		advice = risk.Deny
+	}
 	duties := duty.Of(advice)
 	mayDelay := r.Rule == "" && (duties != 0 || r.IsSatisfied) && risk.EndangersPrepayments(uint16(r.Code))
 	if mayDelay && slices.ContainsFunc(answer.Weights, (*apiv1.Weight).GetDelaysSettlement) {
