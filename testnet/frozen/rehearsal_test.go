@@ -157,7 +157,7 @@ func TestRehearseTheUpgrade(t *testing.T) {
 	// An entry gets a new cursor when n1 merges the copy of n2.
 	facts = withoutFields(t, facts, factInbox+" ", "cursor")
 	node.wantFacts(t, withoutRecounts(t, facts))
-	node.wantAnswers(t, answers)
+	node.wantAnswers(t, node.underProtocol11(t, answers))
 	for i, answer := range r.checkFile(newProgram, hubAppProfile, identifiers) {
 		if !reflect.DeepEqual(answer, answers[i]) {
 			t.Logf("the changelog must explain why %+v is now %+v", answers[i], answer)
@@ -165,4 +165,39 @@ func TestRehearseTheUpgrade(t *testing.T) {
 	}
 	r.must(nil)
 	t.Logf("%d checks during the upgrade; %d records and %d answers compared", len(decisions), len(facts), len(answers))
+}
+
+// underProtocol11 applies the two changes of protocol 11 that affect the answers of v0.6.0.
+func (n *openedRelease) underProtocol11(t *testing.T, answers []CheckedIdentifier) []CheckedIdentifier {
+	policy, err := n.hub.Policy(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	answers = slices.Clone(answers)
+	for i := range answers {
+		a := &answers[i]
+		kind, err := risk.ParseKind(a.Kind)
+		switch {
+		case err != nil:
+			t.Fatal(err)
+		case a.Advice == "hold_funds" && !risk.IsOnPayeesSide(kind, risk.RoleOther): // the payer is now verified too
+			if got := n.check(t, a.Kind, a.Text).Settlement; got != a.Advice {
+				t.Errorf("%s %q: the settlement is %q, want %s", a.Kind, a.Text, got, a.Advice)
+			}
+			a.Advice = "step_up"
+		case a.Advice == "observe" && len(a.ReasonListings) > 1: // a weak report no longer displaces a copied list
+			listings, err := n.localClient.Listings(t.Context(), kind, a.Text, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, l := range listings {
+				weight := int(policy.Tiers[l.Tier]) * int(policy.Kinds[kind]) / 1000 * int(policy.Copied) / 1000
+				stopsAlone := weight >= int(policy.StepUp) && l.Advice != "observe" && l.Category != risk.CategoryName
+				if l.Origin == risk.OriginCopy.String() && stopsAlone && slices.Contains(a.ReasonListings, l.Id) {
+					a.Advice = "step_up"
+				}
+			}
+		}
+	}
+	return answers
 }
