@@ -112,13 +112,17 @@ func (w *World) ageOf(op *operation, horizon []missing) {
 		w.monitor.report("I6", "leaf %d was acknowledged at %s, and is not in an answer that says to be no older: %s", horizon[i].leaf, horizon[i].ret, op)
 	}
 	advice, err := risk.ParseAdvice(op.advice)
-	if past := op.age > staleLimit; past != op.stale || err != nil || (past && advice < risk.StepUp) {
-		w.monitor.report("I6", "the limit is %s; stale %v, advice %q: %s", staleLimit, op.stale, op.advice, op)
+	// The age is rounded down to a millisecond, so an answer exactly at a limit may be stale or not.
+	if op.stale && (op.age < staleLimit || advice < risk.StepUp) || !op.stale && op.age > cutOffLimit || err != nil {
+		w.monitor.report("I6", "the limits are %s and %s; stale %v, advice %q: %s", staleLimit, cutOffLimit, op.stale, op.advice, op)
 	}
 }
 
-// staleLimit is the nodes' stale.max_age.
-const staleLimit = 30 * time.Second
+// The nodes' default limits for the age of their data.
+const (
+	staleLimit  = 30 * time.Second
+	cutOffLimit = 24 * time.Hour // for a node that is merely cut off
+)
 
 // register is one subject as porcupine sees it: listed or not.
 var register = porcupine.Model{

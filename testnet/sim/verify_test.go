@@ -29,7 +29,7 @@ func judge(lines []told) []Violation {
 	for _, l := range lines {
 		op := &operation{kind: l.kind, subject: s, call: time.Duration(l.call) * time.Second, ret: time.Duration(l.ret) * time.Second,
 			outcome: done, leaf: l.leaf, size: l.size, minSize: l.minSize, listed: l.listed, root: root[:], age: l.age,
-			stale: l.age > staleLimit && !l.notStale, advice: risk.StepUp.String()}
+			stale: l.age >= staleLimit && !l.notStale, advice: risk.StepUp.String()}
 		if l.unanswered {
 			op.outcome = open
 		}
@@ -56,7 +56,9 @@ func TestAHistoryIsHeldToWhatWasPromised(t *testing.T) {
 		{"a lifted one comes back", []told{listed, lifted, {kind: check, call: 7, ret: 8, size: 22, listed: true}}, "I7"},
 		{"older than asked for", []told{listed, {kind: check, call: 3, ret: 4, size: 5, minSize: 11, age: 20 * time.Second}}, "I5"},
 		{"an old state that says to be fresh", []told{listed, {kind: check, call: 20, ret: 21, size: 5, age: time.Second}}, "I6"},
-		{"past the limit without the policy", []told{{kind: check, call: 50, ret: 51, size: 5, age: 40 * time.Second, notStale: true}}, "I6"},
+		{"past the limit without the policy", []told{{kind: check, call: 50, ret: 51, size: 5, age: 25 * time.Hour, notStale: true}}, "I6"},
+		{"from the last good copy", []told{{kind: check, call: 50, ret: 51, size: 5, age: 40 * time.Second, notStale: true}}, ""},
+		{"stale by less than a millisecond", []told{{kind: check, call: 50, ret: 51, size: 5, age: staleLimit}}, ""},
 		{"two commands in one leaf", []told{listed, {kind: lift, call: 5, ret: 6, leaf: 10}}, "I1"},
 		{"a later command before an acknowledged one", []told{listed, {kind: lift, call: 5, ret: 6, leaf: 9}}, "I1"},
 		{"a check from before what a client knew", []told{listed, {kind: check, call: 3, ret: 4, size: 10, minSize: 9}}, "linearizable"},
