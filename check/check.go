@@ -2,7 +2,6 @@ package check
 
 import (
 	"errors"
-	"time"
 
 	"github.com/risknet/risknet/internal/listinghint"
 	"github.com/risknet/risknet/risk"
@@ -131,7 +130,7 @@ func (w *workspace) reset(view *View, q *Query) {
 	if q.Payment.Time == 0 && w.phase != risk.PhasePost {
 		w.facts.Payment.Time = w.now // the payment is in progress or imminent
 	}
-	age, limit := w.ageAt(now), w.checker.config.MaxAge
+	age, limit := w.answerAge(now)
 	if q.MaxAge > 0 {
 		limit = min(limit, q.MaxAge)
 	}
@@ -147,15 +146,6 @@ func (w *workspace) reset(view *View, q *Query) {
 	if v.Stale {
 		w.addReason(staleReason(age, limit, w.checker.config.StaleAdvice))
 	}
-}
-
-// ageAt is [Checker.ageAt] with a cache, because all checks in a batch use the same timestamp.
-func (w *workspace) ageAt(now time.Time) time.Duration {
-	//nolint:staticcheck // unlike Equal, == compares both the wall clock and the monotonic clock
-	if completeAt := w.checker.viewCompleteAt.Load(); now != w.age.now || completeAt != w.age.completeAt || completeAt == nil {
-		w.age = cachedAge{now, completeAt, w.checker.ageAt(now)}
-	}
-	return w.age.value
 }
 
 // findListings looks up the listings of every subject. It returns false if the Source has discarded

@@ -16,6 +16,7 @@ type Checker struct {
 
 	view           atomic.Pointer[View]
 	viewCompleteAt atomic.Pointer[time.Time]        // see MarkViewComplete
+	lastGood       atomic.Pointer[LastGoodCopy]     // may be nil
 	ownControls    atomic.Pointer[OwnControlsState] // nil while they are complete, and cannot become old
 
 	building    atomic.Bool
@@ -244,22 +245,4 @@ func (v *View) update(b *Batch, sets *nextRules) {
 			v.ProgramVersion = v.Program.Version
 		}
 	}
-}
-
-// MarkViewComplete records when the view was last known to be complete, meaning that it contained
-// everything committed by a leader with a quorum.
-func (c *Checker) MarkViewComplete(at time.Time) { c.viewCompleteAt.Store(&at) }
-
-// Age returns the time since the view was known to be complete. If the view has never been
-// complete, Age returns the maximum Duration.
-func (c *Checker) Age() time.Duration { return c.ageAt(c.config.Now()) }
-
-// ageAt measures the age by the monotonic clock and by the wall clock, and returns the larger one.
-// The monotonic clock stands still while the machine sleeps, and the wall clock can be set back.
-func (c *Checker) ageAt(now time.Time) time.Duration {
-	at := c.viewCompleteAt.Load()
-	if at == nil {
-		return 1<<63 - 1
-	}
-	return max(0, now.Sub(*at), now.Round(0).Sub(at.Round(0)))
 }

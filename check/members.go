@@ -34,7 +34,7 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 		}
 	}
 	if surelyUnlisted {
-		return false, c.ageAt(now) > c.config.MaxAge, nil
+		return false, c.isStaleAt(now), nil
 	}
 	return c.findMember(q, v)
 }
@@ -81,7 +81,7 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, statuses []TokenStatus)
 		}
 		asked, statuses = asked[n:], statuses[n:]
 	}
-	return c.ageAt(now) > c.config.MaxAge, nil
+	return c.isStaleAt(now), nil
 }
 
 // statusOf answers from the hint of a token that has passed the Bloom filter.

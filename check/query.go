@@ -14,7 +14,7 @@ import (
 type Query struct {
 	Payment  risk.Payment
 	Subjects []Subject
-	MaxAge   time.Duration // data age limit; ignored if zero or above Config.MaxAge
+	MaxAge   time.Duration // data age limit; ignored if zero or above the checker's limit
 	Notes    []Note        // remarks about the query, for the answer
 	Origin   any           // the caller's own data, for callbacks such as Config.Nobody
 	// Foreign is non-nil if the query comes from another institution. The check fills it with extra

@@ -127,8 +127,8 @@ type StalePolicy uint8
 
 const (
 	// StaleTake takes the answer as it is, with the reason "stale" and with Stale set. However,
-	// if the node has just started and has not found its peers yet, another node of the institution
-	// is asked first.
+	// if the node has just started or has been cut off for 30 seconds, the institution's other nodes
+	// are asked first.
 	StaleTake StalePolicy = iota
 	// StaleAskAnother asks the other nodes first. If none of them has a fresh answer, the check
 	// returns the answer with the newest data.

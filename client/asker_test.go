@@ -340,6 +340,7 @@ func TestStaleAnswerPolicies(t *testing.T) {
 		age    int64
 	}{
 		{"taken", client.StaleTake, 0, 0, "step_up", 9000},
+		{"the own node is cut off", client.StaleTake, 30_000, 0, "allow", 0},
 		{"the own node has just started", client.StaleTake, ageAtStartup, 0, "allow", 0},
 		{"the own node has just started, and the other one is stale", client.StaleTake, ageAtStartup, 4000, "step_up", 4000},
 		{"both have just started", client.StaleTake, ageAtStartup, ageAtStartup, "step_up", ageAtStartup},

@@ -17,6 +17,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
@@ -32,10 +33,6 @@ const (
 	// maxAskerNodes is the maximum number of nodes that an Asker can use.
 	maxAskerNodes = 64
 )
-
-// unknownAgeThreshold identifies an answer from a node that has just started. Such a node does not know yet whether
-// its data is complete, so it reports an age that is greater than this.
-const unknownAgeThreshold = 100 * 365 * 24 * time.Hour
 
 // ErrStale is returned under [StaleRefuse] if no node has sufficiently recent data.
 var ErrStale = problem.Errorf("asker: max_age: every node that responded has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
@@ -292,7 +289,7 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 		}
 	}
 	s.question.markAnswer(answer, o.isOwnNode)
-	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < unknownAgeThreshold.Milliseconds() {
+	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < readiness.DefaultMaxAge.Milliseconds() {
 		if s.asker.cfg.Hedge.On {
 			s.asker.recentLatencies.record(s.asker.timeSinceStart() - s.began)
 			s.asker.hedges.earn()

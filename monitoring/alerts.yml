@@ -29,7 +29,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is not ready. Its advice is stale.advice or stricter, or it serves no checks at all. Use another node."
+          summary: "{{ $labels.instance }} is not ready. It decides from its last good copy, or its advice is stale.advice or stricter. Run risknet status to see which."
           log: "not ready: "
           runbook: docs/reference/alarms.md
       - alert: RisknetNoLeader

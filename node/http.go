@@ -102,10 +102,13 @@ func (a *access) callerOfHTTP(r *http.Request) Identity {
 	return identityOf(p)
 }
 
-// readyz answers 200 if the node is ready, and otherwise 503 with the reason.
+// readyz answers 200 if clients should use the node, and otherwise 503 with the reason.
 func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
-	err := n.Ready()
+	err := n.readyForProbe()
 	if err == nil {
+		if n.ready() != nil {
+			w.Header().Set(readiness.LastGoodCopyHeader, "1")
+		}
 		fmt.Fprintln(w, "ok")
 		return
 	}
@@ -116,77 +119,6 @@ func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
 		err = errOwnDataIncomplete
 	}
 	http.Error(w, err.Error(), http.StatusServiceUnavailable)
-}
-
-// errOwnDataIncomplete is all that other institutions learn of a node that lacks its own controls.
-var errOwnDataIncomplete = errors.New("not ready: the own data may be incomplete")
-
-// Ready returns nil if clients should use this node, and otherwise the reason why they should not.
-// A node that is not ready may still answer payment checks, for example from stale data.
-func (n *Node) Ready() error {
-	if err := n.ready(); err != nil {
-		return err
-	}
-	if err := n.features.ownControls.Lack(); err != nil {
-		return fmt.Errorf("%w: %w", errOwnDataIncomplete, err)
-	}
-	return nil
-}
-
-// If the age of the data exceeds neverConfirmedAge, the node has never confirmed that its data is up to
-// date.
-const neverConfirmedAge = 100 * 365 * 24 * time.Hour
-
-// ready returns nil if the node has the current shared state, so that other nodes can rely on it.
-//
-// A node is ready only if it has recently confirmed with the leader that its view (its copy of the
-// data) includes all committed commands. The leader must have a quorum, and the confirmation must be
-// no older than Stale.MaxAge.
-func (n *Node) ready() error {
-	if problem := loadError(&n.recovery.cloneAlarm); problem != nil {
-		return fmt.Errorf("not ready: %w", problem)
-	}
-	if n.checker.Load().Head.Size == 0 {
-		if problem := n.recovery.founding.waitReason.Load(); problem != nil {
-			return fmt.Errorf("not ready: %w", *problem)
-		}
-		return errors.New("not ready: no network has been founded or joined")
-	}
-	if !n.recovery.founding.done.Load() {
-		return errors.New("not ready: the ledger does not have all founding commands yet")
-	}
-	if err := n.keys.Err(); err != nil {
-		return fmt.Errorf("not ready: %w", err)
-	}
-	if problem := loadError(&n.recovery.aheadOfNetworkAlarm); problem != nil {
-		return fmt.Errorf("not ready: %w", problem)
-	}
-	if problem := n.checkpoints.diverged.Load(); problem != nil {
-		return fmt.Errorf("not ready: %w", *problem)
-	}
-	if problem := n.replication.clocks.skewAlarm.Load(); problem != nil {
-		return fmt.Errorf("not ready: %w", *problem)
-	}
-	if problem := n.disk.missingDirError.Load(); problem != nil {
-		return fmt.Errorf("not ready: %w", *problem)
-	}
-	// The next three problems only prevent updates, so they count only when the data is too old.
-	if err := n.disk.readOnlyReason(); err != nil && n.checker.Age() > n.cfg.Stale.MaxAge {
-		return fmt.Errorf("not ready: %w", err)
-	}
-	if problem := n.recovery.wrongAddress.Load(); problem != nil && *problem != nil && n.checker.Age() > n.cfg.Stale.MaxAge {
-		return fmt.Errorf("not ready: %w", *problem)
-	}
-	if problem := loadError(&n.recovery.otherLeader); problem != nil && n.checker.Age() > n.cfg.Stale.MaxAge {
-		return fmt.Errorf("not ready: %w", problem)
-	}
-	if n.checker.Age() > neverConfirmedAge {
-		return errors.New("not ready: the view has not yet been compared with a leader's")
-	}
-	if age := n.checker.Age(); age > n.cfg.Stale.MaxAge {
-		return fmt.Errorf("not ready: the view is %s old, but the limit is %s", age.Round(time.Millisecond), n.cfg.Stale.MaxAge)
-	}
-	return nil
 }
 
 // registerInstitutionServices registers the services that institutions call. All of their unary

@@ -65,7 +65,7 @@ func (m *metrics) registerProgram(b *base, ready func() error) {
 	}, []string{"version", "goversion", "protocol"})
 	m.registry.MustRegister(build)
 	build.WithLabelValues(b.env.Version, runtime.Version(), fmt.Sprint(risk.ProtocolVersion)).Set(1)
-	m.gauge("risknet_ready", "1 if this node is ready, as reported by /readyz.",
+	m.gauge("risknet_ready", "1 if this node's data is current and complete. Unlike /readyz, it is 0 while the node decides from its last good copy.",
 		func() float64 { return boolValue(ready() == nil) })
 	settings := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "risknet_setting", Help: "Values of some of this node's settings, in seconds or bytes. Alerts compare other metrics with them.",

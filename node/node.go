@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/lastgood"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owncontrols"
 	"github.com/risknet/risknet/node/internal/ownrules"
@@ -51,12 +52,13 @@ type Node struct {
 		own      *ownrules.Keeper // nil until openState
 	}
 
-	store   *store.Store
-	checker *check.Checker
-	disk    *disk
-	keys    *serving.Keys
-	health  *health.Server
-	metrics *metrics
+	store    *store.Store
+	checker  *check.Checker
+	lastGood *lastgood.Keeper
+	disk     *disk
+	keys     *serving.Keys
+	health   *health.Server
+	metrics  *metrics
 
 	listeners struct{ raft, api, http, redis net.Listener }
 }
@@ -140,12 +142,13 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.recovery.verifyFreshness(ctx, logEnd); err != nil {
 		return err
 	}
-	if err := n.listen(); err != nil {
-		return err
-	}
 	n.checkpoints = newCheckpoints(&n.base, n.recovery, n.store, n.checker, logKey)
 	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshCheckpointText, WriteError: n.disk.readOnlyReason}
 	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.membershipError)
+	n.openLastGoodCopy(ctx)
+	if err := n.listen(); err != nil {
+		return err
+	}
 	return n.recovery.untrustedIfDamaged(n.replication.startRaft(n.listeners.raft))
 }
 
@@ -251,6 +254,7 @@ func (n *Node) listen() error {
 // running calls, saves the state to disk, and closes the node.
 func (n *Node) Run(ctx context.Context) (err error) {
 	defer func() {
+		n.closeLastGoodCopy(err)
 		err = errors.Join(err, n.features.flush(n.simulateKill.Load()), n.rules.brake.Finish(n.simulateKill.Load()), n.close())
 	}()
 	group, ctx := errgroup.WithContext(ctx)
@@ -264,6 +268,9 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return renewal.New(n.features.env, n.creds, n.peers.netDialer).Run(ctx) })
 	group.Go(func() error { return n.recovery.watchRecordedAddresses(ctx, n.access.ownRecord, n.ready) })
 	group.Go(func() error { return n.trackFreshness(ctx) })
+	group.Go(func() error { return n.lastGood.Run(ctx) })
+	group.Go(func() error { return n.pollWhileUnconfirmed(ctx, voterPollInterval, n.pollVoters) })
+	group.Go(func() error { return n.pollWhileUnconfirmed(ctx, siblingPollInterval, n.pollSiblings) })
 	group.Go(func() error { return n.trustedTime.Run(ctx) })
 	group.Go(func() error { return n.watchHealth(ctx) })
 	group.Go(func() error { return n.replication.syncMembers(ctx) })

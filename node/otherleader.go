@@ -101,8 +101,7 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 // findOtherLeader returns a leader other than ownLeader that some voter follows and that a majority
 // has just confirmed. It returns "" if there is none.
 func (r *replication) findOtherLeader(ctx context.Context, ownLeader string) (leader string) {
-	voters := slices.DeleteFunc(slices.Clone(r.recovery.peerDirectory.newest()), func(p knownPeer) bool { return !p.Voter })
-	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, uniqueAddresses(voters))
+	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, r.recovery.peerDirectory.voterAddresses())
 	for _, resp := range evidence {
 		if resp.Ready && resp.Leader != "" && resp.Leader != ownLeader && (leader == "" || cmp.Less(resp.Leader, leader)) {
 			leader = resp.Leader

@@ -348,6 +348,11 @@ func (k *knownPeers) newest() []knownPeer {
 // addresses returns the addresses from all lists, because a node may have moved.
 func (k *knownPeers) addresses() []nodeAddress { return uniqueAddresses(k.lists()...) }
 
+// voterAddresses returns the addresses of the voters in the newest list.
+func (k *knownPeers) voterAddresses() []nodeAddress {
+	return uniqueAddresses(slices.DeleteFunc(k.newest(), func(p knownPeer) bool { return !p.Voter }))
+}
+
 // uniqueAddresses returns the distinct addresses in the given lists.
 func uniqueAddresses(lists ...[]knownPeer) []nodeAddress {
 	var addresses []nodeAddress

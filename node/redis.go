@@ -35,8 +35,9 @@ func (n *Node) newRedis() *serving.Redis {
 			return n.access.mayUse(n.redisCaller(conn), doorRedis)
 		},
 		Info: func() serving.Info {
-			return serving.Info{Name: n.cfg.Name, Ready: n.Ready() == nil, Size: n.Head().Size,
-				Age: min(n.checker.Age(), neverConfirmedAge), Listings: n.store.Count()}
+			age, _ := n.checker.AnswerAge()
+			return serving.Info{Name: n.cfg.Name, Ready: n.readyForPayments() == nil, Size: n.Head().Size,
+				Age: min(age, neverConfirmedAge), Listings: n.store.Count()}
 		}})
 }
 

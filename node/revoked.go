@@ -1,6 +1,7 @@
 package node
 
 import (
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
@@ -33,4 +34,8 @@ func (a *access) alarmIfRevoked(list []*risk.Revocation) {
 			a.log.Error("alarm", "error", alarmkind.CertificateRevoked.Errorf("this node's certificate was revoked, so other nodes refuse its connections; install a new certificate with a new key"), "reason", r.Reason)
 		}
 	}
+}
+
+func (a *access) isOwnCertificateRevoked() bool {
+	return identity.IsRevoked(a.creds, &identity.CallerCertificate{Fingerprint: FingerprintOf(a.creds.Leaf())})
 }

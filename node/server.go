@@ -154,13 +154,13 @@ func (n *Node) watchHealth(ctx context.Context) error {
 	wasReady := false
 	for {
 		state, readyErr := healthpb.HealthCheckResponse_SERVING, n.Ready()
-		if readyErr != nil {
+		if n.readyForPayments() != nil {
 			state = healthpb.HealthCheckResponse_NOT_SERVING
 		}
 		setHealth(ctx, n.health, state)
 		switch {
 		case wasReady && readyErr != nil:
-			n.log.Error("alarm", "error", alarmkind.NotReady.Wrap(readyErr))
+			n.log.Error("alarm", "error", alarmkind.NotReady.Wrap(readyErr), "serves_payments", state == healthpb.HealthCheckResponse_SERVING)
 		case !wasReady && readyErr == nil:
 			n.log.Info("ready", "leaves", n.Head().Size)
 		}

@@ -32,7 +32,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		ExceptionsLeftBehind: n.features.countLeftBehind(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
 		ExceptionsAlone:  n.features.ownControls.Alarm() != nil,
 		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
-		Alarms: textsOf(n.alarms()), Raft: n.cfg.Listen.Raft, Process: n.process.String(),
+		Alarms: textsOf(n.alarms()), Raft: n.cfg.Listen.Raft, Process: n.process.String(), Payments: n.paymentStatus(),
 	}
 }
 

@@ -34,7 +34,7 @@ func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, o
 			if onOpen != nil {
 				onOpen(n)
 			}
-			probes.setReady(n.Ready)
+			probes.setReady(n.readyForProbe)
 			err = n.Run(ctx)
 			probes.setReady(notOpen)
 		}

@@ -120,6 +120,9 @@ func Each(settings any, visit func(key string, value any)) {
 
 func visitSettings(v reflect.Value, prefix string, visit func(key string, value any)) {
 	for i := range v.NumField() {
+		if !v.Type().Field(i).IsExported() {
+			continue
+		}
 		key := prefix + yamlKey(v.Type().Field(i))
 		if v.Field(i).Kind() == reflect.Struct {
 			visitSettings(v.Field(i), key+".", visit)
@@ -183,7 +186,7 @@ func yamlKey(f reflect.StructField) string {
 // field returns the struct field with the given YAML key, or the zero Value if there is none.
 func field(v reflect.Value, key string) reflect.Value {
 	for i := range v.Type().NumField() {
-		if yamlKey(v.Type().Field(i)) == key {
+		if f := v.Type().Field(i); f.IsExported() && yamlKey(f) == key {
 			return v.Field(i)
 		}
 	}
@@ -193,7 +196,9 @@ func field(v reflect.Value, key string) reflect.Value {
 func yamlKeys(t reflect.Type) []string {
 	var keys []string
 	for i := range t.NumField() {
-		keys = append(keys, yamlKey(t.Field(i)))
+		if t.Field(i).IsExported() {
+			keys = append(keys, yamlKey(t.Field(i)))
+		}
 	}
 	return slices.Clip(keys)
 }

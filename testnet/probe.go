@@ -62,6 +62,9 @@ func (p *probe) ready(ctx context.Context, address string) error {
 		}
 		return errors.New(reason)
 	}
+	if resp.Header.Get(readiness.LastGoodCopyHeader) != "" {
+		return errors.New("not ready: no leader confirms the view, so payments are decided from the last good copy")
+	}
 	return nil
 }
 

@@ -4664,7 +4664,9 @@ type NodeStatusResponse struct {
 	// Only for the node's own institution.
 	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	// Only for the node's own institution, and only if the node counts payments.
-	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
+	Counters *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
+	// Not sent by v0.6.0 and earlier.
+	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4930,6 +4932,96 @@ func (x *NodeStatusResponse) GetCounters() *CounterMemory {
 	return nil
 }
 
+func (x *NodeStatusResponse) GetPayments() *PaymentStatus {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
+// PaymentStatus says how the age of a node's shared data affects payments. If OwnControls.missing is set,
+// the decisions for the node's own institution are stale in every mode.
+type PaymentStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// current, last_good_copy or stale. The node decides normally in the first two modes.
+	Mode string `protobuf:"bytes,1,opt,name=mode,proto3" json:"mode,omitempty"`
+	// The age that decisions report. Unlike the node's age_ms, it counts a confirmation from before a restart.
+	AgeMs int64 `protobuf:"varint,2,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	// When decisions become stale unless a leader confirms the data. Zero if they are stale already.
+	NormalUntilMs int64 `protobuf:"varint,3,opt,name=normal_until_ms,json=normalUntilMs,proto3" json:"normal_until_ms,omitempty"`
+	// The stale.advice setting.
+	StaleAdvice string `protobuf:"bytes,4,opt,name=stale_advice,json=staleAdvice,proto3" json:"stale_advice,omitempty"`
+	// A node of the same institution that has current data, if this node does not.
+	CurrentSibling string `protobuf:"bytes,5,opt,name=current_sibling,json=currentSibling,proto3" json:"current_sibling,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PaymentStatus) Reset() {
+	*x = PaymentStatus{}
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PaymentStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PaymentStatus) ProtoMessage() {}
+
+func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PaymentStatus.ProtoReflect.Descriptor instead.
+func (*PaymentStatus) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *PaymentStatus) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
+func (x *PaymentStatus) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *PaymentStatus) GetNormalUntilMs() int64 {
+	if x != nil {
+		return x.NormalUntilMs
+	}
+	return 0
+}
+
+func (x *PaymentStatus) GetStaleAdvice() string {
+	if x != nil {
+		return x.StaleAdvice
+	}
+	return ""
+}
+
+func (x *PaymentStatus) GetCurrentSibling() string {
+	if x != nil {
+		return x.CurrentSibling
+	}
+	return ""
+}
+
 // OwnControls says how well a node keeps its institution's own rules, lists and exceptions.
 type OwnControls struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4950,7 +5042,7 @@ type OwnControls struct {
 
 func (x *OwnControls) Reset() {
 	*x = OwnControls{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4962,7 +5054,7 @@ func (x *OwnControls) String() string {
 func (*OwnControls) ProtoMessage() {}
 
 func (x *OwnControls) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4975,7 +5067,7 @@ func (x *OwnControls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnControls.ProtoReflect.Descriptor instead.
 func (*OwnControls) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *OwnControls) GetMissing() bool {
@@ -5028,7 +5120,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5040,7 +5132,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5053,7 +5145,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 type StatusResponse struct {
@@ -5067,7 +5159,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5171,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5092,7 +5184,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -5146,14 +5238,16 @@ type StatusRow struct {
 	// Only for the node's own institution.
 	OwnControls *OwnControls `protobuf:"bytes,72,opt,name=own_controls,json=ownControls,proto3" json:"own_controls,omitempty"`
 	// Only for the node's own institution, and only if the node counts payments.
-	Counters      *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
+	Counters *CounterMemory `protobuf:"bytes,73,opt,name=counters,proto3" json:"counters,omitempty"`
+	// Not sent by v0.6.0 and earlier.
+	Payments      *PaymentStatus `protobuf:"bytes,74,opt,name=payments,proto3" json:"payments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5165,7 +5259,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5178,7 +5272,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StatusRow) GetName() string {
@@ -5342,6 +5436,13 @@ func (x *StatusRow) GetCounters() *CounterMemory {
 	return nil
 }
 
+func (x *StatusRow) GetPayments() *PaymentStatus {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
 type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The clock of the node that asks, milliseconds since the Unix epoch; zero if it
@@ -5356,7 +5457,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5469,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5482,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -5412,7 +5513,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5424,7 +5525,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5437,7 +5538,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5469,7 +5570,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5481,7 +5582,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5494,7 +5595,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 type BackupPart struct {
@@ -5506,7 +5607,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5518,7 +5619,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5531,7 +5632,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5552,7 +5653,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5564,7 +5665,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5577,7 +5678,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -5604,7 +5705,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5616,7 +5717,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5629,7 +5730,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5649,7 +5750,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5661,7 +5762,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5674,7 +5775,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5707,7 +5808,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5719,7 +5820,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5732,7 +5833,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -5801,7 +5902,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5813,7 +5914,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5826,7 +5927,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -5846,7 +5947,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5858,7 +5959,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5871,7 +5972,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -5892,7 +5993,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5904,7 +6005,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5917,7 +6018,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -5940,7 +6041,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5952,7 +6053,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5965,7 +6066,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -5996,7 +6097,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6008,7 +6109,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6021,7 +6122,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -6075,7 +6176,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6087,7 +6188,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6100,7 +6201,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -6211,7 +6312,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6223,7 +6324,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6236,7 +6337,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -6260,7 +6361,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6272,7 +6373,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6285,7 +6386,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6321,7 +6422,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6333,7 +6434,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6346,7 +6447,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Recording) GetHoldsMs() int64 {
@@ -6405,7 +6506,7 @@ type CounterMemory struct {
 
 func (x *CounterMemory) Reset() {
 	*x = CounterMemory{}
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6417,7 +6518,7 @@ func (x *CounterMemory) String() string {
 func (*CounterMemory) ProtoMessage() {}
 
 func (x *CounterMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6430,7 +6531,7 @@ func (x *CounterMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterMemory.ProtoReflect.Descriptor instead.
 func (*CounterMemory) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CounterMemory) GetBytes() int64 {
@@ -6831,7 +6932,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x11NodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aprocess\x18\x02 \x01(\tR\aprocess\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\x04R\x05after\"\xc0\b\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\"\xf7\b\n" +
 	"\x12NodeStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -6867,8 +6968,15 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
-	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcountersB\v\n" +
-	"\t_in_force\"\xb3\x02\n" +
+	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcounters\x125\n" +
+	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpaymentsB\v\n" +
+	"\t_in_force\"\xae\x01\n" +
+	"\rPaymentStatus\x12\x12\n" +
+	"\x04mode\x18\x01 \x01(\tR\x04mode\x12\x15\n" +
+	"\x06age_ms\x18\x02 \x01(\x03R\x05ageMs\x12&\n" +
+	"\x0fnormal_until_ms\x18\x03 \x01(\x03R\rnormalUntilMs\x12!\n" +
+	"\fstale_advice\x18\x04 \x01(\tR\vstaleAdvice\x12'\n" +
+	"\x0fcurrent_sibling\x18\x05 \x01(\tR\x0ecurrentSibling\"\xb3\x02\n" +
 	"\vOwnControls\x12\x18\n" +
 	"\amissing\x18\x01 \x01(\bR\amissing\x12\x10\n" +
 	"\x03old\x18\x02 \x01(\bR\x03old\x12!\n" +
@@ -6884,7 +6992,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\rStatusRequest\"W\n" +
 	"\x0eStatusResponse\x12)\n" +
 	"\x04rows\x18\x01 \x03(\v2\x15.risknet.v1.StatusRowR\x04rows\x12\x1a\n" +
-	"\bwarnings\x18< \x03(\tR\bwarnings\"\xcf\x06\n" +
+	"\bwarnings\x18< \x03(\tR\bwarnings\"\x86\a\n" +
 	"\tStatusRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -6910,7 +7018,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bin_force\x18F \x01(\x04H\x00R\ainForce\x88\x01\x01\x123\n" +
 	"\trecording\x18G \x01(\v2\x15.risknet.v1.RecordingR\trecording\x12:\n" +
 	"\fown_controls\x18H \x01(\v2\x17.risknet.v1.OwnControlsR\vownControls\x125\n" +
-	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcountersB\v\n" +
+	"\bcounters\x18I \x01(\v2\x19.risknet.v1.CounterMemoryR\bcounters\x125\n" +
+	"\bpayments\x18J \x01(\v2\x19.risknet.v1.PaymentStatusR\bpaymentsB\v\n" +
 	"\t_in_force\"B\n" +
 	"\x10ReadIndexRequest\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x15\n" +
@@ -7051,7 +7160,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 89)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -7119,53 +7228,54 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*OverridesResponse)(nil),        // 63: risknet.v1.OverridesResponse
 	(*NodeStatusRequest)(nil),        // 64: risknet.v1.NodeStatusRequest
 	(*NodeStatusResponse)(nil),       // 65: risknet.v1.NodeStatusResponse
-	(*OwnControls)(nil),              // 66: risknet.v1.OwnControls
-	(*StatusRequest)(nil),            // 67: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 68: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 69: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 70: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 71: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 72: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 73: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 74: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 75: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 76: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 77: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 78: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 79: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 80: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 81: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 82: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 83: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 84: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 85: risknet.v1.CosignResponse
-	(*Recording)(nil),                // 86: risknet.v1.Recording
-	(*CounterMemory)(nil),            // 87: risknet.v1.CounterMemory
-	nil,                              // 88: risknet.v1.OwnControls.SharedSettingsEntry
-	(*Head)(nil),                     // 89: risknet.v1.Head
-	(*Scope)(nil),                    // 90: risknet.v1.Scope
-	(*Exit)(nil),                     // 91: risknet.v1.Exit
-	(*Taken)(nil),                    // 92: risknet.v1.Taken
+	(*PaymentStatus)(nil),            // 66: risknet.v1.PaymentStatus
+	(*OwnControls)(nil),              // 67: risknet.v1.OwnControls
+	(*StatusRequest)(nil),            // 68: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 69: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 70: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 71: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 72: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 73: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 74: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 75: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 76: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 77: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 78: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 79: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 80: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 81: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 82: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 83: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 84: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 85: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 86: risknet.v1.CosignResponse
+	(*Recording)(nil),                // 87: risknet.v1.Recording
+	(*CounterMemory)(nil),            // 88: risknet.v1.CounterMemory
+	nil,                              // 89: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 90: risknet.v1.Head
+	(*Scope)(nil),                    // 91: risknet.v1.Scope
+	(*Exit)(nil),                     // 92: risknet.v1.Exit
+	(*Taken)(nil),                    // 93: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	89, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	90, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	89, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	90, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	89, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	90, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	90, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	91, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	91, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	92, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	92, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	93, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	89, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	90, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
 	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
 	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
@@ -7178,107 +7288,109 @@ var file_risknet_v1_network_proto_depIdxs = []int32{
 	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
 	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
 	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	89, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	90, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
 	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	90, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	91, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
 	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	90, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	91, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
 	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
 	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	90, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	91, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
 	59, // 38: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
 	58, // 39: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
 	58, // 40: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	86, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	66, // 42: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	87, // 43: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
-	88, // 44: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
-	69, // 45: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	86, // 46: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	66, // 47: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	87, // 48: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
-	80, // 49: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	82, // 50: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	83, // 51: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	90, // 52: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	90, // 53: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 54: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 55: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 56: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 57: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 58: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 59: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 60: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 61: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 62: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 63: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 64: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 65: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 66: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 67: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 68: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 69: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 70: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 71: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 72: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 73: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	62, // 74: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	62, // 75: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	80, // 76: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	60, // 77: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	60, // 78: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	64, // 79: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	67, // 80: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	72, // 81: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	74, // 82: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 83: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	70, // 84: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	76, // 85: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	78, // 86: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	84, // 87: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	80, // 88: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	81, // 89: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 90: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 91: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 92: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 93: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 94: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 95: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 96: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 97: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 98: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 99: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 100: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 101: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 102: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 103: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 104: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 105: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 106: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 107: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	63, // 108: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 109: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 110: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	63, // 111: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	82, // 112: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	61, // 113: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	61, // 114: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	65, // 115: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	68, // 116: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	73, // 117: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	75, // 118: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 119: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	71, // 120: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	77, // 121: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	79, // 122: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	85, // 123: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	82, // 124: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	82, // 125: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	90, // [90:126] is the sub-list for method output_type
-	54, // [54:90] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	87, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	67, // 42: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
+	88, // 43: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
+	66, // 44: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
+	89, // 45: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	70, // 46: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	87, // 47: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	67, // 48: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	88, // 49: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
+	66, // 50: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
+	81, // 51: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	83, // 52: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	84, // 53: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	91, // 54: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	91, // 55: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 56: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 57: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 58: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 59: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 60: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 61: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 62: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 63: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 64: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 65: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 66: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 67: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 68: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 69: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 70: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 71: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 72: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 73: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 74: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 75: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	62, // 76: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	62, // 77: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	81, // 78: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	60, // 79: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	60, // 80: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	64, // 81: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	68, // 82: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	73, // 83: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	75, // 84: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 85: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	71, // 86: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	77, // 87: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	79, // 88: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	85, // 89: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	81, // 90: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	82, // 91: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 92: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 93: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 94: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 95: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 96: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 97: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 98: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 99: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 100: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 101: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 102: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 103: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 104: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 105: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 106: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 107: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 108: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 109: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	63, // 110: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 111: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	63, // 112: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	63, // 113: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	83, // 114: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	61, // 115: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	61, // 116: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	65, // 117: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	69, // 118: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	74, // 119: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	76, // 120: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 121: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	72, // 122: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	78, // 123: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	80, // 124: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	86, // 125: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	83, // 126: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	83, // 127: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	92, // [92:128] is the sub-list for method output_type
+	56, // [56:92] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7290,14 +7402,14 @@ func file_risknet_v1_network_proto_init() {
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[24].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[65].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[69].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[70].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   89,
+			NumMessages:   90,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -357,6 +357,8 @@ func setNonDefaults(t *testing.T, settings yamlFile, prefix string, v reflect.Va
 		key, _, _ := strings.Cut(prefix+v.Type().Field(i).Tag.Get("yaml"), ",")
 		value, ok := specialValues[key]
 		switch field := v.Field(i); {
+		case !field.CanInterface():
+			continue
 		case ok:
 		case field.Kind() == reflect.Struct:
 			setNonDefaults(t, settings, key+".", field)

@@ -1,7 +1,13 @@
-// Package readiness tells a node that will soon be ready from one that waits for a person.
+// Package readiness defines what nodes and their callers both need to know about a node's readiness.
 package readiness
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
+
+// DefaultMaxAge is the default of the setting stale.max_age.
+const DefaultMaxAge = 30 * time.Second
 
 // ErrNeedsOperator is in the error of a node that has caught up with the network, but stays not ready
 // until somebody restores its own data or accepts their loss.
@@ -9,3 +15,13 @@ var ErrNeedsOperator = errors.New("an operator must act")
 
 // NeedsOperatorHeader is set in the response to /readyz of such a node.
 const NeedsOperatorHeader = "Risknet-Needs-Operator"
+
+// LastGoodCopyHeader is set in a successful response to /readyz if the node decides from its last good copy.
+const LastGoodCopyHeader = "Risknet-Last-Good-Copy"
+
+// The values of PaymentStatus.mode.
+const (
+	ModeCurrent      = "current"
+	ModeLastGoodCopy = "last_good_copy"
+	ModeStale        = "stale"
+)

@@ -37,9 +37,9 @@ func NewNodeWarnings(nodes []*apiv1.Node, added *apiv1.Node) (warnings Warnings)
 	}
 	switch {
 	case isPartner && len(voters) == 1:
-		warnings.add(WarnFewVoters, i18n.Textf("warning: the network has only one voter. While it is down or unreachable, nobody can report, and after 30 seconds the other nodes advise at least step_up for every payment (default settings). The hub should run three voters"))
+		warnings.add(WarnFewVoters, i18n.Textf("warning: the network has only one voter. While it is down or unreachable, nobody can report, and after 24 hours the other nodes advise at least step_up for every payment (default settings). The hub should run three voters"))
 	case isPartner && len(voters) == 2:
-		warnings.add(WarnFewVoters, i18n.Textf("warning: the network will have only two voters. While either is down or unreachable, nobody can report, and after 30 seconds all nodes advise at least step_up for every payment (default settings). The hub should add a third voter"))
+		warnings.add(WarnFewVoters, i18n.Textf("warning: the network will have only two voters. While either is down or unreachable, nobody can report, and after 24 hours all nodes advise at least step_up for every payment (default settings). The hub should add a third voter"))
 	}
 	return warnings
 }

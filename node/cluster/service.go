@@ -129,7 +129,7 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	// AppliesProtocol is the newest protocol version that the node supports.
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
-	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce
+	row.Alarms, row.InForce, row.Payments = nodeStatus.Alarms, nodeStatus.InForce, nodeStatus.Payments
 	hasOwnPart := nodeStatus.Recording != nil || nodeStatus.OwnControls != nil || nodeStatus.Counters != nil
 	if hasOwnPart && s.Caller(ctx).Institution == n.Institution {
 		row.Recording, row.OwnControls, row.Counters = nodeStatus.Recording, nodeStatus.OwnControls, nodeStatus.Counters

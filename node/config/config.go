@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -162,13 +163,16 @@ type Stale struct {
 	// How often the node asks the leader which entries are committed. In an idle network, this is
 	// roughly the maximum age of the node's data.
 	AskEvery time.Duration `yaml:"ask_every"`
-	// Age at which the node's data becomes stale. The node then reports that it is not ready, and
-	// its advice is `stale.advice` or stricter. The value must be at least four times
-	// `stale.ask_every`.
+	// Age at which the node's data becomes stale. The node then raises an alarm, and its advice is
+	// `stale.advice` or stricter. If you leave this key out, a node that is merely cut off from the
+	// leader raises the alarm, but decides normally for 24 hours. Setting it, even to 30s, limits that
+	// period too. The value must be at least four times `stale.ask_every`.
 	MaxAge time.Duration `yaml:"max_age"`
 	// The mildest advice that a stale node returns: observe, step_up, limit, delay_settlement,
 	// hold_funds or deny.
 	Advice string `yaml:"advice"`
+
+	isDefaultExplicit bool // the file or the environment sets MaxAge to its default value
 }
 
 // Backup: automatic backups.
@@ -269,7 +273,7 @@ func Default() Config {
 	return Config{
 		Data:          "data",
 		Anchor:        "anchor",
-		Stale:         Stale{AskEvery: 250 * time.Millisecond, MaxAge: 30 * time.Second, Advice: risk.StepUp.String()},
+		Stale:         Stale{AskEvery: 250 * time.Millisecond, MaxAge: readiness.DefaultMaxAge, Advice: risk.StepUp.String()},
 		Disk:          Disk{Reserve: 1 << 30, VerifyEvery: time.Hour},
 		Journal:       Journal{Keep: 30 * 24 * time.Hour, Bytes: 2 << 30},
 		Decisions:     Decisions{Keep: 180 * 24 * time.Hour, Bytes: 4 << 30, Allowed: maxAllowedPerSecond},
@@ -311,6 +315,7 @@ func Read(path string) (Config, error) {
 func parse(path string, data []byte, environment []string) (Config, error) {
 	cfg := Default()
 	cfg.Raft.Election = 0 // its default depends on raft.heartbeat
+	cfg.Stale.MaxAge = unsetMaxAge
 	if err := settings.Decode(keepLastReporter(data), &cfg); err != nil {
 		return cfg, fmt.Errorf("config %s: %w", path, err)
 	}
@@ -332,6 +337,7 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 		}
 	}
 	cfg.Raft.setDefaults()
+	cfg.Stale = cfg.Stale.withDefaults()
 	if err := cfg.resolvePaths(filepath.Dir(path)); err != nil {
 		return cfg, fmt.Errorf("config: %w", err)
 	}
@@ -339,7 +345,13 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 }
 
 // YAML encodes the configuration, omitting settings that have their default value.
-func (c Config) YAML() ([]byte, error) { return settings.Encode(c, Default()) }
+func (c Config) YAML() ([]byte, error) {
+	defaults := Default()
+	if c.Stale.isDefaultExplicit {
+		defaults.Stale.MaxAge = unsetMaxAge
+	}
+	return settings.Encode(c, defaults)
+}
 
 // keepLastReporter removes all "reporter:" lines except the last. The first release's instructions
 // told users to append this line, so files may contain duplicates.

@@ -62,6 +62,9 @@ func readSections(t *testing.T) []section {
 		s := section{key: key, doc: comments[field.Type.Name()]}
 		for j := range field.Type.NumField() {
 			subField := field.Type.Field(j)
+			if !subField.IsExported() {
+				continue
+			}
 			s.settings = append(s.settings, setting{key + "." + subField.Tag.Get("yaml"), comments[field.Type.Name()+"."+subField.Name], defaults.Field(i).Field(j).Interface()})
 		}
 		sections = append(sections, s)

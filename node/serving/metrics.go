@@ -83,7 +83,7 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	for i, name := range causeNames {
 		m.answersByCause[i] = byCause.WithLabelValues(name)
 	}
-	m.stale = newCounter("risknet_answers_stale_total", "Decisions based on data older than stale.max_age. Their advice is at least as strict as stale.advice.").WithLabelValues()
+	m.stale = newCounter("risknet_answers_stale_total", "Decisions that were marked as stale. Their advice is at least as strict as stale.advice.").WithLabelValues()
 }
 
 func (m *Metrics) registerOwnRules(newCounter func(name, help string, labels ...string) *prometheus.CounterVec) {

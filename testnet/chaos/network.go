@@ -69,12 +69,19 @@ type networkOptions struct {
 	tune          func(*node.Config)
 	hosts         []string
 	prepare       func(node string, cmd *exec.Cmd)
+
+	institutions     []string // by node; nil means the hub, and then one member per node
+	hasDefaultMaxAge bool     // instead of staleAfter
 }
 
 // startNetwork starts the nodes, and a status poller for each of them.
 func startNetwork(ctx context.Context, program, dir string, opts networkOptions) (*network, error) {
+	stale := node.DefaultConfig().Stale
+	if !opts.hasDefaultMaxAge {
+		stale.MaxAge = staleAfter
+	}
 	tune := func(c *node.Config) {
-		c.Stale.MaxAge = staleAfter
+		c.Stale.MaxAge = stale.MaxAge
 		if opts.tune != nil {
 			opts.tune(c)
 		}
@@ -91,11 +98,11 @@ func startNetwork(ctx context.Context, program, dir string, opts networkOptions)
 	startCtx, cancel := context.WithTimeout(ctx, 90*time.Second)
 	defer cancel()
 	p, err := testnet.Up(startCtx, testnet.Options{Dir: dir, Nodes: opts.nodes, Voters: opts.voters, Protocol: opts.protocol, Rules: industry.Source,
-		Tune: tune, Hosts: opts.hosts, Prepare: prepare, Now: time.Now()})
+		Institutions: opts.institutions, Tune: tune, Hosts: opts.hosts, Prepare: prepare, Now: time.Now()})
 	if err != nil {
 		return nil, err
 	}
-	n := &network{Processes: p, dir: dir, writePause: cmp.Or(opts.writePause, writerPause), voters: opts.voters, nextCrashPoint: nextCrashPoint, programs: programs, witness: NewWitness(staleAfter), history: NewHistory(), clientsByNode: map[string]*client.Client{},
+	n := &network{Processes: p, dir: dir, writePause: cmp.Or(opts.writePause, writerPause), voters: opts.voters, nextCrashPoint: nextCrashPoint, programs: programs, witness: NewWitness(stale.MaxAgeWhenCutOff()), history: NewHistory(), clientsByNode: map[string]*client.Client{},
 		faultChanges: map[string]int{}, failureExpected: map[string]bool{}, pids: map[string]int{}, logs: map[string]*nodeLog{}}
 	if err := n.connect(ctx); err != nil {
 		return nil, errors.Join(err, n.shutDown())
@@ -127,11 +134,9 @@ func (n *network) connect(ctx context.Context) error {
 		return err
 	}
 	for i := range n.Nodes {
-		profile := hub
-		if i > 0 {
-			if profile, err = client.LoadProfile(n.Profiles[fmt.Sprintf("member-%d", i)]); err != nil {
-				return err
-			}
+		profile, err := client.LoadProfile(n.Profiles[n.Nodes[i].Institution])
+		if err != nil {
+			return err
 		}
 		c, err := client.Dial(profile, n.Nodes[i].API)
 		if err != nil {

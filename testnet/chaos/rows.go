@@ -25,6 +25,7 @@ func rows() []row {
 		{name: "kill", description: "SIGKILL of a random node", options: threeVoters, fault: killOne},
 		{name: "kill-leader", description: "SIGKILL of the leader", options: threeVoters, fault: killLeader},
 		{name: "kill-all", description: "SIGKILL of all nodes at once", options: fiveVoters, fault: killAll},
+		{name: "hub-down", description: "all voters are down for over 30 s, and one of a member's two nodes restarts; its payments must be decided as usual", options: hubDownOptions, fault: stopAllVoters},
 		{name: "pause", description: "SIGSTOP of a random node for 1 to 60 s", options: threeVoters, fault: pauseOne},
 		{name: "rolling", description: "rolling restart", options: threeVoters, fault: rollingRestart},
 		{name: "clock", description: "a node's clock jumps", options: clockOptions, fault: startWithClockAhead},

@@ -54,7 +54,7 @@ node:
     means: "Two ledgers of the same size had different root hashes; the node stops"
     cure: "Keep both directories, and notify the hub and the auditor"
   - says: "`not ready: …`"
-    means: "The node is no longer ready, for example because it lost contact for longer than `stale.max_age`. Its advice is `stale.advice` or stricter"
+    means: "The node is no longer ready, for example because it lost contact for longer than `stale.max_age`. Unless it [decides from its last good copy](../operate/outage.md), its advice is `stale.advice` or stricter"
     cure: "Check its connection to the other nodes, and whether `cluster status` on another node still lists it"
   - says: "`this node has lost own data: …`"
     means: "The node started without your institution's own data, or was restored from a backup. Its inbox entry lists the types of data that it could not recover from your other nodes. If own rules, lists or exceptions are missing, the node is not ready"

@@ -43,6 +43,8 @@ type statusJSON struct {
 
 	BrakedOwnRules []string `json:"braked_own_rules,omitempty"`
 
+	HostPayments *paymentsJSON `json:"host_payments,omitempty"` // at the node that a guest uses
+
 	isGuest bool // the endpoint is another institution's node
 }
 
@@ -56,6 +58,7 @@ type nodeJSON struct {
 	Recording    *recordingJSON   `json:"recording,omitempty"`
 	Counters     *countersJSON    `json:"counters,omitempty"`
 	OwnControls  *ownControlsJSON `json:"own_controls,omitempty"`
+	Payments     *paymentsJSON    `json:"payments,omitempty"`
 }
 
 // waitingJSON counts the open inbox entries of one event type.
@@ -113,13 +116,17 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	// If a part cannot be read, the state of the nodes may explain why, so it is still printed.
 	readErr := cmp.Or(out.readStage(ctx, c), out.readAdmissions(cmd, c, nodes.Rows), out.readInbox(ctx, c), out.readDrafts(ctx, c))
 	out.readBrakedOwnRules(cmd, c)
+	hostRows := out.hostRows(network.Nodes, nodes.Rows)
+	if len(hostRows) > 0 {
+		out.HostPayments = newPaymentsJSON(hostRows[0])
+	}
 	if err := cli.Emit(cmd, out, out.print); err != nil {
 		return err
 	}
 	for _, warning := range shared.CertificateWarnings(ownRows, time.Now()) {
 		cli.Note(cmd, "%s", warning)
 	}
-	shared.PrintAlarms(cmd, append(ownRows, out.hostRows(network.Nodes, nodes.Rows)...))
+	shared.PrintAlarms(cmd, append(ownRows, hostRows...))
 	if out.Role == node.RoleHub {
 		shared.NoteWarningsAndCleanup(cmd, c, nil)
 	}
@@ -151,6 +158,7 @@ func (s *statusJSON) addNodes(rows []*apiv1.StatusRow) (ownRows []*apiv1.StatusR
 			Recording:    newRecordingJSON(row.Recording),
 			Counters:     newCountersJSON(row.Counters),
 			OwnControls:  newOwnControlsJSON(row.OwnControls),
+			Payments:     newPaymentsJSON(row),
 		})
 	}
 	return ownRows
@@ -260,9 +268,11 @@ func (s *statusJSON) printNodes(w io.Writer) {
 		cli.Printf(w, "your institution runs no node; you use the node at %s\n", s.Endpoint)
 	}
 	for _, n := range s.OwnNodes {
+		n.Payments.print(w)
 		n.Recording.print(w, cli.OneLine(n.Name))
 		n.Counters.print(w, cli.OneLine(n.Name))
 	}
+	s.HostPayments.print(w)
 	s.printMissingSettings(w)
 	cli.Printf(w, "nodes that are up in the whole network: %d of %d\n", s.NodesUp, s.NodeCount)
 	switch {

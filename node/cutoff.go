@@ -1,0 +1,145 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"google.golang.org/grpc"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/ledger"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/lastgood"
+	"github.com/risknet/risknet/risk"
+)
+
+// A node that no leader confirms may be merely cut off, or its data may be wrong. This file gathers the
+// evidence, and package lastgood decides what it means for payments.
+
+const (
+	// unconfirmedAfter is how long a confirmation may be overdue before the node asks its peers why.
+	unconfirmedAfter    = 2 * time.Second
+	voterPollInterval   = time.Second
+	siblingPollInterval = 250 * time.Millisecond
+)
+
+var (
+	errRemoved = errors.New("this node was removed from the network")
+	errRevoked = errors.New("this node's certificate was revoked")
+)
+
+// openLastGoodCopy asks the peers before the node listens, so that its first answer is already right.
+func (n *Node) openLastGoodCopy(ctx context.Context) {
+	n.lastGood = lastgood.Open(lastgood.Config{
+		AnchorDir: n.cfg.Anchor, Incarnation: n.recovery.self.Number, Stale: n.cfg.Stale,
+		Checker: n.checker, Now: n.now, Log: n.log, Fault: n.lastGoodCopyFault, SyncState: n.syncState,
+		RootAt: func(size uint64) (risk.Hash, error) {
+			root, err := ledger.RootAt(size, n.store.Hashes)
+			return risk.Hash(root), err
+		},
+	})
+	now := n.now().UnixMilli()
+	if _, lastRunning := n.trustedTime.Bounds(now); lastRunning-now > maxClockDifference.Milliseconds() {
+		n.lastGood.Void(lastgood.ErrClockSetBack)
+	}
+	if n.lastGood.HasCopy() {
+		var polls sync.WaitGroup
+		polls.Go(func() { n.pollSiblings(ctx) })
+		n.pollVoters(ctx)
+		polls.Wait()
+	}
+	n.lastGood.Flush()
+}
+
+// closeLastGoodCopy is called with the error that has stopped the node.
+func (n *Node) closeLastGoodCopy(err error) {
+	if _, isTooOld := errors.AsType[*risk.TooOldError](err); isTooOld {
+		n.lastGood.Void(err)
+	}
+	if !n.simulateKill.Load() && !errors.Is(err, consensus.ErrDisk) {
+		n.lastGood.Flush()
+	}
+}
+
+func (n *Node) lastGoodCopyFault() error {
+	switch otherLeader := loadError(&n.recovery.otherLeader); {
+	case errors.Is(otherLeader, errTwoNetworks):
+		return otherLeader
+	case n.access.ownRecord() == nil:
+		return errRemoved
+	case n.access.isOwnCertificateRevoked():
+		return errRevoked
+	}
+	return n.dataFault()
+}
+
+// syncState stops the node after an I/O error, because a later sync could succeed although data was lost.
+func (n *Node) syncState() error {
+	err := n.store.Sync()
+	if errors.Is(err, syscall.EIO) {
+		n.stop(fmt.Errorf("%w: sync the state: %w; check the disk, then restart the node", consensus.ErrDisk, err))
+	}
+	return err
+}
+
+// pollWhileUnconfirmed calls poll at the given interval while the node depends on its last good copy.
+func (n *Node) pollWhileUnconfirmed(ctx context.Context, interval time.Duration, poll func(context.Context)) error {
+	for env.Pause(ctx, interval) {
+		if n.checker.Age() > n.cfg.Stale.AskEvery+unconfirmedAfter && n.lastGood.HasCopy() {
+			poll(ctx)
+		}
+	}
+	return nil
+}
+
+// pollVoters finds out whether the network goes on without this node. Raft cannot tell, because a leader
+// sends nothing to a node that was removed or left out of a recovery.
+func (n *Node) pollVoters(ctx context.Context) {
+	replies, refused := gatherWitnessReplies(ctx, n.peers, n.id, n.recovery.peerDirectory.voterAddresses())
+	leader, head := n.replyOfLeader(replies), n.Head()
+	switch {
+	case ctx.Err() != nil:
+	case refused > len(replies):
+		n.lastGood.Void(errRemoved)
+	case leader == nil:
+		n.lastGood.RecordOutage()
+	case leader.Size != head.Size || !slices.Equal(leader.Root, head.Root[:]):
+		n.lastGood.RecordLeaderContact()
+	case n.now().Sub(time.UnixMilli(n.process.started)) > n.cfg.Stale.MaxAge:
+		n.lastGood.RecordOutage() // the leader cannot reach this node, which has missed nothing yet
+	}
+}
+
+// replyOfLeader returns the reply of a leader with a quorum, or nil.
+func (n *Node) replyOfLeader(replies map[Identity]witnessReply) *witnessReply {
+	for from, reply := range replies {
+		ids, _ := n.access.lookupNodeIDs(from)
+		if leader, _, err := parseServerID(reply.Leader); err == nil && reply.Ready && slices.Contains(ids, leader) {
+			return &reply
+		}
+	}
+	return nil
+}
+
+// pollSiblings looks for another node of the institution that could decide from current data.
+func (n *Node) pollSiblings(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
+	defer cancel()
+	siblings, _ := n.features.env.Siblings() // an unreadable state raises an alarm elsewhere
+	statuses, _ := env.CallEach(n.features.env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.NodeStatusResponse, error) {
+		return apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
+	})
+	name, ageMillis := "", n.cfg.Stale.MaxAge.Milliseconds()
+	for i, s := range statuses {
+		if s.GetReady() && !s.GetOwnControls().GetMissing() && s.GetAgeMs() <= ageMillis {
+			name, ageMillis = siblings[i].Name, s.GetAgeMs()
+		}
+	}
+	n.lastGood.RecordSibling(name, time.Duration(ageMillis)*time.Millisecond)
+}
