@@ -3,6 +3,7 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -30,8 +31,8 @@ const listedIP, ordinaryIP = "198.51.100.7", "192.0.2.1"
 type outage struct {
 	*network
 	elapsed, clockError atomic.Int64
-	isDiskFull          atomic.Bool
-	blocked             sync.Map // the connections that cannot be opened, as [2]string{node, address}
+	freeBytes           atomic.Uint64 // zero means plenty
+	blocked             sync.Map      // the connections that cannot be opened, as [2]string{node, address}
 }
 
 func startOutage(t *testing.T, voters int, institutions ...string) *outage {
@@ -62,10 +63,7 @@ func (o *outage) environmentOf(name string) node.Environment {
 		Dial: dial,
 		Now:  func() time.Time { return now().Add(time.Duration(o.clockError.Load())) },
 		Free: func(string) (uint64, error) {
-			if o.isDiskFull.Load() {
-				return uint64(node.DefaultConfig().Disk.Reserve) / 2, nil
-			}
-			return 1 << 40, nil
+			return cmp.Or(o.freeBytes.Load(), 1<<40), nil
 		},
 	}
 }
@@ -215,7 +213,7 @@ func TestWrongDataStopsPayments(t *testing.T) {
 			o.must(o.Start("n2"))
 		}},
 		"lagging behind the leader": {1, func(o *outage) {
-			o.isDiskFull.Store(true)
+			o.freeBytes.Store(uint64(o.loadConfig("n2").Disk.Reserve / 2))
 			o.waitUntil("n2 is read-only", func() bool { return strings.Contains(o.metrics("n2"), `risknet_alarm{alarm="disk_full"} 1`) })
 			o.report("hub", "n1", risk.KindIP, "198.51.100.8")
 		}},

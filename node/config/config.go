@@ -178,8 +178,8 @@ type Stale struct {
 // Backup: automatic backups.
 type Backup struct {
 	// Directory for this node's backups, preferably on a separate disk. The node backs up its own data
-	// hourly and the shared state daily, and keeps the backups for seven days. If it is empty,
-	// automatic backups are disabled.
+	// hourly and the shared state daily, and keeps the backups for seven days. A network's only voter
+	// also backs up its changed state hourly. If it is empty, automatic backups are disabled.
 	Dir string `yaml:"dir"`
 }
 
