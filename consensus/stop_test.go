@@ -119,3 +119,55 @@ func TestProposalRejectedAtStopHasAnUnknownOutcome(t *testing.T) {
 		}
 	})
 }
+
+func TestStopLeavesNoGoroutineWaitingForRaft(t *testing.T) {
+	const proposals = 40
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = likeANode
+		s := n.startVoters(1)[0]
+		n.publish(n.leader(), "first")
+		delayBatches(n, s, time.Second)
+		results := make(chan error, proposals)
+		for range proposals {
+			ctx := n.timeoutContext(time.Minute)
+			go func() {
+				_, err := s.propose(ctx, "queued")
+				results <- err
+			}()
+			n.sleep(10 * time.Millisecond)
+		}
+		slots := s.proposalSlots
+		s.stop()
+		for range proposals {
+			if err := <-results; err != nil && !errors.Is(err, ErrUnknownOutcome) {
+				t.Errorf("a committed proposal got %v, want ErrUnknownOutcome", err)
+			}
+		}
+		n.waitUntil("no proposal waits for raft", func() bool { return len(slots) == 0 })
+		s.machine.withLock(func(m *testMachine) { m.hold = nil })
+		s.start()
+		n.publish(n.leader(), "last")
+		if got := len(s.machine.texts()); got != proposals+2 {
+			t.Errorf("after a restart, the state has %d of %d commands", got, proposals+2)
+		}
+	})
+}
+
+// If this fails after an upgrade of raft, awaitFuture needs another way to end its wait.
+func TestStopCanInterruptEveryKindOfFuture(t *testing.T) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		s := n.startVoters(1)[0]
+		n.publish(n.leader(), "first")
+		check := func(kind string, future raft.Future) {
+			if _, ok := shutdownField(future); !ok {
+				t.Errorf("%s: %T has no field for the shutdown channel", kind, future)
+			}
+			_ = s.awaitFuture(future) // raft may refuse the request
+		}
+		check("barrier or proposal", s.raft.Barrier(0))
+		check("configuration change", s.raft.RemoveServer("unknown", 1, 0))
+		check("bootstrap", s.raft.BootstrapCluster(raft.Configuration{}))
+		check("snapshot", s.raft.Snapshot())
+		check("transfer", s.raft.LeadershipTransfer())
+	})
+}
