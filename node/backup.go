@@ -19,6 +19,17 @@ import (
 // BackupInfo describes the content of a backup.
 type BackupInfo = store.ArchiveInfo
 
+// hasOnlyVote reports whether this node is the network's only voter.
+func (n *Node) hasOnlyVote() bool {
+	var voters []string
+	for _, server := range n.replication.raft.Servers() {
+		if server.Voter {
+			voters = append(voters, server.ID)
+		}
+	}
+	return len(voters) == 1 && voters[0] == n.recovery.self.raftServerID()
+}
+
 // verifyPrefix is the name prefix of the temporary directories that VerifyBackup creates.
 const verifyPrefix = "risknet-verify-"
 

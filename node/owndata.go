@@ -41,7 +41,7 @@ func prepareOwnData(cfg *Config, now time.Time) error {
 func (n *Node) startOwnData() error {
 	f := &n.features
 	f.backups = backups.New(f.env, backups.Dependencies{
-		Losses: f.losses, FreeBytes: n.env.Free,
+		Losses: f.losses, FreeBytes: n.env.Free, Head: n.Head, IsSoleVoter: n.hasOnlyVote,
 		WriteState: func(ctx context.Context, w io.Writer) error {
 			_, err := n.store.WriteArchive(ctx, w)
 			return err

@@ -83,6 +83,8 @@ func (f *Folder) Newest() (*Manifest, error) {
 type AddOptions struct {
 	// KeepsState uses the state of the newest backup again, if its file is there.
 	KeepsState bool
+	// HourlyRoot is stored with a new state; see [Manifest.HourlyRoot].
+	HourlyRoot string
 	// VerifiesOldParts reads the parts of the newest backup before it uses them again, and fetches
 	// damaged parts anew. Otherwise only their sizes are compared.
 	VerifiesOldParts bool
@@ -124,7 +126,8 @@ func (f *Folder) Add(ctx context.Context, source Source, o AddOptions) (added Ad
 	added.OwnBytes, added.OwnDuration = sink.addedBytes, time.Since(start)
 	if o.KeepsState && previous != nil && f.hasPart(&previous.State) {
 		added.State, added.StateMadeAtMs = previous.State, previous.StateMadeAtMs
-	} else if err := f.addState(added.Manifest, source, sink, o.VerifyState); err != nil {
+		added.HourlyRoot = previous.HourlyRoot
+	} else if err := f.addState(added.Manifest, source, sink, o); err != nil {
 		return added, err
 	}
 	if err := durable.SyncDir(filepath.Join(f.dir, partsDir)); err != nil {
@@ -135,15 +138,15 @@ func (f *Folder) Add(ctx context.Context, source Source, o AddOptions) (added Ad
 	return added, err
 }
 
-func (f *Folder) addState(m *Manifest, source Source, sink partSink, verify func(string) error) (err error) {
+func (f *Folder) addState(m *Manifest, source Source, sink partSink, o AddOptions) (err error) {
 	if m.State, err = saveState(source, sink); err != nil {
 		return err
 	}
-	m.StateMadeAtMs = m.MadeAtMs
-	if verify == nil {
+	m.StateMadeAtMs, m.HourlyRoot = m.MadeAtMs, o.HourlyRoot
+	if o.VerifyState == nil {
 		return nil
 	}
-	return verify(filepath.Join(f.dir, m.State.path()))
+	return o.VerifyState(filepath.Join(f.dir, m.State.path()))
 }
 
 // ValidateOwner returns an error if a manifest of the folder is of another node. The backups of two nodes

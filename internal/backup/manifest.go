@@ -38,6 +38,9 @@ type Manifest struct {
 	State         Part   `json:"state"`
 	StateMadeAtMs int64  `json:"state_made_at_ms"`
 	Kinds         []Kind `json:"kinds"`
+	// HourlyRoot is set if the state is an hourly copy, which [Folder.Prune] may remove early. It is the
+	// ledger's root just before the copy was made.
+	HourlyRoot string `json:"hourly_root,omitempty"`
 }
 
 // Origin says where and when own data were saved. See apiv1.OwnDataOrigin for its fields.

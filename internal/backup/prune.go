@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,8 +17,8 @@ import (
 // folder tests it, so that a new, empty folder never deletes the remote copy.
 const pruneMarker = "may-prune"
 
-// Prune removes the backups made before a time, and the parts that no other backup needs. It always
-// keeps the newest backup.
+// Prune removes the backups made before a time, the backups with a surplus hourly copy of the state, and
+// the parts that no other backup needs. It always keeps the newest backup.
 func (f *Folder) Prune(before time.Time) error {
 	names, err := listManifests(f.dir)
 	if err != nil || len(names) == 0 {
@@ -25,7 +26,8 @@ func (f *Folder) Prune(before time.Time) error {
 	}
 	var oldNames []string
 	isNeeded := map[string]bool{}
-	for i, name := range names {
+	states := keptStates{checksums: map[string]bool{}, days: map[stateDay]bool{}}
+	for i, name := range slices.Backward(names) {
 		madeAt, err := time.Parse(nameTimeLayout, manifestName.FindStringSubmatch(name)[2])
 		if err == nil && madeAt.Before(before) && i < len(names)-1 {
 			oldNames = append(oldNames, name)
@@ -36,6 +38,11 @@ func (f *Folder) Prune(before time.Time) error {
 		if err != nil {
 			return problem.Errorf("%s: %w, so no old backup was removed; check the disk, and delete that file", path, err)
 		}
+		if states.isSurplus(manifest) {
+			oldNames = append(oldNames, name)
+			continue
+		}
+		states.add(manifest)
 		for _, part := range append(manifest.ownParts(), manifest.State) {
 			isNeeded[part.SHA256] = true
 		}
@@ -53,6 +60,36 @@ func (f *Folder) Prune(before time.Time) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(f.dir, pruneMarker), nil, 0o600)
+}
+
+// newestStates is how many copies of the state are kept regardless of their day.
+const newestStates = 2
+
+// keptStates selects the newest copies of the state, and the last copy of each day. It must see the
+// newest backup first.
+type keptStates struct {
+	checksums map[string]bool
+	days      map[stateDay]bool
+}
+
+// stateDay is the day of a copy. A data loss begins a new day, because a later restore may need the last
+// backup from before the loss.
+type stateDay struct{ date, generation string }
+
+func stateDayOf(m *Manifest) stateDay {
+	return stateDay{time.UnixMilli(m.StateMadeAtMs).UTC().Format(time.DateOnly), m.Generation}
+}
+
+func (k keptStates) isSurplus(m *Manifest) bool {
+	if m.HourlyRoot == "" || k.checksums[m.State.SHA256] {
+		return false
+	}
+	return len(k.checksums) >= newestStates && k.days[stateDayOf(m)]
+}
+
+func (k keptStates) add(m *Manifest) {
+	k.checksums[m.State.SHA256] = true
+	k.days[stateDayOf(m)] = true
 }
 
 // removeUnneeded removes all other parts, and the unfinished manifests of killed backups.

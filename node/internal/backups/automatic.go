@@ -94,23 +94,38 @@ func (s *Service) backUp(ctx context.Context) error {
 			return fmt.Errorf("backup.dir: %w", err)
 		}
 	}
-	isRecent := func(madeAtMs int64, interval time.Duration) bool {
-		return !after(time.UnixMilli(madeAtMs), interval).isDue(now)
-	}
-	if newest == nil || !isRecent(newest.MadeAtMs, ownDataInterval) {
+	if newest == nil || after(time.UnixMilli(newest.MadeAtMs), ownDataInterval).isDue(now) {
 		_ = s.prune(folder) // frees space; the second call reports a failure
-		keepsState := newest != nil && isRecent(newest.StateMadeAtMs, stateInterval)
-		options := backup.AddOptions{KeepsState: keepsState, VerifiesOldParts: !keepsState, RequireSpace: s.requireSpace}
+		options := s.chooseOptions(newest, now)
 		added, err := folder.Add(ctx, s.source(ctx), options)
 		if err != nil {
 			return err
 		}
-		s.Log.Info("made a backup", "file", added.Path, "new_own_bytes", added.OwnBytes, "with_new_state", !keepsState)
+		s.Log.Info("made a backup", "file", added.Path, "new_own_bytes", added.OwnBytes, "with_new_state", !options.KeepsState)
 		newest = added.Manifest
 	}
 	s.stateMadeAtMs.Store(newest.StateMadeAtMs)
 	s.schedule = after(time.UnixMilli(newest.MadeAtMs), ownDataInterval)
 	return s.prune(folder)
+}
+
+// chooseOptions decides whether the backup after newest gets a new copy of the state. Every node makes one
+// daily. A sole voter also makes one if the state has changed, because no other node may have the change.
+func (s *Service) chooseOptions(newest *backup.Manifest, now time.Time) backup.AddOptions {
+	options := backup.AddOptions{RequireSpace: s.requireSpace}
+	if s.deps.IsSoleVoter() {
+		options.HourlyRoot = s.deps.Head().Root.String()
+	}
+	if newest == nil {
+		return options
+	}
+	copiedAt := time.UnixMilli(newest.StateMadeAtMs)
+	hasUnsavedChange := options.HourlyRoot != "" && options.HourlyRoot != newest.HourlyRoot
+	options.KeepsState = !hasUnsavedChange && !after(copiedAt, stateInterval).isDue(now)
+	// Reading all own data can take long, so only the day's first copy does it.
+	isSameDay := copiedAt.Truncate(stateInterval).Equal(now.Truncate(stateInterval))
+	options.VerifiesOldParts = !options.KeepsState && !isSameDay
+	return options
 }
 
 func (s *Service) prune(folder *backup.Folder) error {

@@ -6,15 +6,19 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/risk"
 )
 
 // fakeNode is a node with a clock that the test moves.
@@ -25,10 +29,14 @@ type fakeNode struct {
 	free   uint64
 	states int
 	alarms []error
+
+	isSoleVoter bool
+	head        risk.Head
+	generation  string
 }
 
 func (n *fakeNode) Origin() *apiv1.OwnDataOrigin {
-	return &apiv1.OwnDataOrigin{MadeAtMs: n.now.UnixMilli()}
+	return &apiv1.OwnDataOrigin{MadeAtMs: n.now.UnixMilli(), Generation: n.generation}
 }
 func (n *fakeNode) MeetSiblings(context.Context) {}
 func (n *fakeNode) IsUndecided() bool            { return false }
@@ -41,6 +49,7 @@ func newFakeNode(t *testing.T) *fakeNode {
 	e.Now = func() time.Time { return n.now }
 	n.Service = New(e, Dependencies{
 		Losses: n, FreeBytes: func(string) (uint64, error) { return n.free, nil },
+		Head: func() risk.Head { return n.head }, IsSoleVoter: func() bool { return n.isSoleVoter },
 		WriteState: func(_ context.Context, w io.Writer) error {
 			n.states++
 			_, err := fmt.Fprint(w, n.now)
@@ -75,6 +84,80 @@ func TestOwnDataAreSavedHourlyAndTheStateDaily(t *testing.T) {
 	if n.count("*.json") != 25 || n.StateMadeAt() == 0 {
 		t.Error("a restart made an extra backup, or forgot the last one")
 	}
+}
+
+// runChanging makes hourly backups, and changes the state before each.
+func (n *fakeNode) runChanging(hours int) {
+	for range hours {
+		n.head.Root[0]++
+		n.run(1, time.Hour)
+	}
+}
+
+// expectStates reads the state of every backup, and compares the days and hours of the copies.
+func (n *fakeNode) expectStates(want ...string) {
+	n.t.Helper()
+	paths, _ := filepath.Glob(filepath.Join(n.Config.Backup.Dir, "*.json")) // the pattern is well-formed
+	var got []string
+	for _, path := range paths {
+		data, _ := os.ReadFile(path) // decoding reports a failure
+		manifest, err := backup.DecodeManifest(data)
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		state, err := os.ReadFile(filepath.Join(n.Config.Backup.Dir, "parts", manifest.State.SHA256))
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		got = append(got, string(state[len("2026-12-"):len("2026-12-01 00")]))
+	}
+	if got = slices.Compact(got); !slices.Equal(got, want) || n.count("parts/*") != len(want) {
+		n.t.Errorf("got the states %q in %d parts, want %q", got, n.count("parts/*"), want)
+	}
+}
+
+func TestSoleVoterKeepsTheNewestTwoStatesAndOnePerDay(t *testing.T) {
+	n := newFakeNode(t)
+	n.now = n.now.Add(18 * time.Hour)
+	n.runChanging(3)
+	n.expectStates("01 18")
+	n.isSoleVoter = true
+	n.runChanging(7)
+	n.expectStates("01 18", "01 23", "02 02", "02 03")
+	n.generation = "after a loss"
+	n.runChanging(4)
+	n.expectStates("01 18", "01 23", "02 03", "02 06", "02 07")
+}
+
+func TestSoleVoterDoesNotCopyAnUnchangedStateEvenAfterARestart(t *testing.T) {
+	n := newFakeNode(t)
+	n.isSoleVoter = true
+	n.runChanging(2)
+	n.Service = New(n.Env, n.deps)
+	n.run(3, time.Hour)
+	n.expectStates("01 00", "01 01")
+	if n.count("*.json") != 5 {
+		t.Errorf("got %d backups in 5 hours", n.count("*.json"))
+	}
+}
+
+func TestBackupThatDiesHalfwayLeavesTheEarlierStates(t *testing.T) {
+	n := newFakeNode(t)
+	n.isSoleVoter = true
+	n.runChanging(2)
+	deps := n.deps
+	n.deps.WriteState = func(_ context.Context, w io.Writer) error {
+		_, _ = io.WriteString(w, "the first half")
+		panic("killed") // unlike an error, this leaves the unfinished file
+	}
+	func() {
+		defer func() { _ = recover() }()
+		n.runChanging(1)
+	}()
+	n.expectStates("01 00", "01 01")
+	n.Service = New(n.Env, deps)
+	n.run(1, 0)
+	n.expectStates("01 01", "01 02")
 }
 
 func TestOldBackupsAreRemovedUnlessDataWereLost(t *testing.T) {

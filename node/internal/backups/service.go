@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
 )
 
 // Losses knows whether the node has lost data. Package losses implements it.
@@ -36,6 +37,10 @@ type Dependencies struct {
 	Losses Losses
 	// WriteState writes an archive of the shared state.
 	WriteState func(context.Context, io.Writer) error
+	// Head returns the head of the ledger, which changes with the shared state.
+	Head func() risk.Head
+	// IsSoleVoter reports whether this node is the network's only voter.
+	IsSoleVoter func() bool
 	// FreeBytes returns the free space on the disk of a directory.
 	FreeBytes func(dir string) (uint64, error)
 }
