@@ -25,7 +25,7 @@ const pageScripts = "testdata/pages"
 // TestOperatorPages runs each script, and compares what the pages show with what was printed.
 func TestOperatorPages(t *testing.T) {
 	t.Parallel()
-	names := []string{"repair", "keys", "majority", "found", "members", "followers", "rules", "signing", "month", "joining", "agents"}
+	names := []string{"repair", "keys", "majority", "found", "members", "followers", "rules", "signing", "month", "joining", "agents", "lostdisk"}
 	for i, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // the scripts mostly wait for leader elections

@@ -32,11 +32,11 @@ listed member-1 203.0.113.9
 
 crash n2
 rm -r "$nodes/n2/data"
-page operate/replace#the-disk-is-lost 1
+page operate/replace#the-disk-is-lost 2
 listed member-1 203.0.113.9
 denied
 eventually prints restored as member-1 risknet inbox tail
-as member-1 page operate/replace#the-disk-is-lost 2 ENTRY="$(as member-1 risknet inbox tail -o ndjson | jq -r 'select(.loss).id')"
+as member-1 page operate/replace#the-disk-is-lost 3 ENTRY="$(as member-1 risknet inbox tail -o ndjson | jq -r 'select(.loss).id')"
 
 crash n2
 mv "$nodes/n2" n2-lost
@@ -44,7 +44,7 @@ invite page operate/replace#the-keys-are-lost-too 1
 page operate/replace#the-keys-are-lost-too 2 < "$work/token"
 joined
 key=$(printed_log_key)
-page operate/replace#the-disk-is-lost 1
+page operate/replace#the-disk-is-lost 2
 listed member-1 203.0.113.9
 denied
 risknet --endpoint "$(here n2.example:7002)" cluster status -o json | jq -e --arg key "$key" '.[] | select(.name == "n2") | .log_key == $key and .api != null and .http != null'
@@ -106,6 +106,7 @@ agree
 as member-2 risknet node backup n3-backups/
 mv "$nodes/n3/data" lost-data
 eventually prints 'the data directory of this node is gone' risknet cluster status
-page operate/replace#the-disk-is-lost 1 /srv/backups/n2=n3-backups n2=n3
+page operate/replace#the-disk-is-lost 2 /srv/backups/n2=n3-backups n2=n3
 
+skip operate/replace#the-disk-is-lost 1 # lostdisk.sh types it
 all_typed operate/backup operate/replace
