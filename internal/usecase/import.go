@@ -189,7 +189,8 @@ type ImportResult struct {
 	HeldBack error
 	// InboxEntry is the id of the entry about an unusual list that nobody has confirmed.
 	InboxEntry string
-	// OwnList is set after an import with OnlyHere.
+	// OwnList is set after an import with OnlyHere. Along with an error, it is the interim block of a single
+	// report that the network has not confirmed.
 	OwnList *OwnListResult
 }
 
@@ -208,7 +209,7 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	if err := p.prepare(ctx, importer); err != nil {
 		return ImportResult{}, err
 	}
-	result, err := p.run(ctx, importer)
+	result, err := p.runUrgently(ctx, importer, author)
 	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
 	p.recordComparison(ctx, &result)
 	return result, suggestOnlyHere(err)

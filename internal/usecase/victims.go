@@ -39,11 +39,13 @@ func (f *victimFilter) includes(kind risk.Kind, code uint16) bool {
 	return false
 }
 
+var victimRemedy = problem.Remedy(
+	"to stop a victim's payments anyway, use risknet override put", "to stop a victim's payments anyway, add an exception")
+
 func (w *Warnings) addSkippedVictims(count int) {
 	if count == 0 {
 		return
 	}
 	text := i18n.Textf("victims skipped: %s; the advice for your own nodes does not apply to them", i18n.Number(count))
-	w.addWithRemedy(WarnVictims, text, problem.Remedy(
-		"to stop a victim's payments anyway, use risknet override put", "to stop a victim's payments anyway, add an exception"))
+	w.addWithRemedy(WarnVictims, text, victimRemedy)
 }

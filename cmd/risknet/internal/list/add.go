@@ -1,6 +1,7 @@
 package list
 
 import (
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,10 @@ card (code 1003, 1004 or 1005) is an exception, because the fraudster is using t
 
 The command then prints when the listing expires, and what a check at your node now advises.
 Rules can make the advice for a payment stricter.
+
+If the network has no quorum, --here still takes effect within seconds, as an interim block at your
+own nodes. The command then fails, and prints the commands to resend the report and to unblock.
+Its JSON has "unconfirmed": true, and the id of the block in "undo".
 
 JSON: the same as for "risknet list import".`,
 		Example: "  risknet list add --kind merchant 0102/4711 --code 12\n" +
@@ -77,6 +82,9 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		}})
 		shared.NoteWarnings(cmd, result.Warnings)
 		cli.NoteAmbiguousTypes(cmd, "-", result.ImportResult)
+		if result.OwnList != nil {
+			return errors.Join(err, emitUnconfirmed(cmd, value, &result, time.Since(start)))
+		}
 		if err != nil {
 			noteUndoCommand(cmd, result.ImportResult)
 			return err

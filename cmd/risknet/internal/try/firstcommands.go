@@ -31,14 +31,14 @@ func firstCommands(program, profilePath string) (string, error) {
 	fmt.Fprintf(&text, `%s
   %s --profile %s \
     list add --kind card %s --code 1004 --here deny --yes
-`, cli.Tr("Block a stolen card (any valid card number works):"), shellQuote(shortProgramName(program)), shellQuote(profilePath), exampleCard)
+`, cli.Tr("Block a stolen card (any valid card number works):"), cli.ShellQuote(shortProgramName(program)), cli.ShellQuote(profilePath), exampleCard)
 	fmt.Fprintf(&text, `%s
   curl https://%s/risknet.v1.Checks/Check --noproxy '*' --cacert %s \
     --cert %s --key %s \
     -H 'Content-Type: application/json' \
     -d '{"payment":{"amount":9900,"currency":"CNY"},"subjects":[{"role":"payer","kind":"card","value":"%s"}]}'
 `, cli.Tr("Check a payment with that card:"), profile.HTTP,
-		shellQuote(profile.CA), shellQuote(profile.Certificate), shellQuote(profile.Key), exampleCard)
+		cli.ShellQuote(profile.CA), cli.ShellQuote(profile.Certificate), cli.ShellQuote(profile.Key), exampleCard)
 	return text.String(), nil
 }
 
@@ -88,14 +88,4 @@ func shortProgramName(program string) string {
 		return "risknet"
 	}
 	return program
-}
-
-var plainShellWord = regexp.MustCompile(`^[\w./@+-]+$`)
-
-// shellQuote returns text as one word of a POSIX shell.
-func shellQuote(text string) string {
-	if plainShellWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
