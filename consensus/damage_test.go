@@ -449,3 +449,8 @@ func BenchmarkMark(b *testing.B) {
 		}
 	}
 }
+
+// openLog opens the log in dir, or creates an empty log. It verifies every entry.
+func openLog(dir string, logger *raftLogger) (logStore, error) {
+	return openLogWith(dir, logger, verifyLog)
+}

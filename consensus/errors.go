@@ -30,8 +30,8 @@ var (
 	// not have been written. This process writes nothing more.
 	ErrDisk = errors.New("the disk failed")
 	// ErrDamaged: entries of the log are missing or damaged. This server must not
-	// continue under its id. Move its data away, and let it join again with an empty
-	// directory and a new id.
+	// continue under its id. It either joins again with an empty directory and a new id,
+	// or continues from its state after Recover with an empty log.
 	ErrDamaged = errors.New("the log is damaged")
 	// ErrRestart: images arrive, but the log does not continue after them. Stop this replica and start
 	// it again.
@@ -39,7 +39,7 @@ var (
 )
 
 // damageRemedy is the last part of each error text with ErrDamaged.
-const damageRemedy = "put the data directory aside and rejoin under a new id"
+const damageRemedy = "keep the files, because the state may be intact"
 
 // proposalError translates raft's answer to a proposal. It separates the errors after which raft
 // has certainly written nothing from all others, after which the outcome is unknown.

@@ -79,10 +79,10 @@ type Prospect struct{ Log, State, Last LastEntry }
 func PreviewRecovery(dir string, at Position) (Prospect, error) {
 	state := LastEntry{Term: at.Term, Index: at.Index}
 	p := Prospect{State: state, Last: state}
-	err := withExistingLog(dir, verifyLog, func(log logStore) error {
+	err := withExistingLog(dir, verifyEntriesFrom(at), func(log logStore) error {
 		held, err := summarizeLog(log)
 		if err != nil {
-			return err
+			return asDamageOf(err)
 		}
 		superseded, err := isSuperseded(log, at)
 		if p.Log = (LastEntry{Term: held.LastTerm, Index: held.Last}); !superseded && p.Log.Index > at.Index {

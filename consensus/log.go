@@ -45,13 +45,8 @@ var segmentSize = wal.DefaultSegmentSize
 // logFS is the file system that stores the log. Tests replace it to simulate torn writes.
 var logFS types.VFS = walfs.New()
 
-// openLog opens the log in dir, or creates an empty log. It verifies every entry.
-func openLog(dir string, logger *raftLogger) (logStore, error) {
-	return openLogWith(dir, logger, verifyLog)
-}
-
-// openLogWith opens a log and checks it with verify. It never panics, even if the files are
-// damaged.
+// openLogWith opens the log in dir, or creates an empty log, and checks it with verify. It never
+// panics, even if the files are damaged.
 func openLogWith(dir string, logger *raftLogger, verify func(raft.LogStore) error) (store logStore, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -190,7 +185,7 @@ func isSuperseded(log raft.LogStore, at Position) (bool, error) {
 		return false, err
 	}
 	if first > at.Index+1 {
-		return false, fmt.Errorf("the state ends at entry %d but the log begins at %d: the entries in between are missing from this disk; remove the state and raft subdirectories from the data directory so that the node rejoins", at.Index, first)
+		return false, fmt.Errorf("the state ends at entry %d but the log begins at %d: the entries in between are missing from this disk; restore a newer backup, or move the directory raft elsewhere to continue without the log", at.Index, first)
 	}
 	if at.Index == 0 {
 		return false, nil

@@ -38,7 +38,8 @@ func Recover(cfg RecoverConfig, machine Machine) error {
 	if cfg.Dir == "" || cfg.Server.ID == "" || len(cfg.Server.ID) > maxID || cfg.Server.Address == "" {
 		return errors.New("recover: the log directory, server id and address are all required, and the id must not be too long")
 	}
-	log, err := openLog(cfg.Dir, newRaftLogger(or(cfg.Logger, slog.Default()).With("room", "consensus")))
+	logger := newRaftLogger(or(cfg.Logger, slog.Default()).With("room", "consensus"))
+	log, err := openLogWith(cfg.Dir, logger, verifyEntriesFrom(machine.Position()))
 	if err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}

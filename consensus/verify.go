@@ -11,6 +11,11 @@ import (
 // verifyLog reads all entries.
 func verifyLog(log raft.LogStore) error { return verifyEntriesAfter(0)(log) }
 
+// verifyEntriesFrom returns a function that reads the entries needed to continue from a state.
+func verifyEntriesFrom(at Position) func(log raft.LogStore) error {
+	return verifyEntriesAfter(max(at.Index, 1) - 1)
+}
+
 // verifyEntriesAfter returns a function that reads all entries after an index.
 //
 // At the start, this function reads the entries that are not in the state yet, before raft reads

@@ -21,8 +21,7 @@ import (
 var ErrDamaged = alarmkind.StoreDamaged.Errorf("the store is damaged")
 
 // damageRemedy is appended to error messages about damage.
-const damageRemedy = "a node rebuilds itself from the other nodes; without them, " +
-	"move the subdirectories state and raft out of its data directory, and restore a backup"
+const damageRemedy = "keep the files, because a node rebuilds its state from a complete log or from the other nodes"
 
 // recoverBadgerPanic converts a panic in badger into an error, because damaged data can cause such
 // panics. Panics in our own code propagate, so that a bug is not mistaken for a damaged disk.

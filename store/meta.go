@@ -114,7 +114,7 @@ func decodeMeta(b []byte) (*meta, error) {
 		return nil, errMeta
 	}
 	if b[0] < metaFormat || b[0] > metaFormatProtocol9 {
-		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d to %d; start the program that wrote it, or remove the state and raft directories from the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol9)
+		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d to %d; start the program that wrote it, or move the state and raft directories out of the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol9)
 	}
 	var numbers [metaUint64Count]uint64
 	for i := range numbers {
