@@ -272,8 +272,10 @@ func (r *recovery) findMissingWhileStopped(ctx context.Context) (*aheadError, er
 	local, err := store.Open(filepath.Join(r.cfg.Data, "state"), store.Options{Network: r.network, Logger: slog.New(slog.DiscardHandler)})
 	if err == nil {
 		var alarm *aheadError
-		if local.Head().Size > 0 {
-			alarm, err = r.findMissingFromNetwork(ctx, local)
+		if local.Head().Size == 0 {
+			err = errStateMissing
+		} else if alarm, err = r.findMissingFromNetwork(ctx, local); err != nil {
+			err = errors.Join(err, local.WaitForChecksums(ctx)) // damage may be the cause
 		}
 		err = errors.Join(err, local.Close())
 		if err == nil {

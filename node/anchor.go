@@ -58,6 +58,19 @@ func openAnchor(dir string, self incarnation) (*anchor, error) {
 	return a, nil
 }
 
+// readAnchoredPosition returns the last position of a stopped node, or zero if the anchor is unreadable.
+func readAnchoredPosition(cfg *Config) ledger.Anchor {
+	self, err := incarnationFromConfig(cfg)
+	if err != nil {
+		return ledger.Anchor{}
+	}
+	a, err := openAnchor(cfg.Anchor, self)
+	if err != nil {
+		return ledger.Anchor{}
+	}
+	return a.load()
+}
+
 // isEmpty reports whether the node has had no data in this incarnation. A new incarnation begins
 // when the node has lost or discarded its data.
 func (a *anchor) isEmpty() bool {

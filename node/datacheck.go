@@ -26,8 +26,8 @@ import (
 // the anchor, and with the one that its peers last saw. If any comparison fails, the data is
 // untrusted.
 
-// untrustedError explains why a node must not use its data. The node discards the data and begins a
-// new incarnation, but only once its peers have everything that it had.
+// untrustedError explains why a node must not use its data. Unless rebuildFromLog can repair the data,
+// the node discards it and begins a new incarnation, but only once its peers have everything that it had.
 type untrustedError struct {
 	reason                 string
 	requiredLedgerSize     uint64 // ledger size that the peers must have
@@ -94,6 +94,9 @@ func (r *recovery) openIncarnation() error {
 		return err
 	}
 	if r.self.Number = plan.number; !plan.startEmpty {
+		if isStateMissing(&r.cfg) {
+			return r.untrustedIfDamaged(errStateMissing)
+		}
 		return nil
 	}
 	r.anchor.reset(r.self)
@@ -173,8 +176,10 @@ func (r *recovery) readOwnIncarnation(configKey, dir string) (*incarnation, erro
 // directory is kept.
 var incarnationDirs = []string{"state", "raft"}
 
-func dirHasData(dataPath string) (bool, error) {
-	for _, name := range incarnationDirs {
+func dirHasData(dataPath string) (bool, error) { return hasFilesIn(dataPath, incarnationDirs) }
+
+func hasFilesIn(dataPath string, subdirs []string) (bool, error) {
+	for _, name := range subdirs {
 		entries, err := os.ReadDir(filepath.Join(dataPath, name))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return false, fmt.Errorf("data: %w", err)
@@ -186,7 +191,16 @@ func dirHasData(dataPath string) (bool, error) {
 	return false, nil
 }
 
-func (r *recovery) untrustedFile() string { return filepath.Join(r.cfg.Data, "doubt") }
+func (r *recovery) untrustedFile() string { return untrustedPath(&r.cfg) }
+
+func untrustedPath(cfg *Config) string { return filepath.Join(cfg.Data, "doubt") }
+
+// isMarkedDiverged reports whether the node has recorded that its ledger differs from the network's.
+func isMarkedDiverged(cfg *Config) bool {
+	text, err := os.ReadFile(untrustedPath(cfg))
+	marked := untrustedError{reason: string(text)}
+	return err == nil && marked.hasDiverged()
+}
 
 const (
 	asidePrefix  = "aside-"
@@ -205,22 +219,22 @@ func newIncarnation(cfg *Config, self incarnation) error {
 	if err := removeSavedPosition(cfg.Anchor); err != nil {
 		return err
 	}
-	if err := putAside(cfg.Data, self.Number); err != nil {
+	if err := putAside(cfg.Data, self.Number, incarnationDirs...); err != nil {
 		return err
 	}
 	// After a crash here, there is no data and the anchor records no log position, so the next
 	// start begins the same incarnation again.
 	fault.Point("node: old life put aside")
-	if err := os.Remove(filepath.Join(cfg.Data, "doubt")); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := removeIfExists(untrustedPath(cfg)); err != nil {
 		return err
 	}
 	return self.write(cfg.Data)
 }
 
-// putAside moves the current data into a separate directory for later inspection. It keeps at most
+// putAside moves subdirectories into a separate directory for later inspection. It keeps at most
 // maxSavedDirs such directories, and deletes the oldest.
-func putAside(dataPath string, number uint64) error {
-	hasData, err := dirHasData(dataPath)
+func putAside(dataPath string, number uint64, subdirs ...string) error {
+	hasData, err := hasFilesIn(dataPath, subdirs)
 	if err != nil || !hasData {
 		return err
 	}
@@ -248,7 +262,7 @@ func putAside(dataPath string, number uint64) error {
 	if err := os.MkdirAll(savedDir, 0o700); err != nil {
 		return err
 	}
-	for _, name := range incarnationDirs {
+	for _, name := range subdirs {
 		err := os.Rename(filepath.Join(dataPath, name), filepath.Join(savedDir, name))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err

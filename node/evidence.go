@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -141,6 +142,13 @@ func (r *recovery) logPosition() (logPosition, error) {
 		return logPosition{}, err
 	}
 	applied := r.store.Position()
+	if stored.First > applied.Index+1 {
+		return logPosition{}, fmt.Errorf("%w: the state ends at entry %d, but the log begins at entry %d", store.ErrDamaged, applied.Index, stored.First)
+	}
+	// The state may be up to date, but only the log held the votes and the unapplied entries.
+	if stored.Term == 0 && applied.Index > 0 && r.anchor.load().Term > 0 {
+		return logPosition{}, fmt.Errorf("%w: its files are missing", consensus.ErrDamaged)
+	}
 	return logPosition{index: max(stored.Last, applied.Index), term: max(stored.Term, applied.Term)}, nil
 }
 
@@ -225,10 +233,8 @@ func (r *recovery) rebuildSources(evidence map[Identity]witnessReply, minSize ui
 	return ready, voters/2 + 1
 }
 
-// handleUntrusted is called when a node starts with untrusted or damaged data. It waits until a
-// majority of the other voters has at least as much data as this node had, and then starts over
-// with empty data. Until then it changes nothing, so no data is lost even if most nodes are damaged
-// at once.
+// handleUntrusted is called when a node starts with untrusted or damaged data. It rebuilds the node
+// from its own log if possible, and otherwise from its peers.
 func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedError) error {
 	r.log.Error("alarm", "error", untrusted)
 	lock, err := lockData(r.cfg.Data)
@@ -236,9 +242,26 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 		return err
 	}
 	defer lock.Close()
-	if len(r.peerDirectory.addresses()) == 0 {
-		return fmt.Errorf("%w; this node has no known peers to rebuild from, and keeps its files; %s", untrusted, restoreAdvice)
+	isRebuilt, replayErr := r.rebuildFromLog(ctx)
+	if isRebuilt {
+		return nil
 	}
+	if replayErr != nil {
+		r.log.Warn("failed to rebuild the state from this node's log", "error", replayErr)
+	}
+	if slices.ContainsFunc(r.peerDirectory.newest(), func(p knownPeer) bool { return p.Voter }) {
+		return r.rebuildFromPeers(ctx, untrusted)
+	}
+	if replayErr != nil && !errors.Is(replayErr, errCannotReplay) {
+		return fmt.Errorf("%w; %w", untrusted, replayErr) // the next start may succeed
+	}
+	return fmt.Errorf("%w; this node knows no other voter to rebuild from; %s", untrusted, restoreAdvice)
+}
+
+// rebuildFromPeers waits until a majority of the other voters has at least as much data as this node
+// had, and then starts over with empty data. Until then it changes nothing, so no data is lost even
+// if most nodes are damaged at once.
+func (r *recovery) rebuildFromPeers(ctx context.Context, untrusted *untrustedError) error {
 	var lastWarning time.Time
 	var discardErr error // why the data cannot be discarded yet
 	for wait := 200 * time.Millisecond; ; {
@@ -268,17 +291,16 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 }
 
 // restoreAdvice is the cure for untrusted data if no other node can replace it.
-// Recovering comes first, because it loses nothing if the state is intact.
-const restoreAdvice = "run `risknet cluster recover --config node.yaml`, which continues from this node's data; " +
-	"if that data is damaged or old, first move the directories state and raft out of the data directory, " +
-	"and run `risknet node restore --config node.yaml BACKUP`"
+// Recovering comes first, because it loses nothing if the state or a complete log is intact.
+const restoreAdvice = "run `risknet cluster recover --config node.yaml`, which continues from the intact part of this node's data; " +
+	"a backup (`risknet node restore`) is needed only if that command asks for one, or if the backup is newer"
 
 // adviceForTooFewVoters returns instructions for the operator when too few voters are ready. If
 // some voter is ready, the network may have been recovered with fewer voters than this node
 // remembers.
 func adviceForTooFewVoters(hasReadyVoter bool) string {
 	if !hasReadyVoter {
-		return "start the other voters; if they are lost too, stop this node, " + restoreAdvice
+		return "start the other voters; if most of them are lost or damaged, stop this node and " + restoreAdvice
 	}
 	return "start the voters that are down; if they are permanently lost and the network was recovered without them, stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again"
 }
@@ -297,15 +319,19 @@ func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity
 	return newIncarnation(&r.cfg, r.self)
 }
 
-// markUntrusted records on disk why the data is untrusted, for the next start.
+// markUntrusted records on disk why the data is untrusted, for the next start. Later damage never
+// replaces a recorded divergence, because a diverged node must not be rebuilt from its own log.
 func (r *recovery) markUntrusted(reason error) {
+	if isMarkedDiverged(&r.cfg) {
+		return
+	}
 	if err := env.WriteFile(r.untrustedFile(), []byte(reason.Error())); err != nil {
 		r.log.Error("alarm", "error", err)
 	}
 }
 
 // untrustedIfDamaged converts a data corruption error into an untrustedError, which causes the node to
-// be rebuilt from its peers.
+// be rebuilt.
 func (r *recovery) untrustedIfDamaged(err error) error {
 	if errors.Is(err, store.ErrDamaged) || errors.Is(err, consensus.ErrDamaged) {
 		return &untrustedError{reason: err.Error(), requiredLedgerSize: r.anchor.load().Size}

@@ -61,9 +61,11 @@ func (info *RecoverInfo) findMissingData(ctx context.Context, cfg *Config, creds
 	if err != nil {
 		return err
 	}
-	unapplied, err := readUnappliedCommands(cfg, s)
-	if err != nil {
-		return err
+	var unapplied unappliedCommands
+	if !info.IsLogDamaged {
+		if unapplied, err = readUnappliedCommands(cfg, s); err != nil {
+			return err
+		}
 	}
 	for _, peerLedger := range ledgers {
 		defer peerLedger.Close()

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -41,6 +42,7 @@ type RecoverInfo struct {
 	ClaimedData        MissingData // like MissingData, but not cosigned by a second institution
 	Record             Addresses   // this node's addresses according to its membership record
 	Listen             Addresses   // this node's addresses according to its configuration
+	IsLogDamaged       bool        // the recovery moves the raft log aside, and continues from the state
 }
 
 // Addresses holds a node's network addresses.
@@ -61,12 +63,27 @@ func Inspect(ctx context.Context, cfg Config) (RecoverInfo, error) {
 		return RecoverInfo{}, err
 	}
 	defer lock.Close()
-	return withState(&cfg, func(s *store.Store, info *RecoverInfo) error { return info.inspect(ctx, &cfg, s) })
+	inspect := func(s *store.Store, info *RecoverInfo) error { return info.inspect(ctx, &cfg, s) }
+	var info RecoverInfo
+	switch stateErr := verifyState(ctx, &cfg); {
+	case stateErr == nil:
+		return withState(&cfg, inspect)
+	case errors.Is(stateErr, store.ErrDamaged):
+		err = withReplayedState(ctx, &cfg, func(dir string) (err error) {
+			info, err = withStateIn(&cfg, dir, inspect)
+			return err
+		})
+		return info, explainUnusableState(stateErr, err)
+	default:
+		return info, stateErr
+	}
 }
 
 // inspect reads the local raft log and queries the peers.
 func (info *RecoverInfo) inspect(ctx context.Context, cfg *Config, s *store.Store) (err error) {
-	if info.Prospect, err = consensus.PreviewRecovery(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position())); err != nil {
+	info.Prospect, err = consensus.PreviewRecovery(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position()))
+	info.IsLogDamaged = errors.Is(err, consensus.ErrDamaged)
+	if err != nil && !info.IsLogDamaged {
 		return fmt.Errorf("data: %w", err)
 	}
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
@@ -132,6 +149,8 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 // committed, and data that existed only on the lost nodes is gone. If the lost majority returns, it
 // forms a separate network.
 //
+// A damaged log is moved aside. A damaged state is rebuilt if the log is complete.
+//
 // To avoid creating two networks, Recover fails if a peer is still in contact with a majority. It
 // also fails if a peer proves that it has more data; see [RecoverWith].
 func Recover(ctx context.Context, cfg Config, log *slog.Logger) (RecoverInfo, error) {
@@ -155,6 +174,9 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 	if err != nil {
 		return RecoverInfo{}, err
 	}
+	if err := repairState(ctx, &cfg); err != nil {
+		return RecoverInfo{}, err
+	}
 	if o.FetchFrom != "" {
 		if err := fetchState(ctx, &cfg, o.FetchFrom); err != nil {
 			return RecoverInfo{}, err
@@ -167,19 +189,42 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 		if err := info.MissingDataError(); err != nil && !o.AcceptLoss {
 			return err
 		}
-		return recoverAsOnlyVoter(&cfg, self, s, log)
+		if err := info.lostEntriesError(&cfg, s); err != nil && !o.AcceptLoss {
+			return err
+		}
+		return info.recoverAsOnlyVoter(&cfg, self, s, log)
 	})
 	if err != nil {
 		return info, err
 	}
 	info.Server = self.raftServerID()
-	if err := os.Remove(filepath.Join(cfg.Data, "doubt")); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := removeIfExists(untrustedPath(&cfg)); err != nil {
 		return info, err
 	}
 	if err := removeSavedPosition(cfg.Anchor); err != nil {
 		return info, err
 	}
 	return info, self.write(cfg.Anchor)
+}
+
+// repairState verifies the state, and rebuilds it from the log if it is damaged.
+func repairState(ctx context.Context, cfg *Config) error {
+	stateErr := verifyState(ctx, cfg)
+	if !errors.Is(stateErr, store.ErrDamaged) {
+		return stateErr
+	}
+	err := withReplayedState(ctx, cfg, func(dir string) error { return replaceDamagedState(cfg, dir, time.Now()) })
+	return explainUnusableState(stateErr, err)
+}
+
+// lostEntriesError returns an error if the log is lost, and the state is older than the anchor. That
+// can happen after a power failure, because the state is synced less often than the log.
+func (info *RecoverInfo) lostEntriesError(cfg *Config, s *store.Store) error {
+	size, anchoredSize := s.Head().Size, readAnchoredPosition(cfg).Size
+	if info.Log.Index > 0 || size >= anchoredSize {
+		return nil
+	}
+	return problem.Errorf("data: the log is lost, and the state contains only %d of the %d ledger entries that this node had; use another voter or a newer backup, or add --without-it to continue and lose those entries", size, anchoredSize)
 }
 
 // checkRecoveryAllowed returns an error if this node must not become the only voter. The prefix "yes:"
@@ -194,7 +239,7 @@ func (a *PeerSurvey) checkRecoveryAllowed() error {
 	return nil
 }
 
-func recoverAsOnlyVoter(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
+func (info *RecoverInfo) recoverAsOnlyVoter(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
 	if err := losses.MarkRecovered(cfg.Data); err != nil {
 		return err
 	}
@@ -203,25 +248,21 @@ func recoverAsOnlyVoter(cfg *Config, self incarnation, s *store.Store, log *slog
 	if err := self.write(cfg.Data); err != nil {
 		return err
 	}
+	if info.IsLogDamaged {
+		if err := putAside(cfg.Data, self.Number, "raft"); err != nil {
+			return fmt.Errorf("data: %w", err)
+		}
+	}
 	raftDir := filepath.Join(cfg.Data, "raft")
 	if err := os.MkdirAll(raftDir, 0o700); err != nil { // a restored backup has no raft log
 		return fmt.Errorf("data: %w", err)
 	}
 	return consensus.Recover(consensus.RecoverConfig{
 		Dir:    raftDir,
-		Term:   anchoredTerm(cfg, self),
+		Term:   readAnchoredPosition(cfg).Term,
 		Server: consensus.Server{ID: self.raftServerID(), Address: cfg.Listen.Raft, Voter: true},
 		Logger: log,
 	}, statemachine.New(s, func() {}, nil))
-}
-
-// anchoredTerm returns the highest term saved in the anchor directory, or 0 if the anchor is unreadable.
-func anchoredTerm(cfg *Config, self incarnation) uint64 {
-	a, err := openAnchor(cfg.Anchor, self)
-	if err != nil {
-		return 0
-	}
-	return a.load().Term
 }
 
 // withState opens the store of a stopped node and passes it to the callback.
@@ -230,11 +271,19 @@ func withState(cfg *Config, use func(*store.Store, *RecoverInfo) error) (info Re
 	if err != nil || !hasData {
 		return info, errors.Join(err, problem.Errorf("data: no node state was found in %s; restore a backup first", cfg.Data))
 	}
+	if isStateMissing(cfg) {
+		return info, fmt.Errorf("data: %w", errStateMissing)
+	}
+	return withStateIn(cfg, filepath.Join(cfg.Data, "state"), use)
+}
+
+// withStateIn is like withState for the store in dir, which it creates if necessary.
+func withStateIn(cfg *Config, dir string, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
 	network, err := risk.ParseHash(cfg.Network)
 	if err != nil {
 		return info, err
 	}
-	s, err := store.Open(filepath.Join(cfg.Data, "state"), store.Options{Network: network, Logger: slog.New(slog.DiscardHandler)})
+	s, err := store.Open(dir, store.Options{Network: network, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return info, fmt.Errorf("data: %w", err)
 	}
@@ -392,14 +441,22 @@ type spaceCheckedFile struct {
 }
 
 func (f *spaceCheckedFile) Write(data []byte) (int, error) {
-	free, err := system.FreeBytes(filepath.Dir(f.Name()))
-	if err != nil {
+	if err := requireReserve(filepath.Dir(f.Name()), f.reserve, uint64(len(data))); err != nil {
 		return 0, err
 	}
-	if free < f.reserve+uint64(len(data)) {
-		return 0, problem.Errorf("%s: not enough disk space (%d bytes free, disk.reserve is %d); free up space and try again", filepath.Dir(f.Name()), free, f.reserve)
-	}
 	return f.File.Write(data)
+}
+
+// requireReserve returns an error if writing size bytes to dir would leave fewer than reserve bytes free.
+func requireReserve(dir string, reserve, size uint64) error {
+	free, err := system.FreeBytes(dir)
+	if err != nil {
+		return err
+	}
+	if free < reserve+size {
+		return problem.Errorf("%s: not enough disk space (%d bytes free, disk.reserve is %d); free up space and try again", dir, free, reserve)
+	}
+	return nil
 }
 
 func downloadState(ctx context.Context, record *risk.NodeRecord, creds *Credentials, w io.Writer) error {

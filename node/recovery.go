@@ -13,6 +13,7 @@ import (
 //
 //   - datacheck.go verifies that the data directory belongs to this node and is up to date.
 //   - evidence.go asks peers for evidence that this node lost data, and if so rebuilds the node.
+//   - damagedstate.go replaces a damaged state with one derived from the log.
 //   - anchor.go saves the node's last position outside the data directory.
 //   - founding.go decides whether a node without data creates a new network.
 //   - supervise.go restarts or stops the node after a failure.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/risk"
@@ -51,6 +52,8 @@ type RejoinInfo struct {
 	SavedDir          string           // where the old data was moved
 	File              string           // file with OwnCommands, or ""; see ReadMissingCommands
 	EarlierFiles      []string         // such files from earlier calls to Rejoin
+	// IsIncomplete is true if the network may lack more commands, which this node can no longer read.
+	IsIncomplete bool
 }
 
 // CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
@@ -137,7 +140,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 	if err := removeUncommittedRejoins(cfg.Data); err != nil {
 		return nil, err
 	}
-	record := &rejoinRecord{Number: self.Number, Commands: info.Commands, Others: info.OtherInstitutions}
+	record := &rejoinRecord{Number: self.Number, Commands: info.Commands, Others: info.OtherInstitutions, IsIncomplete: info.IsIncomplete}
 	if err := os.Mkdir(record.savedDir(cfg), 0o700); err != nil {
 		return nil, err
 	}
@@ -166,23 +169,49 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 	if err != nil {
 		return info, err
 	}
-	_, err = withState(cfg, func(s *store.Store, _ *RecoverInfo) error {
-		r := &recovery{store: s, self: self, peerDirectory: newKnownPeers(cfg, self.Node, nil),
-			base: &base{cfg: *cfg, id: self.Node, network: self.Network, creds: creds, now: time.Now, log: slog.New(slog.DiscardHandler),
-				peers: newPeers(creds, Environment{}.withDefaults().Dial)}}
-		r.peerDirectory.store = s
-		defer r.peers.closeAll()
+	r := &recovery{self: self, peerDirectory: newKnownPeers(cfg, self.Node, nil),
+		base: &base{cfg: *cfg, id: self.Node, network: self.Network, creds: creds, now: time.Now, log: slog.New(slog.DiscardHandler),
+			peers: newPeers(creds, Environment{}.withDefaults().Dial)}}
+	defer r.peers.closeAll()
+	compare := func(s *store.Store, _ *RecoverInfo) error {
+		info = RejoinInfo{}
+		r.store, r.peerDirectory.store = s, s
 		return info.compare(ctx, r, reporter)
-	})
+	}
+	// A comparison can fail on damaged data without recognizing the damage, so the state is verified then.
+	if _, err = withState(cfg, compare); err == nil || !errors.Is(verifyState(ctx, cfg), store.ErrDamaged) {
+		return info, err
+	}
+	if readAnchoredPosition(cfg).Size > 0 {
+		err = withReplayedState(ctx, cfg, func(dir string) error {
+			_, err := withStateIn(cfg, dir, compare)
+			return err
+		})
+		if !errors.Is(err, errCannotReplay) {
+			return info, err
+		}
+	}
+	err = compare(nil, nil)
 	return info, err
 }
 
+// compare fills in the missing commands. r.store is nil if the state cannot be read.
 func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.ID) error {
 	longest, err := r.longestLedger(ctx)
 	if err != nil {
 		return problem.Errorf("cannot compare the local data with the network: %w; start the other nodes first", err)
 	}
 	defer longest.Close()
+	if anchored := readAnchoredPosition(&r.cfg); r.store == nil || r.store.Head().Size < anchored.Size {
+		isContained, err := containsAnchoredLedger(ctx, longest, &anchored)
+		if err != nil {
+			return err
+		}
+		info.IsIncomplete = !isContained
+	}
+	if r.store == nil {
+		return nil
+	}
 	return visitMissingCommands(ctx, r.store, longest, func(index uint64, leaf *risk.Leaf) error {
 		info.Commands++
 		command, err := risk.DecodeCommand(leaf.Header)
@@ -201,6 +230,16 @@ func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.
 		info.OwnCommands = append(info.OwnCommands, MissingCommand{Leaf: index, At: time.UnixMilli(leaf.At).UTC(), Signed: signed.Encode()})
 		return nil
 	})
+}
+
+// containsAnchoredLedger reports whether remote begins with the ledger that the anchor recorded. An
+// empty anchor proves nothing.
+func containsAnchoredLedger(ctx context.Context, remote *peerledger.KnownLedger, anchored *ledger.Anchor) (bool, error) {
+	if anchored.Size == 0 || remote.Head.Size < anchored.Size {
+		return false, nil
+	}
+	root, err := remote.RootAt(ctx, anchored.Size)
+	return root == anchored.Root, err
 }
 
 func (info *RejoinInfo) addOther(reporter string, at time.Time) {
@@ -282,6 +321,8 @@ type rejoinRecord struct {
 	Done     bool           `json:"done"`             // no steps remain
 	Commands int            `json:"commands"`         // number of commands that the network lacks
 	Others   []MissingCount `json:"others,omitempty"` // the missing commands of other institutions
+
+	IsIncomplete bool `json:"incomplete,omitempty"` // see RejoinInfo
 }
 
 const (
@@ -290,19 +331,20 @@ const (
 	missingCommandsFile = "unreported.ndjson"
 )
 
-// readRejoin reads the last record, or returns nil if there is none.
+// readRejoin reads the last record, or returns nil if there is none. A damaged record counts as none,
+// because the incarnation files reveal an interrupted rejoin too.
 func readRejoin(cfg *Config) (*rejoinRecord, error) {
 	path := filepath.Join(cfg.Data, rejoinFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	var record rejoinRecord
-	if err == nil {
-		err = json.Unmarshal(text, &record)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("data: %s: %w", path, err)
+	}
+	var record rejoinRecord
+	if json.Unmarshal(text, &record) != nil {
+		return nil, nil //nolint:nilerr // a damaged record counts as none
 	}
 	return &record, nil
 }
@@ -398,6 +440,7 @@ func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
 	}
 	earlierFiles = slices.DeleteFunc(earlierFiles, func(path string) bool { return path == record.missingCommandsPath(cfg) })
 	info = RejoinInfo{EarlierFiles: earlierFiles, Commands: record.Commands, OtherInstitutions: record.Others, Server: self.raftServerID(), SavedDir: record.savedDir(cfg)}
+	info.IsIncomplete = record.IsIncomplete
 	info.OwnCommands, err = ReadMissingCommands(record.missingCommandsPath(cfg))
 	if errors.Is(err, os.ErrNotExist) {
 		return info, nil

@@ -115,7 +115,7 @@ func (r *recovery) alarm(err error) {
 // watchDamage verifies the whole store periodically, and whenever a payment check suspects
 // corruption. Such a suspicion is often a false alarm, caused by two short hashes that collide.
 //
-// If the store really is damaged, the node keeps running until it can be rebuilt from its peers.
+// If the store really is damaged, the node keeps running until it can be rebuilt.
 // Meanwhile it denies payments whose records are damaged, and answers all other checks correctly.
 func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) error {
 	ticker := time.NewTicker(r.cfg.Disk.VerifyEvery)
@@ -143,10 +143,14 @@ func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) err
 	return nil
 }
 
-// awaitRebuildSources waits until this node can be rebuilt from its peers. The ready voters must
-// form a majority without this node, because its vote is lost when it stops.
+// awaitRebuildSources waits until this node can be rebuilt. With a complete log, it needs only a
+// leader, without which it would be stale afterwards. Otherwise the ready voters must form a
+// majority without this node, because its vote is lost when it stops.
 func (r *recovery) awaitRebuildSources(ctx context.Context, raft *consensus.Replica) {
 	for {
+		if leader, _ := raft.Leader(); leader != "" && raft.Stats().First == 1 {
+			return
+		}
 		voters := 0
 		for _, server := range raft.Servers() {
 			if server.Voter {

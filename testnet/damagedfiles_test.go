@@ -114,7 +114,8 @@ func (n *network) loseTables(name string) {
 
 func TestNodeThatLosesATableSaysSoAndRebuildsItself(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: shortElections})
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: shortLog})
+	n.truncateLog("n3")
 	before := n.Node("n3").Server()
 	n.loseTables("n3")
 	alarm := &logWatcher{words: [][]byte{[]byte("alarm"), []byte(store.ErrDamaged.Error())}, done: make(chan struct{})}
@@ -138,7 +139,8 @@ func TestNodeThatLosesATableSaysSoAndRebuildsItself(t *testing.T) {
 
 func TestSoleNodeThatLosesATableKeepsItsFiles(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Voters: 1})
+	n := startWithOptions(t, Options{Nodes: 1, Voters: 1, Tune: shortLog})
+	n.truncateLog("n1")
 	n.loseTables("n1")
 	cfg, err := node.LoadConfig(filepath.Join(n.dir("n1"), "node.yaml"))
 	n.must(err)

@@ -175,8 +175,10 @@ func TestNodeWithoutAnchorIsRebuiltByOtherNodes(t *testing.T) {
 func TestDamagedTableIsFoundWhileNodeRuns(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
+		shortLog(c)
 		c.Disk.VerifyEvery = time.Second
 	}})
+	n.truncateLog("n3")
 	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 500)...)
 	n.awaitEqualRoots()
 	n.must(n.Kill("n3"))

@@ -58,9 +58,10 @@ func (h *logWatcher) Write(line []byte) (int, error) {
 func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
-		shortElections(c)
+		shortLog(c)
 		c.Disk.VerifyEvery = time.Second
 	}})
+	n.truncateLog("n3")
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 500)...)
 	n.awaitEqualRoots()
 	alarm := &logWatcher{words: [][]byte{[]byte("node=n3"), []byte("alarm"), []byte("damaged")}, done: make(chan struct{})}

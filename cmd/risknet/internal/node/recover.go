@@ -29,6 +29,7 @@ type recoverJSON struct {
 	NodesAnswered    int    `json:"answered"`
 	NodesRefused     int    `json:"refused"` // answering nodes that have no record of this node
 	IsNetworkRunning bool   `json:"live"`
+	IsLogDamaged     bool   `json:"log_damaged,omitempty"`
 
 	ProvenExtraData  *missingLedgerDataJSON `json:"more,omitempty"`    // extra data on another node, with proof
 	ClaimedExtraData *missingLedgerDataJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
@@ -99,6 +100,7 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 		NodesAnswered:    info.Asked.Answered,
 		NodesRefused:     info.Asked.Refused,
 		IsNetworkRunning: info.Asked.Live,
+		IsLogDamaged:     info.IsLogDamaged,
 		ProvenExtraData:  newMissingLedgerDataJSON(&info.MissingData),
 		ClaimedExtraData: newMissingLedgerDataJSON(&info.ClaimedData),
 		MoveCommand:      moveCommand(name, info),
@@ -123,6 +125,9 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	}
 	cli.Printf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n",
 		cli.FormatCount(out.Listings), out.Size, out.Root[:16])
+	if out.IsLogDamaged {
+		fmt.Fprintln(w, cli.Tr("Its log is damaged, so the recovery moves the log aside and uses only the state."))
+	}
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.MoveCommand != "" {
 		cli.Printf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)

@@ -31,6 +31,8 @@ type rejoinJSON struct {
 	SavedDir            string              `json:"aside,omitempty"`   // where the old data was moved
 	MissingCommandsFile string              `json:"file,omitempty"`    // input for `risknet list republish`
 	EarlierFiles        []string            `json:"earlier,omitempty"` // left by earlier runs of `risknet node rejoin`
+
+	IsIncomplete bool `json:"incomplete,omitempty"` // more commands may be lost
 }
 
 // missingCommandJSON is a lost command that the institution must send again.
@@ -115,6 +117,9 @@ func (out *rejoinJSON) print(w io.Writer) {
 		}
 		cli.Printf(w, "%s That institution must resend the reports it has made since then. The hub knows its real name.\n", origin)
 	}
+	if out.IsIncomplete {
+		fmt.Fprintln(w, cli.Tr("This node's data is damaged or old, so the network may have lost commands that cannot be listed. Import your lists again when the node is ready."))
+	}
 	if !out.Done {
 		fmt.Fprintln(w, cli.Tr("Nothing was changed. Add --yes to move the data aside and join the network again."))
 		return
@@ -188,6 +193,7 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 				SavedDir:            info.SavedDir,
 				MissingCommandsFile: info.File,
 				EarlierFiles:        info.EarlierFiles,
+				IsIncomplete:        info.IsIncomplete,
 			}
 			if out.Others == nil {
 				out.Others = []node.MissingCount{}
