@@ -40,6 +40,7 @@ var crashScenarios = []way{
 	{"while a new leader replaces its entries", crashDroppingEntries},
 	{"while a backup is restored", crashRestoring},
 	{"while a lost majority is recovered", crashRecovering},
+	{"while it replays its log", crashReplaying},
 }
 
 // hints say with which way to begin, by a word in the name of a point.
@@ -49,6 +50,7 @@ var hints = []struct{ word, way string }{
 	{"velocity", "while it writes its own records"},
 	{"handed over", "while a new leader replaces its entries"},
 	{"recovery", "while a lost majority is recovered"},
+	{"replayed", "while it replays its log"},
 	{"archive", "while a backup is restored"},
 	{"image written", "while it sends an image"},
 	{"image", "at a start without its data"},

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -49,6 +50,39 @@ func crashDamaged(ctx context.Context, r *rig, point string) error {
 		return err
 	}
 	return r.armed(ctx, name, point)
+}
+
+// crashReplaying crashes a node while it rebuilds its state from its log. The row's own nodes
+// truncate their logs, so the scenario uses a separate one-node network.
+func crashReplaying(ctx context.Context, r *rig, point string) (err error) {
+	const name = "n1"
+	n, err := startNetwork(ctx, r.program, filepath.Join(r.dir, "replay"), networkOptions{nodes: 1, voters: 1})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, n.shutDown(), os.RemoveAll(n.dir)) }()
+	writers := n.startLoad(r.random)
+	err = writers.awaitAcks(ctx, 30)
+	writers.finish()
+	if err := errors.Join(err, n.kill(name)); err != nil {
+		return err
+	}
+	if err := os.Remove(filepath.Join(n.data(name), "state", "CURRENT")); err != nil {
+		return err
+	}
+	sole := &rig{network: n}
+	if err := sole.armed(ctx, name, point); err != nil {
+		return err
+	}
+	r.toolHits[point] += n.crashPointHits()[point]
+	if err := n.compare(ctx, writers); err != nil {
+		return err
+	}
+	violations, _ := n.witness.Violations()
+	for _, v := range violations {
+		r.witness.Violate(v.Invariant, v.Node, "in the one-node network: %s", v.Text)
+	}
+	return nil
 }
 
 // restoreOldData copies a voter's data while it is stopped, lets the network go on,
@@ -162,10 +196,11 @@ func damageFewNodes(_ context.Context, r *rig) error {
 	return nil
 }
 
-// damageMostNodes turns bits in the files of all nodes but one. What comes back by
-// itself is fine; what does not waits for a person, so the network is given up,
-// after it was seen that it does not answer wrong.
+// damageMostNodes flips bits in the files of all nodes but one. If the network does not recover by
+// itself, the test acts as its operator.
 func damageMostNodes(ctx context.Context, r *rig) error {
+	r.replaceNetwork = true // later flips would mostly hit the data that was moved aside
+	r.flips = nil
 	pick := r.random.Perm(len(r.Nodes))[1:]
 	for _, i := range pick {
 		name := r.names()[i]
@@ -181,12 +216,12 @@ func damageMostNodes(ctx context.Context, r *rig) error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
-	defer cancel()
-	if err := retryUntilOK(ctx, 50*time.Millisecond, func() error { return r.agreed(ctx) }); err != nil {
-		r.abandoned = true
+	r.logf("flipped: %s", strings.Join(r.flips, "; "))
+	if r.settled(ctx) == nil {
+		return nil
 	}
-	return nil
+	r.result.Outcomes = addCounts(r.result.Outcomes, map[string]int{neededOperator: 1})
+	return r.recoverQuorum(ctx)
 }
 
 // flip turns some bits of the files below a directory: of written bytes, since

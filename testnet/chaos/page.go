@@ -90,10 +90,13 @@ func writeFaultTable(page *strings.Builder, rows []Result) {
 
 func formatMillis(millis int64) string { return fmt.Sprintf("%.2f s", float64(millis)/1000) }
 
-// writeUnrecovered names the runs that the table has no time for.
+// writeUnrecovered names the runs in which the network did not recover by itself.
 func writeUnrecovered(page *strings.Builder, rows []Result) {
 	for i := range rows {
 		r := &rows[i]
+		if count := r.Outcomes[neededOperator]; count > 0 {
+			fmt.Fprintf(page, "- **In %d of %d runs of `%s`, the network needed an operator.** After 30 s, the test followed [the runbook](../operate/majority.md), and then compared the data. The row's recovery times exclude the wait and the repair.\n", count, r.Runs, r.Row)
+		}
 		if count := r.Runs - len(r.HealMillis); count > 0 {
 			fmt.Fprintf(page, "- **In %d of %d runs of `%s`, the network did not recover by itself.** Its decisions were verified, but its data was not compared.\n", count, r.Runs, r.Row)
 		}

@@ -14,6 +14,7 @@ func TestRowsMeasuredInSeveralGoesAreOneRowOfThePage(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "docs", "results.jsonl")
 	for _, r := range []Result{
 		{Row: "kill", What: "SIGKILL", Nodes: 3, Runs: 20, HealMillis: []int64{100, 900}, Hits: map[string]int{"store: a": 2}},
+		{Row: "kill", What: "SIGKILL", Outcomes: map[string]int{neededOperator: 2}},
 		{Row: "disk", What: "full disk", Skipped: "no loop devices"},
 		{Row: "kill", What: "SIGKILL", Runs: 1, Errors: []string{"kill: run 1: no start"}},
 		{Row: "kill", What: "SIGKILL", Nodes: 3, Runs: 5, Broken: map[Invariant]int{NeverClear: 3}, Hits: map[string]int{"store: a": 1},
@@ -30,7 +31,7 @@ func TestRowsMeasuredInSeveralGoesAreOneRowOfThePage(t *testing.T) {
 	page := Page(all, []string{"store: a", "store: b"})
 	for _, want := range []string{
 		"| SIGKILL | kill | 26 | 3 | only 2 recovered | never |", "26 runs, with 3 violations", "1 could not be completed", "- kill: run 1: no start.",
-		"In 24 of 26 runs of `kill`, the network did not recover",
+		"In 24 of 26 runs of `kill`, the network did not recover", "In 2 of 26 runs of `kill`, the network needed an operator",
 		"each of the 2 at least 0 times", "not run: no loop devices", "within 1.50 s", "violation of I7 on n2: x was answered clear",
 	} {
 		if !strings.Contains(page, want) {

@@ -3,12 +3,15 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -91,6 +94,77 @@ func (r *rig) afterRecovery(ctx context.Context, leader string) error {
 		errs = append(errs, os.RemoveAll(r.data(name)))
 	}
 	return errors.Join(append(errs, r.startNodes(ctx, rest...))...)
+}
+
+// recoverQuorum follows "Recover from a surviving voter" in docs/operate/majority.md.
+func (r *rig) recoverQuorum(ctx context.Context) error {
+	r.expectFailures(r.names()...)
+	for _, name := range r.names() {
+		if err := r.Stop(name); err != nil {
+			return err
+		}
+	}
+	chosen, err := r.chooseSurvivor()
+	if err != nil {
+		return err
+	}
+	if _, err := r.runOnNode(chosen, "cluster", "recover", "--yes"); err != nil {
+		return err
+	}
+	if err := r.startNodes(ctx, chosen); err != nil {
+		return err
+	}
+	for _, name := range namesExcept(r.names(), chosen) {
+		if _, err := r.runOnNode(name, "node", "rejoin", "--yes"); err != nil {
+			return err
+		}
+		if err := r.startNodes(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// chooseSurvivor returns the stopped node with the highest term, and then the highest entry.
+func (r *rig) chooseSurvivor() (string, error) {
+	type survivor struct {
+		name  string
+		Term  uint64 `json:"last_term"`
+		Index uint64 `json:"last_index"`
+	}
+	var survivors []survivor
+	for _, name := range r.names() {
+		output, err := r.runOnNode(name, "cluster", "recover", "-o", "json")
+		if err != nil {
+			r.logf("%v", err)
+			continue
+		}
+		s := survivor{name: name}
+		if err := json.Unmarshal([]byte(output), &s); err != nil {
+			return "", err
+		}
+		survivors = append(survivors, s)
+	}
+	if len(survivors) == 0 {
+		return "", errors.New("no node can be recovered")
+	}
+	newest := slices.MaxFunc(survivors, func(a, b survivor) int {
+		return cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index))
+	})
+	return newest.name, nil
+}
+
+// runOnNode runs a command with a node's configuration file, and returns its output.
+func (r *rig) runOnNode(name string, args ...string) (string, error) {
+	p, err := r.Node(name)
+	if err != nil {
+		return "", err
+	}
+	output, err := r.runRisknet(slices.Concat(args, []string{"--config", p.Config})...)
+	if err != nil {
+		return "", fmt.Errorf("%s: %s: %w: %s", name, strings.Join(args, " "), err, output)
+	}
+	return output, nil
 }
 
 // hitsOf counts how often a point was hit, by nodes and by tools.

@@ -40,6 +40,9 @@ type Result struct {
 	Machine string   `json:"machine,omitempty"`
 }
 
+// neededOperator is the key in Result.Outcomes for the runs in which the test followed a runbook.
+const neededOperator = "operator"
+
 // Peaks are the largest figures that a process showed.
 type Peaks struct {
 	ResidentMiB int `json:"resident_mib"`

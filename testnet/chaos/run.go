@@ -52,7 +52,6 @@ type rig struct {
 
 	program         string
 	releasesDir     string         // programs of earlier releases, named by commit
-	abandoned       bool           // the network needs manual repair, so it is discarded
 	replaceNetwork  bool           // the next run starts a new network
 	points          []string       // names of the crash points to hit
 	hitGoal         int            // target number of hits per crash point
@@ -130,8 +129,8 @@ func (m *rowRunner) runOnce(ctx context.Context, faultRow *row, r *rig, opts net
 	_, broken := r.witness.Violations()
 	m.logf("%s: run %d of %d: %s, violations %v, writers failed %d times%s", faultRow.name, r.run, m.runs,
 		time.Since(began).Round(time.Millisecond), broken, len(r.load.failures), describeFirstFailure(r.load.failures))
-	if err != nil || r.abandoned || r.replaceNetwork || len(broken) > 0 {
-		r.abandoned, r.replaceNetwork = false, false
+	if err != nil || r.replaceNetwork || len(broken) > 0 {
+		r.replaceNetwork = false
 		if closeErr := m.closeNetwork(r, err != nil || len(broken) > 0); err == nil {
 			err = closeErr
 		}
@@ -158,10 +157,6 @@ func (m *rowRunner) injectAndVerify(ctx context.Context, faultRow *row, r *rig) 
 		return fmt.Errorf("during the fault: %w", err)
 	} else if err != nil {
 		r.witness.Violate(Heals, "", "the fault could not be injected, or did not end: %v", err)
-		return nil
-	}
-	if r.abandoned {
-		r.load.giveUp()
 		return nil
 	}
 	ended := time.Now()
