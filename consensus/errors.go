@@ -39,7 +39,7 @@ var (
 )
 
 // damageRemedy is the last part of each error text with ErrDamaged.
-const damageRemedy = "keep the files, because the state may be intact"
+const damageRemedy = "keep the files, and check the disk"
 
 // proposalError translates raft's answer to a proposal. It separates the errors after which raft
 // has certainly written nothing from all others, after which the outcome is unknown.
