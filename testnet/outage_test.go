@@ -309,3 +309,13 @@ func TestWrongDataStopsPaymentsWithoutOwnControls(t *testing.T) {
 		o.crashAndStart("n2")
 	}
 }
+
+func TestRebuiltStateIsNoLastGoodCopy(t *testing.T) {
+	o := startOutage(t, 1, "hub", "member-1")
+	o.must(o.Kill("n1"))
+	o.advance(time.Minute)
+	o.must(o.Kill("n2"))
+	o.must(os.RemoveAll(filepath.Join(o.dir("n2"), "data", "state")))
+	o.must(o.Start("n2"))
+	o.wantPayments(readiness.ModeStale)
+}
