@@ -106,8 +106,8 @@ func (a *access) callerOfHTTP(r *http.Request) Identity {
 func (n *Node) readyz(w http.ResponseWriter, r *http.Request) {
 	err := n.readyForProbe()
 	if err == nil {
-		if n.ready() != nil {
-			w.Header().Set(readiness.LastGoodCopyHeader, "1")
+		if reason := n.ready(); reason != nil {
+			w.Header().Set(readiness.LastGoodCopyHeader, reason.Error())
 		}
 		fmt.Fprintln(w, "ok")
 		return

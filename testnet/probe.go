@@ -62,8 +62,8 @@ func (p *probe) ready(ctx context.Context, address string) error {
 		}
 		return errors.New(reason)
 	}
-	if resp.Header.Get(readiness.LastGoodCopyHeader) != "" {
-		return errors.New("not ready: no leader confirms the view, so payments are decided from the last good copy")
+	if reason := resp.Header.Get(readiness.LastGoodCopyHeader); reason != "" {
+		return fmt.Errorf("%s; it decides payments from its last good copy", reason)
 	}
 	return nil
 }

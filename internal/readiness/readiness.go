@@ -17,6 +17,7 @@ var ErrNeedsOperator = errors.New("an operator must act")
 const NeedsOperatorHeader = "Risknet-Needs-Operator"
 
 // LastGoodCopyHeader is set in a successful response to /readyz if the node decides from its last good copy.
+// Its value says why the data is not current.
 const LastGoodCopyHeader = "Risknet-Last-Good-Copy"
 
 // The values of PaymentStatus.mode.
