@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/lastgood"
+	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -135,11 +136,15 @@ func (n *Node) pollSiblings(ctx context.Context) {
 	statuses, _ := env.CallEach(n.features.env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.NodeStatusResponse, error) {
 		return apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	})
-	name, ageMillis := "", n.cfg.Stale.MaxAge.Milliseconds()
+	name, lowestAge := "", lastgood.NotReady
 	for i, s := range statuses {
-		if s.GetReady() && !s.GetOwnControls().GetMissing() && s.GetAgeMs() <= ageMillis {
-			name, ageMillis = siblings[i].Name, s.GetAgeMs()
+		age := lastgood.NotReady
+		if s.GetReady() && !s.GetOwnControls().GetMissing() {
+			age = wire.Millis(s.GetAgeMs())
+		}
+		if s != nil && age <= lowestAge {
+			name, lowestAge = siblings[i].Name, age
 		}
 	}
-	n.lastGood.RecordSibling(name, time.Duration(ageMillis)*time.Millisecond)
+	n.lastGood.RecordSibling(name, lowestAge)
 }

@@ -99,6 +99,6 @@ func explainUnusableState(damage, replayErr error) error {
 	if !errors.Is(replayErr, errCannotReplay) {
 		return replayErr
 	}
-	return problem.Errorf("%w. Use another voter if one is left. Otherwise restore a backup first: move the directories state and raft to a safe place, and run `risknet node restore --config node.yaml BACKUP`. Then move raft back, because it may contain the commands since the backup",
+	return problem.Errorf("%w. Use another voter if one is left. Otherwise restore a backup first: move the directories state and raft to a safe place, and run `risknet node restore --config node.yaml BACKUP`. Then move raft back, because it may contain the commands since the backup, and run this command again before you start the node",
 		fmt.Errorf("%w; %w", damage, replayErr))
 }

@@ -172,7 +172,7 @@ func (n *Node) openFeatures() (err error) {
 	}
 	f.stoppedPayments = lookback.NewStoppedPayments(f.lookback, f.answers, f.trials.NewRechecker(n.keys.CoversAllListings))
 	f.registry = registry.New(f.env, n.store, n.checker, n.institution.membershipError)
-	checkService := lazyCheckService(f.checkService)
+	checkService := lazyCheckService{get: f.checkService, maxAge: n.cfg.Stale.MaxAge}
 	f.permits = permits.New(f.env, n.store, n.checker, &n.keys.Permits, checkService)
 	if f.identityChecks, err = exceptions.NewIdentityChecks(f.env, n.checker, checkService); err != nil {
 		return err
@@ -184,15 +184,19 @@ func (n *Node) openFeatures() (err error) {
 	return f.openEscrows(&escrows.Network{Env: f.env, Store: n.store, Checker: n.checker, Keys: n.keys, Checks: checkService}, n.ready)
 }
 
-// lazyCheckService returns the service that answers checks. Do not call it before the node is open.
-type lazyCheckService func() *serving.Service
+// lazyCheckService gives other features the service that answers checks. Do not use it before the node is open.
+type lazyCheckService struct {
+	get    func() *serving.Service
+	maxAge time.Duration
+}
 
 func (c lazyCheckService) Payer(caller Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
-	return c().Payer(caller, subjects)
+	return c.get().Payer(caller, subjects)
 }
 
 func (c lazyCheckService) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller Identity) (risk.Advice, uint64, error) {
-	return c().StrictestListingAdvice(ctx, req, caller)
+	req.MaxAgeMs = c.maxAge.Milliseconds() // only payments rely on the last good copy
+	return c.get().StrictestListingAdvice(ctx, req, caller)
 }
 
 // openPartners opens the service that exchanges messages with other institutions. The service uses

@@ -25,10 +25,7 @@ var hubDownOptions = networkOptions{
 // library from before the outage until the network is back.
 func stopAllVoters(ctx context.Context, r *rig) error {
 	listedDevice := fmt.Sprintf("stolen-%d", r.run)
-	if !r.load.publish(len(r.authors)+len(r.Nodes), r.authors[0], listedDevice) {
-		return errors.New("the device could not be listed")
-	}
-	if err := r.healthy(ctx, r.load); err != nil {
+	if err := r.listAtAllNodes(ctx, listedDevice); err != nil {
 		return err
 	}
 	library, err := r.openLibrary("member-1", r.Nodes[3].HTTP, r.Nodes[4].HTTP)
@@ -49,6 +46,19 @@ func stopAllVoters(ctx context.Context, r *rig) error {
 	}
 	r.logf("hub-down: %d payments went through the library", payments)
 	return group.Wait()
+}
+
+// listAtAllNodes reports as a member that takes no part in the load. The load withdraws so many reports
+// that its reporters' listings may stop no payment.
+func (r *rig) listAtAllNodes(ctx context.Context, device string) error {
+	if output, err := r.runRisknet("list", "add", "--profile", r.Profiles["member-2"], "--kind", "device", device, "--yes"); err != nil {
+		return fmt.Errorf("list the device: %w: %s", err, output)
+	}
+	// A node that has a later command also has the listing.
+	if _, err := r.load.awaitWriteStartedAfter(ctx, time.Now()); err != nil {
+		return err
+	}
+	return r.healthy(ctx, r.load)
 }
 
 // restartMemberWithoutVoters ends with a period in which the restarted node is the only one that runs.

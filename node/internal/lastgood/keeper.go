@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -56,6 +57,7 @@ type Keeper struct {
 	contactSince, contactAt time.Time
 	sibling                 string // a node of the same institution with current data
 	siblingCurrentUntil     time.Time
+	sharedOutageAt          time.Time // when the siblings were last seen to be no better off
 
 	// Only save uses these.
 	saved       *confirmation
@@ -126,15 +128,27 @@ func (k *Keeper) RecordLeaderContact() {
 	})
 }
 
-// minSiblingLead is how much newer a sibling's data must be. Nodes that lose the leader together
-// differ by less, and must not send payments to each other as they reach stale.max_age.
-const minSiblingLead = 3 * time.Second
+// Nodes lose and regain the leader at slightly different times. That must not make either of them stale,
+// because not every caller can fail over.
+const (
+	// minSiblingLead is how much newer a sibling's data must be.
+	minSiblingLead = 3 * time.Second
+	// reconnectTime exceeds the ten seconds for which raft may pause replication to a node that was away.
+	reconnectTime = 12 * time.Second
+)
 
-// RecordSibling records the ready sibling with the newest data. The name is empty if none has responded.
+// NotReady is the age of a sibling that responds, but cannot take over the payments.
+const NotReady time.Duration = math.MaxInt64
+
+// RecordSibling records the sibling with the newest data. The name is empty if none has responded.
 func (k *Keeper) RecordSibling(name string, age time.Duration) {
 	k.update(func(now time.Time) {
 		k.sibling = ""
-		if k.last != nil && now.Sub(k.last.at) > age+minSiblingLead+k.cfg.Stale.AskEvery {
+		switch {
+		case name == "" || k.last == nil:
+		case age > min(k.cfg.Stale.MaxAge, now.Sub(k.last.at)-minSiblingLead-k.cfg.Stale.AskEvery):
+			k.sharedOutageAt = now
+		case now.Sub(k.sharedOutageAt).Abs() > reconnectTime:
 			k.sibling, k.siblingCurrentUntil = name, now.Add(k.cfg.Stale.MaxAge-age)
 		}
 	})

@@ -147,6 +147,11 @@ func TestOnlyASiblingWithNewerDataIsPreferred(t *testing.T) {
 	n.advance(30 * time.Second)
 	n.RecordSibling("n3", 29*time.Second) // both have lost the leader together
 	n.wantLimit(day)
+	n.advance(time.Hour)
+	n.RecordSibling("n3", NotReady)
+	n.RecordSibling("n3", 0) // the leader is back, and has reached the sibling first
+	n.wantLimit(day)
+	n.advance(13 * time.Second)
 	n.RecordSibling("n3", 10*time.Second)
 	n.advance(20 * time.Second)
 	n.wantLimit(30 * time.Second)

@@ -119,7 +119,8 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	next := cli.Tr("Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes.")
 	if done {
 		cli.Printf(w, "%s continues as the only voter (server %s) from %s\n", name, out.Server, position)
-		next = cli.Tr(afterRecoveryInstructions)
+		next = cli.Tr(afterRecoveryInstructions) + "\n" +
+			cli.Tr("The log starts over, so it can no longer replace a damaged state. Make a backup once the node is running.")
 	} else {
 		cli.Printf(w, "%s would continue as the only voter from %s\n", name, position)
 	}

@@ -157,6 +157,9 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 		cli.Note(cmd, "skipped %s bytes of stored decisions and outcomes; to restore them later, before this backup is deleted, stop the node and run: risknet node restore --config %s --answers-only %s",
 			cli.FormatCount(result.LeftOutBytes), configFile, result.Path)
 	}
+	if !options.OwnOnly && !options.AnswersOnly {
+		cli.Note(cmd, "if this is the network's only voter, or most voters are lost, first run: risknet cluster recover --config %s", configFile)
+	}
 	switch {
 	case options.AnswersOnly:
 		cli.Note(cmd, "start the node: it will merge the stored decisions")
