@@ -21,10 +21,10 @@ const (
 
 // Further ways in which an authorization ends.
 const (
-	// Approved makes the next check with the payment's transaction id a new payment. It also undoes Unverified.
+	// Approved makes the payment count as paid, whatever its advice was and whichever correction follows. The next check
+	// with its transaction id is a new payment. NotDeclined does the same for a payment that is known to be declined.
 	Approved Correction = 64 + iota
-	// Unverified is like Declined, for a payment whose payer has failed the identity check. It leaves an approved
-	// payment alone.
+	// Unverified is like Declined, for a payment whose payer has failed the identity check.
 	Unverified
 )
 
@@ -43,24 +43,20 @@ func (c *Checker) Correct(q *Query, advice risk.Advice, correction Correction) {
 	if !applies {
 		return
 	}
-	store, isApproval := c.config.Dynamics.store, correction == Approved
-	switch correction {
-	case Approved:
-		correction = NotDeclined
-	case Unverified:
+	store := c.config.Dynamics.store
+	if correction == Unverified {
 		correction = Declined
-	default:
 	}
 	w.setVerdictOfPayment(advice)
 	if !isAboutPayer && q.Payment.Time > 0 { // the check may have been a row of a file
 		w.payment.At = min(w.now, q.Payment.Time)
 	}
 	for i := range w.countedSubjects {
-		s := &w.countedSubjects[i]
-		if isApproval && !store.IsRepetition(w.paymentOf(s)) { // nothing shows that it was ever taken out
-			continue
-		}
-		if !w.isRepeatedSubject(i) && (!isAboutPayer || q.Subjects[s.subject].IsPayer()) {
+		switch s := &w.countedSubjects[i]; {
+		case w.isRepeatedSubject(i), isAboutPayer && !q.Subjects[s.subject].IsPayer():
+		case correction == Approved, correction == NotDeclined && store.IsRepetition(w.paymentOf(s)):
+			store.Approve(w.paymentOf(s))
+		default:
 			store.Correct(w.paymentOf(s), counters.Correction(correction))
 		}
 	}
@@ -74,7 +70,7 @@ func (c *Checker) recall(q *Query, ending counters.Ending, includesPayer bool) (
 		return nil, false
 	}
 	view := c.Load()
-	w = &workspace{checker: c, now: q.Now.UnixMilli(), phase: q.Payment.Phase}
+	w = &workspace{checker: c, view: view, now: q.Now.UnixMilli(), phase: q.Payment.Phase}
 	now := max(c.config.Now().UnixMilli(), view.Time, w.now)
 	w.selectRules(view, q, now)
 	wants := w.programs.neededFacts

@@ -29,6 +29,14 @@ type countedSubject struct {
 	wasCounted bool // Query.FindEarlier has found the payment with this subject
 }
 
+// countedRole returns the role for which the subject's facts count, or 0.
+func (s *countedSubject) countedRole() risk.Role {
+	if s.isForRole {
+		return s.role
+	}
+	return 0
+}
+
 // setVelocity fills in the subjects' payment counters and usual amounts (the Moves facts). It skips
 // subjects for which no rule reads these facts.
 func (w *workspace) setVelocity(q *Query) {
@@ -124,7 +132,7 @@ func (w *workspace) readsCounters(program *rules.Program) bool {
 // addCounterNotes adds the reasons why the counts may be too low.
 func (w *workspace) addCounterNotes(d *VelocityCounters) {
 	if d.isRestoring.Load() {
-		w.addNote(restoringNote())
+		w.addLoadingReason()
 	} else if d.isIncomplete.Load() {
 		w.addNote(incompleteNote())
 	}
@@ -172,7 +180,7 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 			continue
 		}
 		hash := w.countedHash(q, i)
-		subject := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForRole: isForRole, hash: max(1, hash^salt)}
+		subject := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForRole: isForRole, hash: max(1, w.view.counterHash(s, hash)^salt)}
 		switch {
 		case s.Role == risk.RolePayer:
 			subject.party = counters.PartyOf(payee)
@@ -180,7 +188,7 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 			subject.party = counters.PartyOf(payer)
 		}
 		if former := formerHash(s); former != 0 {
-			subject.former = former ^ salt
+			subject.former = w.view.counterHash(s, former) ^ salt
 		}
 		w.countedSubjects = append(w.countedSubjects, subject)
 	}
@@ -272,7 +280,7 @@ func (w *workspace) setVerdictOfPayment(advice risk.Advice) {
 	w.payment.IsDenied = advice == risk.Deny
 }
 
-// isRepeatedSubject reports whether an earlier counted subject has the same identifier.
+// isRepeatedSubject reports whether an earlier counted subject has the same counters.
 func (w *workspace) isRepeatedSubject(i int) bool {
 	return slices.ContainsFunc(w.countedSubjects[:i], func(o countedSubject) bool { return o.hash == w.countedSubjects[i].hash })
 }

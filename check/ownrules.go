@@ -69,11 +69,16 @@ func (o OwnRules) ID() string {
 
 // selectRules chooses the programs for a query at a time.
 func (w *workspace) selectRules(view *View, q *Query, now int64) {
-	w.programs, w.own = view.rules.periodAt(now), nil
 	if view.own != nil && w.checker.exceptionsApplyTo(q) {
-		w.programs, w.own = view.own.extend(w.programs), view.own
+		w.programs, w.own = view.ownPeriodAt(now), view.own
+		return
 	}
+	w.programs, w.own = view.rules.periodAt(now), nil
 }
+
+// ownPeriodAt returns the period for the node's own institution. It says what the counters collect, and when their
+// day begins.
+func (v *View) ownPeriodAt(now int64) *period { return v.own.extend(v.rules.periodAt(now)) }
 
 // extend returns p with the facts that the own rules need. o may be nil. The counters know only one
 // midnight, which is that of the hub's set if this reads them too.
@@ -85,12 +90,14 @@ func (o *ownRules) extend(p *period) *period {
 		return &last.period
 	}
 	extended := &extendedPeriod{period: *p, original: p}
-	if !p.neededFacts.Today && o.Program.NeededFacts().Today {
-		extended.utcOffsetMinutes = int16(o.Program.UTCOffset() / time.Minute)
-	}
-	extended.neededFacts.Merge(o.Program.NeededFacts())
-	if o.Former != nil {
-		extended.neededFacts.Merge(o.Former.NeededFacts())
+	for _, program := range [...]*rules.Program{o.Program, o.Former} {
+		if program == nil {
+			continue
+		}
+		if !extended.neededFacts.Today && program.NeededFacts().Today {
+			extended.utcOffsetMinutes = int16(program.UTCOffset() / time.Minute)
+		}
+		extended.neededFacts.Merge(program.NeededFacts())
 	}
 	o.lastExtended.Store(extended)
 	return &extended.period

@@ -249,7 +249,7 @@ func TestAnswersWarnDuringRestore(t *testing.T) {
 	restorer := test.c.config.Dynamics.Restore(startTime)
 	hasNote := func() bool {
 		v := mustCheck(t, test.c, test.q)
-		return len(v.Reasons) == 1 && v.Reasons[0].Rule == risk.ReasonInput && strings.Contains(v.Reasons[0].Text, "too few payments")
+		return len(v.Reasons) == 1 && v.Reasons[0].Rule == risk.ReasonStale && strings.Contains(v.Reasons[0].Text, "too few payments")
 	}
 	test.check(risk.Payment{TransactionID: "1", Amount: 100, Currency: "CNY", Phase: risk.PhaseIn}, 1)
 	if !hasNote() {

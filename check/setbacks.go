@@ -2,17 +2,12 @@ package check
 
 import (
 	"github.com/risknet/risknet/check/internal/counters"
-	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
 // isRead reports whether a rule reads a setback of the subject.
 func (s *countedSubject) isRead(setback rules.Setback, wants *rules.NeededFacts) bool {
-	role := risk.Role(0)
-	if s.isForRole {
-		role = s.role
-	}
-	return wants.ReadsSetback(setback, role, s.kind)
+	return wants.ReadsSetback(setback, s.countedRole(), s.kind)
 }
 
 // setbackOf is like paymentOf, with the key of the refund or the report that is being counted.

@@ -40,8 +40,7 @@ func (c *Checker) FindMemoryShortage() *MemoryShortage {
 
 // neededHistory returns the longest window that an active rule reads, or zero.
 func (c *Checker) neededHistory(now int64) (window time.Duration, readsHabits bool) {
-	view := c.Load()
-	needed := view.own.extend(view.rules.periodAt(now)).neededFacts
+	needed := c.Load().ownPeriodAt(now).neededFacts
 	window = counters.LongestWindow(needed.Windows)
 	if needed.Today {
 		window = max(window, 24*time.Hour)

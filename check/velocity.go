@@ -155,7 +155,7 @@ func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isS
 }
 
 func (d *VelocityCounters) correctPayer(subject *Subject, p counters.Payment, correction Correction) {
-	p.Subject, p.Now = subjectHash(subject), p.At
+	p.Subject, p.Now = directedHash(subject, subjectHash(subject)), p.At
 	if subject.IsPayer() && p.Subject != 0 {
 		d.store.Correct(&p, counters.Correction(correction))
 	}

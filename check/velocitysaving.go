@@ -56,7 +56,7 @@ type Restorer struct {
 
 // Restore returns a Restorer for loading saved portions. The time now is in Unix milliseconds.
 // Until [Restorer.Done] is called, answers that depend on counters include a warning that payments
-// may be missing.
+// may be missing. They are stale if a rule could stop the payment because of a count or a sum.
 func (d *VelocityCounters) Restore(now int64) *Restorer {
 	d.isRestoring.Store(true)
 	return &Restorer{d: d, loader: d.store.Restore(now)}

@@ -83,7 +83,7 @@ func (c *Checker) TakeCopy() *CountersCopy {
 // must already be applied, or they would be counted again when they arrive.
 func (c *CountersCopy) Add(portion []byte, madeAt int64) error {
 	now := c.checker.config.Now().UnixMilli()
-	c.loader.SetTime(now, c.checker.Load().rules.periodAt(now).utcOffsetMinutes)
+	c.loader.SetTime(now, c.checker.Load().ownPeriodAt(now).utcOffsetMinutes)
 	return c.loader.Add(portion, madeAt)
 }
 

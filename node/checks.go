@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -115,13 +116,14 @@ func belongsToHabit(last *apiv1.Decision, finding string) bool {
 }
 
 // newAuthorizationRecorder returns a callback that takes a declined payment out of paid_count_today and
-// paid_amount_today, and puts it back if it is approved after all. An approval also ends the payment.
+// paid_amount_today, and puts it back if it is approved after all. An approval is final.
 func newAuthorizationRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
+	isApproval := func(o *apiv1.PaymentOutcome) bool { return outcome.Parse(o.Result) == outcome.Approved }
 	return func(d *apiv1.Decision, result string) {
 		switch {
 		case result == "declined":
 			correctCounters(checker, d, check.Declined)
-		case d.Authorization().GetResult() == "declined":
+		case d.Authorization().GetResult() == "declined" && !slices.ContainsFunc(d.Outcomes, isApproval):
 			correctCounters(checker, d, check.NotDeclined)
 		default:
 			correctCounters(checker, d, check.Approved)

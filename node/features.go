@@ -233,7 +233,6 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterInboxServer(server, conflicts.InboxServer{InboxServer: f.inbox, Log: f.steps})
 	apiv1.RegisterLinksServer(server, conflicts.LinksServer{LinksServer: f.links, Log: f.steps})
 	apiv1.RegisterComplaintsServer(server, f.complaints)
-	apiv1.RegisterDecisionsServer(server, f.answers)
 	apiv1.RegisterFeedServer(server, f.answers.Feed())
 	apiv1.RegisterCountsServer(server, f.paymentCounts)
 	apiv1.RegisterTrialsServer(server, f.trials)

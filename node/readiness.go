@@ -48,6 +48,9 @@ func (n *Node) ownDataError() error {
 	if err := n.features.ownControls.Lack(); err != nil {
 		return fmt.Errorf("%w: %w", errOwnDataIncomplete, err)
 	}
+	if isLoadingCounters(n.checker) {
+		return errLoadingCounters
+	}
 	return nil
 }
 

@@ -29,6 +29,9 @@ type unverifiedPayments struct {
 
 // RecordFailure gets only the payer's subjects, so the stored answers supply the others.
 func (u unverifiedPayments) RecordFailure(ctx context.Context, named *check.Query) error {
+	if err := waitForCounters(ctx, u.checker); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, unverifiedTimeout)
 	defer cancel()
 	found, isComplete, err := u.stored.SearchTransaction(ctx, named.Institution, named.Payment.TransactionID)

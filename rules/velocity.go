@@ -36,7 +36,7 @@ type Velocity struct {
 
 	StolenCardSigns int64 // payments of the last 7 days that suggest a stolen card
 
-	// The payments since midnight that were neither denied nor reported as declined.
+	// The payments since midnight that were approved, or else neither denied nor reported as declined.
 	PaidCountToday  int64
 	PaidAmountToday int64 // total of those in this payment's currency, in minor units
 
@@ -147,6 +147,18 @@ func (p *Program) UTCOffset() time.Duration { return p.set.UTCOffset }
 
 // NeededFacts returns the facts that the node has to count or look up for this program.
 func (p *Program) NeededFacts() *NeededFacts { return &p.neededFacts }
+
+// HasVelocityLimit reports whether a rule can stop a payment in this phase, and reads a count or a sum of the earlier
+// payments of this role, or of this kind. Rules in shadow mode and rules that read only habits are no limits.
+func (p *Program) HasVelocityLimit(phase risk.Phase, role risk.Role, kind risk.Kind) bool {
+	for _, r := range p.rules {
+		readsCounts := (r.windows != 0 || r.today) && r.velocity&(roleBit(role)|kindBit(kind)) != 0
+		if readsCounts && r.In(phase) && r.Mode == On && r.Advice > risk.Observe {
+			return true
+		}
+	}
+	return false
+}
 
 // countersRead returns the subjects and time windows of the payment counters that the expression
 // reads.

@@ -36,21 +36,6 @@ func isCounted(c *stored.Check) bool {
 	return c.IsPayment() && c.Source.Answer.GetOtherInstitution() == nil
 }
 
-func (a *Archive) reportAuthorization(r *outcomeReport) {
-	// Without a transaction id, a retry cannot be found, so a repeat may be out of date.
-	isUncertainRepeat := len(r.added) == 0 && r.Payment.First().TransactionID == ""
-	if a.OnAuthorization == nil || !r.isCurrent() || isUncertainRepeat {
-		return
-	}
-	for _, c := range filter(r.Payment.AllChecks(), isCounted) { // each may name other subjects
-		if r.isLocal(c) && r.Payment.HasAmount(c.Amount) {
-			d := proto.CloneOf(c.Source)
-			d.AtMs = r.Payment.First().AtMs
-			a.OnAuthorization(d, r.reported.Result)
-		}
-	}
-}
-
 // reportDecline counts a decline if this node has the last check before it. An outcome that another node has
 // forwarded names the time of that check in PaidFromMs.
 func (a *Archive) reportDecline(r *outcomeReport) {
@@ -85,12 +70,15 @@ func (a *Archive) reportFinding(r *outcomeReport) {
 }
 
 // asCounted returns the last answer about a payment, with the amount that the counters have. An answer that
-// has only refused another amount is left out.
+// has only refused another amount is left out, but its amount counts if it is higher and was approved.
 func asCounted(p *stored.Payment) *apiv1.Decision {
 	checks := p.Checks[:slices.Index(p.Checks, p.Last())+1]
 	checks = prefer(checks, func(c *stored.Check) bool { return c.Amount == p.CountedAmount || !c.IsRefused() })
 	last := proto.CloneOf(checks[len(checks)-1].Source)
 	last.Payment.Amount = p.CountedAmount
+	if p.Authorization() == outcome.Approved {
+		last.Payment.Amount = max(p.CountedAmount, p.Last().Amount)
+	}
 	return last
 }
 

@@ -43,7 +43,8 @@ type Archive struct {
 	OnPaymentFinding func(last *apiv1.Decision, oldResult, newResult string)
 	// OnAuthorization, if not nil, is called like OnFinding for approved and declined, but with each
 	// answer about the payment. Its AtMs is the time of the payment's first check, by which the counters
-	// tell the attempts of an order apart.
+	// tell the attempts of an order apart. An approval is always passed on, and ends its attempt: a later
+	// check keeps its own AtMs, and only such a check can still be declined.
 	OnAuthorization func(d *apiv1.Decision, result string)
 	// OnReport, if not nil, is called for a new decline or fraud, and for the withdrawal of a fraud.
 	OnReport func(d *apiv1.Decision, report check.Report)

@@ -24,8 +24,9 @@
 // counters to the new token.
 //
 // At startup, the node answers checks while the files are still loading, newest records first.
-// Until loading completes, any answer that depends on a counter warns that the counts may be too
-// low. Data is skipped, with a single log message, if it is damaged, comes from another node or a
+// Until loading completes, the node is not ready, an answer that depends on a limit is stale, and any
+// other answer that depends on a counter warns that the counts may be too low.
+// Data is skipped, with a single log message, if it is damaged, comes from another node or a
 // newer release, or is dated in the future. All counts are timestamped, so restoring an old backup
 // cannot add payments to a rule's current window.
 //

@@ -17,8 +17,15 @@ import (
 // The summaries of a v0.5.0 sibling omit the authorization results that separate the attempts of an order.
 func TestOutcomesReachOnePaymentAtAnOlderSibling(t *testing.T) {
 	t.Parallel()
+	for _, release := range []string{"v0.5.0", "v0.6.0"} {
+		t.Run(release, func(t *testing.T) { testOutcomesBeside(t, release) })
+	}
+}
+
+func testOutcomesBeside(t *testing.T, release string) {
+	t.Helper()
 	const upgraded, old = 1, 2
-	oldProgram, newProgram := releases.Named("v0.5.0").Program(t), releases.CurrentProgram(t)
+	oldProgram, newProgram := releases.Named(release).Program(t), releases.CurrentProgram(t)
 	n := startReleasedNetwork(t, oldProgram, "--institutions", "hub,member-1,member-1")
 	rules := fmt.Sprintf("utc_offset: \"%+03d:00\"\n%s", 12-time.Now().UTC().Hour(), dailyLimit)
 	if err := os.WriteFile(filepath.Join(n.dir, "own.yaml"), []byte(rules), 0o600); err != nil {
@@ -77,4 +84,14 @@ func TestOutcomesReachOnePaymentAtAnOlderSibling(t *testing.T) {
 	pay(old, "retry", "20000", firstCard)
 	report("retry", "approved", "declined")
 	wantLeft("50000")
+
+	// The older node frees an approved payment, and the upgraded one restores it there.
+	pay(upgraded, "double-click", "10000", firstCard)
+	pay(old, "double-click", "10000", firstCard)
+	report("double-click", "approved", "declined")
+	wantLeft("40000")
+
+	_, _ = n.run(oldProgram, "member-1", checkAt(upgraded, "against-the-advice", "45000")...) // limit has an exit code
+	report("against-the-advice", "approved")
+	wantLeft("0")
 }

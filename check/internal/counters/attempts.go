@@ -174,8 +174,7 @@ func (a *attempt) fit(c *Check) int {
 // match is what an order's attempts say about a check.
 type match struct {
 	repeated  *attempt // nil if the check starts a new attempt
-	newest    *attempt // of those with the same parties; may be nil
-	approved  *attempt // the newest approved one of those; may be nil
+	approved  *attempt // the newest approved one with the same parties; may be nil
 	hasOthers bool     // the order has attempts at this payee
 }
 
@@ -185,7 +184,6 @@ func (m *match) add(a *attempt, c *Check) {
 	if a.parties.differs(&c.Parties) {
 		return
 	}
-	m.newest = newer(m.newest, a)
 	if a.has(attemptApproved) {
 		m.approved = newer(m.approved, a)
 	}
@@ -251,7 +249,7 @@ type Ending uint8
 const (
 	NoEnding   Ending = iota // only identify the attempt
 	Approval                 // the next check is a new payment
-	Rejection                // it was declined, also after an approval
+	Rejection                // it was declined
 	Unverified               // its payer has failed the identity check
 )
 
@@ -278,8 +276,7 @@ func (r *attemptRun) matchStored(c *Check, ending Ending, now int64) match {
 }
 
 // End is like Identify for a stored answer, whose time is c.Now, and notes how its attempt has ended. It returns
-// false if the ending does not apply. That is so for an approved payment whose id was used again, because a v0.5.0
-// sibling forwards an outcome to all answers with that id, and a later attempt's decline must not free it.
+// false if the ending does not apply. That is so for a failure after an approval.
 func (s *Store) End(c *Check, ending Ending, now int64) (amounts Amounts, applies bool) {
 	set := s.attempts.lock(c.Order)
 	defer set.unlock()
@@ -289,12 +286,17 @@ func (s *Store) End(c *Check, ending Ending, now int64) (amounts Amounts, applie
 	if a == nil || ending == NoEnding {
 		return amounts, true
 	}
-	if a.has(attemptApproved) && (ending == Unverified || a != m.newest) {
+	if a.has(attemptApproved) && ending != Approval {
 		return amounts, false
 	}
+	news := *c
+	news.Now, news.IsLater = now, false
+	if ending == Approval && a.isRaisedBy(c) {
+		a, _ = set.addCheck(&news, false)
+		amounts = a.amountsFor(c)
+		s.feed.Load().appendCheck(eventCheck, &news, false)
+	}
 	if set.end(a, ending == Approval) {
-		news := *c
-		news.Now = now
 		s.feed.Load().appendCheck(eventEnding, &news, ending != Approval)
 	}
 	return amounts, true

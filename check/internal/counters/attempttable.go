@@ -124,8 +124,9 @@ func (r *attemptRun) addCheck(c *Check, isRefused bool) (a *attempt, isNews bool
 	return r.put(r.makeRoom(c.Order, c.Now), &first), true
 }
 
-// end notes that an attempt was approved or has failed, and reports whether that is new.
+// end notes that an attempt was approved or has failed, and reports whether that is new. An approval is final.
 func (r *attemptRun) end(a *attempt, isApproved bool) bool {
+	isApproved = isApproved || a.has(attemptApproved)
 	next := *a
 	next.set(attemptApproved, isApproved)
 	next.set(attemptRefused, !isApproved)

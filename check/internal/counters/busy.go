@@ -205,13 +205,35 @@ func (t *totals) merge(other *totals) {
 			}
 		}
 	}
-	if other.paidDay > t.paidDay || other.paidDay == t.paidDay && other.paidCount > t.paidCount {
+	t.mergePaid(other)
+}
+
+// mergePaid takes the paid payments of a later day. Within a day it never lowers a sum, because other may be
+// out of date although it has more payments.
+func (t *totals) mergePaid(other *totals) {
+	switch lead := other.paidDay - t.paidDay; { // the noons of one day differ if utc_offset has changed
+	case lead >= day/2:
 		t.resetPaid(other.paidDay)
-		t.paidCount = other.paidCount
-		for i, c := range sums {
-			if c != nil && c.currency == other.currencies[i].currency {
-				c.paidAmount = other.currencies[i].paidAmount
-			}
+	case lead <= -day/2 || other.paidCount < t.paidCount:
+		return
+	}
+	t.paidCount = other.paidCount
+	for i := range other.currencies {
+		theirs := &other.currencies[i]
+		if ours := t.find(theirs.currency); ours != nil && theirs.last != 0 {
+			ours.paidAmount = max(ours.paidAmount, theirs.paidAmount)
 		}
 	}
+}
+
+// utcOffsetMinutes returns an offset at which days begin when the paid day does.
+func (t *totals) utcOffsetMinutes() int16 { return int16(-(t.paidDay - day/2) % day / minute) }
+
+// alignDay returns the clock with which to sum up a list that will be merged with t. If the paid day is not over, both
+// must agree on its start, even if this node has not received the institution's rules yet.
+func (t *totals) alignDay(clock Payment) Payment {
+	if t.isToday(clock.Now - day/2) {
+		clock.UTCOffsetMinutes = t.utcOffsetMinutes()
+	}
+	return clock
 }

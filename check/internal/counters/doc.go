@@ -3,7 +3,7 @@
 //
 // A check takes its [Turn], and learns from [Store.Identify] which payment it is about. It calls
 // [Store.Read] for each subject, and after its verdict [Store.AddCheck] and [Store.Add]. [Store.End],
-// [Store.Correct] and [Store.AddSetback] apply what becomes known later. The rest of the interface saves
+// [Store.Approve], [Store.Correct] and [Store.AddSetback] apply what becomes known later. The rest of the interface saves
 // the store, or passes its payments to the institution's other nodes.
 //
 // Subjects are spread over shards. A shard has one lock and two tables without pointers:

@@ -35,9 +35,10 @@ const (
 
 // The kinds that v0.4.0 skips.
 const (
-	eventAmount event = 32 + iota // the payment counts with another amount; Former holds the old one
-	eventCheck                    // a check has changed an attempt; the layout is in [Check.encode]
-	eventEnding                   // an attempt was approved, or else refused; with the same layout
+	eventAmount   event = 32 + iota // the payment counts with another amount; Former holds the old one
+	eventCheck                      // a check has changed an attempt; the layout is in [Check.encode]
+	eventEnding                     // an attempt was approved, or else refused; with the same layout
+	eventApproval                   // a payment that counted as paid was approved; v0.6.0 skips it too
 )
 
 // eventBytes is the size of an event. Its layout is in [Payment.encode]. Nodes of different releases
@@ -180,7 +181,7 @@ func (s *Store) isSuperseded(encoded []byte) bool {
 		defer run.unlock()
 		a := run.find(c.Order, c.Hash, c.Now)
 		return isRefused && a != nil && a.has(attemptApproved)
-	case kind == eventCorrection+event(Declined), kind == eventAnswerAgain && p.IsDenied:
+	case kind.isRelease(&p):
 		counted := s.findPayment(&p)
 		return counted.isCounted && counted.marks().isPaid()
 	}
@@ -203,7 +204,7 @@ func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Tok
 		switch {
 		case kind == eventCheck || kind == eventEnding:
 			s.applyToAttempt(kind, events, now)
-		case kind >= eventCorrection+event(corrections) && kind != eventAmount:
+		case kind >= eventCorrection+event(corrections) && kind != eventAmount && kind != eventApproval:
 		case kind == eventPayer:
 			onPayer(risk.Kind(p.Party), risk.Token(events[12:28]))
 		case p.Subject == 0 || p.Key == 0 || p.At < 0 || p.Now < p.At || p.Currency == signsCurrency:
@@ -244,6 +245,13 @@ func (s *Store) apply(kind event, p *Payment) {
 	s.inherit(p)
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
+	if kind == eventApproval {
+		s.approve(sh, p)
+		return
+	}
+	if kind.isRelease(p) {
+		s.repeatApproval(p)
+	}
 	if kind >= eventCorrection {
 		s.correct(sh, p, Correction(kind-eventCorrection))
 		return

@@ -10,11 +10,11 @@ import (
 
 // A portion is one chunk of saved counters. Its first byte is its type; legacy.go has the types 1
 // to 3. Below, the left column is a field's encoding or its size in bytes. Fixed-size numbers are
-// little-endian.
+// little-endian. A varint is flagged by a redundant last byte of zero, which releases up to v0.6.0 read past.
 //
 // Type 4 has the number of sets in the [paymentTable] as a uvarint, and then for each line with entries
 //
-//	uvarint its set minus the previous line's set
+//	uvarint its set minus the previous line's set; flagged if the entries are approved, so a line can appear twice
 //	1       bitmap of the entries that follow
 //	8       each entry
 //
@@ -32,7 +32,7 @@ import (
 //
 //	8, 4, 4, 2  subject, counterparty, id, currency
 //	1           1 if it is paid
-//	varint      time from the payment to this portion
+//	varint      time from the payment to this portion; flagged if it is approved
 //	varint      amount
 //
 // Type 6 has for each busy subject its hash in 8 bytes, and then a varint for each number that
@@ -71,13 +71,29 @@ func byteOf(isSet bool) byte {
 	return 0
 }
 
+// flagVarint flags the varint at the end of dst, without changing its value.
+func flagVarint(dst []byte, isSet bool) []byte {
+	if !isSet {
+		return dst
+	}
+	const continues = 0x80
+	dst[len(dst)-1] |= continues
+	return append(dst, 0)
+}
+
+// isFlagged reports whether the next varint is flagged.
+func (r *reader) isFlagged() bool {
+	_, length := binary.Uvarint(r.data)
+	return length > 1 && r.data[length-1] == 0
+}
+
 func (e *recentPayment) appendTo(dst []byte, now int64) []byte {
 	dst = byteOrder.AppendUint64(dst, e.subject)
 	dst = byteOrder.AppendUint32(dst, uint32(e.party))
 	dst = byteOrder.AppendUint32(dst, e.id)
 	dst = byteOrder.AppendUint16(dst, uint16(e.currency))
 	dst = append(dst, byteOf(e.isPaid))
-	dst = binary.AppendVarint(dst, now-e.at)
+	dst = flagVarint(binary.AppendVarint(dst, now-e.at), e.isApproved)
 	return binary.AppendVarint(dst, e.amount)
 }
 
@@ -87,6 +103,7 @@ func (r *reader) recent(savedAt int64) (e recentPayment) {
 	e.id = r.uint32()
 	e.currency = Currency(r.uint16())
 	e.isPaid = r.byte() == 1
+	e.isApproved = r.isFlagged()
 	e.at = savedAt - r.varint()
 	e.amount = r.varint()
 	r.require(e.at >= 0)

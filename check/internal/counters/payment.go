@@ -125,10 +125,14 @@ const (
 	markPast                           // it was counted at its own time
 	markGood                           // it was stopped, and then confirmed as good
 	markSecondAmount                   // it counts with the second of its Amounts
+
+	// markApproved is final. No bit is free for it, so it is a pair of marks that otherwise exclude each other.
+	markApproved = markDenied | markDeclined
 )
 
 func (m marks) has(mark marks) bool { return m&mark != 0 }
-func (m marks) isPaid() bool        { return !m.has(markDenied | markDeclined) }
+func (m marks) isApproved() bool    { return m&markApproved == markApproved }
+func (m marks) isPaid() bool        { return m.isApproved() || !m.has(markDenied|markDeclined) }
 
 func (m marks) with(mark marks, isSet bool) marks {
 	if isSet {

@@ -227,13 +227,17 @@ func (t *paymentTable) replace(key, old, next uint64) {
 	}
 }
 
-// restore adds an entry, unless the table already has it or is full of newer entries.
+// restore adds an entry, unless the table already has it or is full of newer entries. A known entry takes over an approval.
 func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool) bool {
 	g, set := t.lock(set)
 	defer g.mu.Unlock()
 	for _, line := range g.linesFor(set, entry>>hashShift) {
-		for _, known := range &g.lines[line] {
+		for i, known := range &g.lines[line] {
 			if known>>hashShift == entry>>hashShift && distance(known, tick) <= maxEntryAge {
+				if marks(entry).isApproved() && !marks(known).isApproved() {
+					const final = uint64(markApproved | markSecondAmount)
+					g.put(slot{line, uint64(i)}, known&^final|entry&final, true)
+				}
 				return false // already restored from a newer portion, or counted since startup
 			}
 		}

@@ -76,7 +76,8 @@ func (s *Store) promote(sh *shard, subject uint64, p *Payment) *busySubject {
 func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment) {
 	b := s.touchBusy(sh, subject)
 	if b == nil {
-		b = s.promote(sh, subject, p)
+		clock := other.alignDay(*p)
+		b = s.promote(sh, subject, &clock)
 	}
 	if b == nil {
 		raise(&s.lostEarlier, min(p.Now, other.last))

@@ -14,7 +14,8 @@ type recentPayment struct {
 	party    Party
 	id       uint32 // the low bits of Payment.Key
 	currency Currency
-	isPaid   bool
+
+	isPaid, isApproved bool
 }
 
 // maxAge is the age beyond which no window has a payment.
@@ -31,24 +32,32 @@ type listEntry struct {
 const (
 	entryPaid      = 1 << 16
 	entryUnsaved   = 1 << 17
-	entryTimeShift = 18
+	entryApproved  = 1 << 18
+	entryTimeShift = 19
 )
 
 func (e *recentPayment) pack() listEntry {
 	packed := listEntry{stamp: uint64(e.at)<<entryTimeShift | uint64(e.currency), amount: e.amount, party: e.party, id: e.id}
-	packed.setPaid(e.isPaid)
+	packed.setState(e.isPaid, e.isApproved)
 	return packed
 }
 
 func (e *listEntry) unpack(subject uint64) recentPayment {
-	return recentPayment{subject: subject, at: e.at(), amount: e.amount, party: e.party, id: e.id, currency: e.currency(), isPaid: e.isPaid()}
+	return recentPayment{
+		subject: subject, at: e.at(), amount: e.amount, party: e.party, id: e.id, currency: e.currency(),
+		isPaid: e.isPaid(), isApproved: e.isApproved(),
+	}
 }
 
 func (e *listEntry) at() int64          { return int64(e.stamp >> entryTimeShift) }
 func (e *listEntry) currency() Currency { return Currency(e.stamp) }
 func (e *listEntry) isPaid() bool       { return e.stamp&entryPaid != 0 }
-func (e *listEntry) setPaid(isPaid bool) {
-	e.stamp = e.stamp&^entryPaid | uint64(byteOf(isPaid))*entryPaid
+func (e *listEntry) isApproved() bool   { return e.stamp&entryApproved != 0 }
+
+// setState never undoes an approval.
+func (e *listEntry) setState(isPaid, isApproved bool) {
+	e.stamp |= uint64(byteOf(isApproved)) * entryApproved
+	e.stamp = e.stamp&^entryPaid | uint64(byteOf(isPaid || e.isApproved()))*entryPaid
 }
 
 // isNear reports whether a time can be that of the same payment at another node.

@@ -128,9 +128,10 @@ func (r *Restorer) addRecent(e *recentPayment) {
 	}
 	sh := s.lock(e.subject)
 	defer sh.mu.Unlock()
-	if sh.counts.find(e.subject).buckets() != nil { // unless this is a copy, the buckets are newer and include the payment
+	if own := sh.counts.find(e.subject).buckets(); own != nil { // unless this is a copy, the buckets are newer and include the payment
 		if r.isCopy {
-			r.copiedLists.add(e, &r.clock)
+			clock := own.alignDay(r.clock)
+			r.copiedLists.add(e, &clock)
 		}
 		return
 	}
@@ -138,8 +139,14 @@ func (r *Restorer) addRecent(e *recentPayment) {
 	switch b, known := sh.counts.findEntry(e.subject, e.id, e.at); {
 	case known == nil && e.at > sh.lostUntil:
 		s.list(sh, e, &r.clock)
-	case known != nil && r.isCopy && (known.isPaid() && !e.isPaid || known.amount < e.amount):
-		known.setPaid(known.isPaid() && e.isPaid)
+	case known == nil:
+	case e.isApproved && !known.isApproved():
+		known.setState(true, true)
+		known.amount = e.amount
+		s.touchEntry(sh, b, known)
+	case known.isApproved() && !e.isApproved: // e is out of date
+	case r.isCopy && (known.isPaid() && !e.isPaid || known.amount < e.amount):
+		known.setState(known.isPaid() && e.isPaid, false)
 		known.amount = max(known.amount, e.amount) // a later check has raised it
 		s.touchEntry(sh, b, known)
 	}
@@ -169,7 +176,7 @@ func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
 	b.totals, b.parties = saved.totals, saved.parties
 	clock := r.clock
 	if saved.paidDay != 0 { // the rule set may not be loaded yet
-		clock.UTCOffsetMinutes = int16(-(saved.paidDay - day/2) % day / minute)
+		clock.UTCOffsetMinutes = saved.utcOffsetMinutes()
 	}
 	for i := range newer {
 		b.add(&newer[i], &clock)
@@ -231,6 +238,7 @@ func (r *Restorer) addPayments(in *reader, savedAt int64, isLegacy bool) {
 	}
 	var t *paymentTable
 	for set := uint64(0); in.hasMore(); {
+		areApproved := in.isFlagged()
 		set += in.uvarint()
 		in.require(set < sets)
 		for range bits.OnesCount8(in.byte()) {
@@ -249,7 +257,7 @@ func (r *Restorer) addPayments(in *reader, savedAt int64, isLegacy bool) {
 			if t == nil {
 				t = r.store.tableFor(sets, r.clock.Now)
 			}
-			r.addEntry(t, set, sets, entry)
+			r.addEntry(t, set, sets, loadedEntry(entry, areApproved))
 		}
 	}
 }

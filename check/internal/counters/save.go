@@ -284,7 +284,9 @@ func (w *portionWriter) writePayments(t *paymentTable, segment int) {
 			wanted = math.MaxUint8
 		}
 		if wanted != 0 {
-			w.writeEntries(firstSet+uint64(uint32(line)/g.width), &g.lines[line], wanted)
+			set := firstSet + uint64(uint32(line)/g.width)
+			w.writeEntries(set, &g.lines[line], wanted, false)
+			w.writeEntries(set, &g.lines[line], wanted, true)
 		}
 	}
 	if !w.isCopy {
@@ -293,13 +295,16 @@ func (w *portionWriter) writePayments(t *paymentTable, segment int) {
 	}
 }
 
-func (w *portionWriter) writeEntries(set uint64, line *entryLine, wanted uint8) {
-	data, tick := append(binary.AppendUvarint(w.data, set-w.previousSet), 0), w.now/tickMillis
-	bitmap := len(data) - 1
+// writeEntries writes those of the wanted entries that are approved, or those that are not.
+func (w *portionWriter) writeEntries(set uint64, line *entryLine, wanted uint8, areApproved bool) {
+	data := flagVarint(binary.AppendUvarint(w.data, set-w.previousSet), areApproved)
+	bitmap, tick := len(data), w.now/tickMillis
+	data = append(data, 0)
 	for ; wanted != 0; wanted &= wanted - 1 {
-		if i := bits.TrailingZeros8(wanted); distance(line[i], tick) <= maxEntryAge {
+		i := bits.TrailingZeros8(wanted)
+		if entry, isApproved := savedEntry(line[i]); isApproved == areApproved && distance(entry, tick) <= maxEntryAge {
 			data[bitmap] |= 1 << i
-			data = byteOrder.AppendUint64(data, line[i])
+			data = byteOrder.AppendUint64(data, entry)
 		}
 	}
 	if data[bitmap] != 0 {

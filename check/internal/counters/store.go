@@ -236,9 +236,12 @@ func (s *Store) count(sh *shard, p *Payment) {
 	}
 }
 
-// setMarks changes the state of a counted payment, and reports whether it was different.
+// setMarks changes the state of a counted payment, and reports whether it was different. It never undoes an approval.
 func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next marks) bool {
 	old := earlier.marks()
+	if old.isApproved() {
+		next |= markApproved
+	}
 	if old == next {
 		return false
 	}
@@ -250,13 +253,15 @@ func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next ma
 	if old.has(markSign) != next.has(markSign) {
 		s.setSign(sh, p, at, next.has(markSign))
 	}
-	if old.isPaid() == next.isPaid() {
+	if old.isPaid() == next.isPaid() && old.isApproved() == next.isApproved() {
 		return true
 	}
-	if b := s.touchBusy(sh, p.Subject); b != nil {
-		b.setPaid(p, at, next.isPaid())
+	if first := sh.counts.find(p.Subject); first.buckets() != nil {
+		if old.isPaid() != next.isPaid() {
+			s.touchBuckets(sh, first).setPaid(p, at, next.isPaid())
+		}
 	} else if e := s.touchOwnRecent(sh, p, earlier); e != nil {
-		e.setPaid(next.isPaid())
+		e.setState(next.isPaid(), next.isApproved())
 	}
 	return true
 }
@@ -275,7 +280,7 @@ type Correction uint8
 
 // Each correction is followed by the one that undoes it.
 const (
-	Declined      Correction = iota // the payment does not count as paid
+	Declined      Correction = iota // it does not count as paid, unless it was approved
 	NotDeclined                     // it was approved after all
 	Fraud                           // its amount leaves the habit
 	NotFraud                        // its amount returns, or enters if it was stopped
@@ -301,7 +306,10 @@ func (s *Store) Correct(p *Payment, c Correction) {
 		single := p.withAmount(p.countedAmount(&earlier))
 		p = &single
 	}
-	if s.correct(sh, p, c) {
+	switch isNew := s.correct(sh, p, c); {
+	case isNew && c == NotDeclined:
+		s.feed.Load().appendNotDeclined(p)
+	case isNew:
 		s.feed.Load().append(eventCorrection+event(c), p)
 	}
 }
@@ -310,15 +318,7 @@ func (s *Store) Correct(p *Payment, c Correction) {
 func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 	isSet := c%2 == 0
 	if c <= NotDeclined {
-		earlier := s.findPayment(p)
-		if !earlier.isCounted { // the table has dropped it
-			earlier = s.addPayment(p, p.marks().with(markDeclined, !isSet))
-		}
-		next := earlier.marks().with(markDeclined, isSet)
-		if c == NotDeclined && !p.IsDenied { // the approval has followed this answer, and not a later denial
-			next &^= markDenied
-		}
-		return s.setMarks(sh, p, &earlier, next)
+		return s.setDeclined(sh, p, isSet)
 	}
 	// A finding has an entry of its own in the table of payments, because each node that has checked
 	// the payment reports it. The entry's only mark is whether the finding is set.
@@ -339,6 +339,18 @@ func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
 		s.correctHabit(sh, p, !isSet)
 	}
 	return true
+}
+
+// setDeclined declines a payment or approves it, and reports whether that is new.
+func (s *Store) setDeclined(sh *shard, p *Payment, isDeclined bool) bool {
+	earlier := s.findPayment(p)
+	if !earlier.isCounted { // the table has dropped it
+		earlier = s.addPayment(p, p.marks().with(markDeclined, !isDeclined && !p.IsDenied))
+	}
+	if isDeclined {
+		return s.setMarks(sh, p, &earlier, earlier.marks()&^markDenied|markDeclined)
+	}
+	return s.setMarks(sh, p, &earlier, earlier.marks()|markApproved)
 }
 
 // correctHabit adds the amount of a payment to the habit, or removes it, because of a finding.

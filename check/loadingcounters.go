@@ -1,0 +1,38 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// addLoadingReason says that the saved counters are still being loaded. If a limit depends on them, the payer could
+// spend it twice. The verdict is then stale, so that the client asks another node or stops the payment.
+func (w *workspace) addLoadingReason() {
+	note := restoringNote()
+	if !w.readsLimit() {
+		w.addNote(note)
+		return
+	}
+	w.verdict.Stale = true
+	w.addReason(risk.Reason{
+		Rule: risk.ReasonStale, IsOwn: true, Advice: max(risk.StepUp, w.checker.config.StaleAdvice),
+		Subject: noSubject, Text: note.Text, TextZH: note.TextZH,
+	})
+}
+
+// readsLimit reports whether a rule could stop the payment because of the earlier payments of one of its subjects.
+func (w *workspace) readsLimit() bool {
+	if w.isLimitedBy(w.programs.program) || w.isLimitedBy(w.programs.brakeFallback) {
+		return true
+	}
+	return w.own != nil && (w.isLimitedBy(w.own.running) || w.isLimitedBy(w.own.brakeFallback))
+}
+
+// isLimitedBy is readsLimit for one program, which may be nil.
+func (w *workspace) isLimitedBy(program *rules.Program) bool {
+	return program != nil && slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool {
+		return program.HasVelocityLimit(w.phase, s.countedRole(), s.kind)
+	})
+}

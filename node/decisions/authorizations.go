@@ -1,0 +1,61 @@
+package decisions
+
+import (
+	"math"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
+)
+
+// For a payment's stored result, the newest authorization wins. For the counters, an approval is final. A decline
+// that follows it may be about a duplicate request, an earlier try or a refund, so it must not free a spending limit.
+
+// reportAuthorization calls OnAuthorization for this node's checks of the payment. Each may name other subjects.
+func (a *Archive) reportAuthorization(r *outcomeReport) {
+	// Without a transaction id, a retry cannot be found, so a repeat may be out of date.
+	isUncertainRepeat := len(r.added) == 0 && r.Payment.First().TransactionID == ""
+	isDecline := r.result == outcome.Declined
+	if a.OnAuthorization == nil || isDecline && (!r.isCurrent() || isUncertainRepeat) {
+		return
+	}
+	wasApproved := r.lastApprovalUntil(math.MaxInt64) != 0
+	for _, c := range filter(r.Payment.AllChecks(), isCounted) {
+		isNewAttempt := r.isAboutRetryAfterApproval(c)
+		if !r.isLocal(c) || !r.coversAmountOf(c) || isDecline && wasApproved && !isNewAttempt {
+			continue
+		}
+		d := proto.CloneOf(c.Source)
+		if !isNewAttempt {
+			d.AtMs = r.Payment.First().AtMs
+		}
+		a.OnAuthorization(d, r.reported.Result)
+	}
+}
+
+// coversAmountOf leaves out a check whose change of the amount was refused, unless that check was approved anyway.
+func (r *outcomeReport) coversAmountOf(c *stored.Check) bool {
+	return r.Payment.HasAmount(c.Amount) || r.result == outcome.Approved && c == r.Payment.Last() && slices.Contains(r.Checks, c)
+}
+
+// isAboutRetryAfterApproval reports whether both c and the report follow an earlier approval. After an approval and a
+// decline, a retry belongs to the same stored payment, but the counters have counted it as another attempt.
+func (r *outcomeReport) isAboutRetryAfterApproval(c *stored.Check) bool {
+	approvedAt := r.lastApprovalUntil(c.AtMs)
+	isNewerReport := r.reported.AtMs == 0 || r.reported.AtMs > approvedAt
+	return approvedAt != 0 && isNewerReport && !c.IsPast && c != r.Payment.First() && slices.Contains(r.Checks, c)
+}
+
+// lastApprovalUntil returns the time of the payment's last approval up to a time, or 0. It ignores the report itself.
+func (r *outcomeReport) lastApprovalUntil(untilMs int64) (atMs int64) {
+	for _, c := range r.Payment.AllChecks() {
+		for _, o := range c.Source.Outcomes {
+			if o.AtMs <= untilMs && outcome.Parse(o.Result) == outcome.Approved {
+				atMs = max(atMs, o.AtMs)
+			}
+		}
+	}
+	return atMs
+}
