@@ -72,9 +72,9 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 		added.isAboutToday = true
 		added.protocol = paidTodayProtocol
 	}
-	today("paid_count_today", i18n.Textf("{fact}number of payments since midnight at the set's utc_offset for %s, excluding those denied or reported as declined", who),
+	today("paid_count_today", i18n.Textf("{fact}number of payments since midnight at the set's utc_offset for %s, excluding those denied or reported as declined, unless they were approved", who),
 		func(m *Velocity) int64 { return m.PaidCountToday })
-	today("paid_amount_today", i18n.Textf("{fact}total amount, in minor units of this payment's currency, since midnight at the set's utc_offset for %s, excluding payments denied or reported as declined", who),
+	today("paid_amount_today", i18n.Textf("{fact}total amount, in minor units of this payment's currency, since midnight at the set's utc_offset for %s, excluding payments denied or reported as declined, unless they were approved", who),
 		func(m *Velocity) int64 { return m.PaidAmountToday })
 	t.addSetbackFacts(prefix, who, bit, at)
 }
