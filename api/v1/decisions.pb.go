@@ -676,8 +676,12 @@ type PaymentOutcome struct {
 	Subjects []*Subject `protobuf:"bytes,6,rep,name=subjects,proto3" json:"subjects,omitempty"`
 	// With a transaction id: the payment was made, or asked about, from this time on and before that
 	// one. In an answer the first is when it was made.
-	PaidFromMs    int64 `protobuf:"varint,7,opt,name=paid_from_ms,json=paidFromMs,proto3" json:"paid_from_ms,omitempty"`
-	PaidToMs      int64 `protobuf:"varint,8,opt,name=paid_to_ms,json=paidToMs,proto3" json:"paid_to_ms,omitempty"`
+	PaidFromMs int64 `protobuf:"varint,7,opt,name=paid_from_ms,json=paidFromMs,proto3" json:"paid_from_ms,omitempty"`
+	PaidToMs   int64 `protobuf:"varint,8,opt,name=paid_to_ms,json=paidToMs,proto3" json:"paid_to_ms,omitempty"`
+	// For a finding with only a date: the last millisecond of that day, whose start goes into at_ms. The finding
+	// counts from the end of the day, or from now if that is earlier. Resending it changes nothing. Send this
+	// field from protocol 11 on.
+	DayEndMs      int64 `protobuf:"varint,9,opt,name=day_end_ms,json=dayEndMs,proto3" json:"day_end_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -764,6 +768,13 @@ func (x *PaymentOutcome) GetPaidFromMs() int64 {
 func (x *PaymentOutcome) GetPaidToMs() int64 {
 	if x != nil {
 		return x.PaidToMs
+	}
+	return 0
+}
+
+func (x *PaymentOutcome) GetDayEndMs() int64 {
+	if x != nil {
+		return x.DayEndMs
 	}
 	return 0
 }
@@ -1597,7 +1608,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"fraudCount\x12!\n" +
 	"\frefund_count\x18\x1d \x03(\x03R\vrefundCount\x12#\n" +
 	"\rrefund_amount\x18\x1e \x03(\x03R\frefundAmount\x12\x14\n" +
-	"\x05lists\x18\x1f \x03(\tR\x05lists\"\x90\x02\n" +
+	"\x05lists\x18\x1f \x03(\tR\x05lists\"\xae\x02\n" +
 	"\x0ePaymentOutcome\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +
@@ -1609,7 +1620,9 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\fpaid_from_ms\x18\a \x01(\x03R\n" +
 	"paidFromMs\x12\x1c\n" +
 	"\n" +
-	"paid_to_ms\x18\b \x01(\x03R\bpaidToMsJ\x04\bd\x10e\"c\n" +
+	"paid_to_ms\x18\b \x01(\x03R\bpaidToMs\x12\x1c\n" +
+	"\n" +
+	"day_end_ms\x18\t \x01(\x03R\bdayEndMsJ\x04\bd\x10e\"c\n" +
 	"\x12GetDecisionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +

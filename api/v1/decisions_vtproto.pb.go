@@ -776,6 +776,11 @@ func (m *PaymentOutcome) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.DayEndMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.DayEndMs))
+		i--
+		dAtA[i] = 0x48
+	}
 	if m.PaidToMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PaidToMs))
 		i--
@@ -1820,6 +1825,9 @@ func (m *PaymentOutcome) SizeVT() (n int) {
 	}
 	if m.PaidToMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.PaidToMs))
+	}
+	if m.DayEndMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.DayEndMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4548,6 +4556,25 @@ func (m *PaymentOutcome) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.PaidToMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field DayEndMs", wireType)
+			}
+			m.DayEndMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.DayEndMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -1540,9 +1540,11 @@ func (x *Finding) GetInstitutions() uint32 {
 
 // CaseListing is a listing about one identifier of a case.
 type CaseListing struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Listing       string                 `protobuf:"bytes,1,opt,name=listing,proto3" json:"listing,omitempty"`
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Listing string                 `protobuf:"bytes,1,opt,name=listing,proto3" json:"listing,omitempty"`
+	Kind    string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Set for a card that was listed because it has the number of the case's account. It ends with that account.
+	AddedCard     bool `protobuf:"varint,3,opt,name=added_card,json=addedCard,proto3" json:"added_card,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1589,6 +1591,13 @@ func (x *CaseListing) GetKind() string {
 		return x.Kind
 	}
 	return ""
+}
+
+func (x *CaseListing) GetAddedCard() bool {
+	if x != nil {
+		return x.AddedCard
+	}
+	return false
 }
 
 type Evidence struct {
@@ -6713,10 +6722,12 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"plainToken\"E\n" +
 	"\aFinding\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12\"\n" +
-	"\finstitutions\x18\x02 \x01(\rR\finstitutions\";\n" +
+	"\finstitutions\x18\x02 \x01(\rR\finstitutions\"Z\n" +
 	"\vCaseListing\x12\x18\n" +
 	"\alisting\x18\x01 \x01(\tR\alisting\x12\x12\n" +
-	"\x04kind\x18\x02 \x01(\tR\x04kind\"J\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1d\n" +
+	"\n" +
+	"added_card\x18\x03 \x01(\bR\taddedCard\"J\n" +
 	"\bEvidence\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
