@@ -64,6 +64,13 @@ type casePart struct {
 	key     listingKey
 	item    risk.Item
 	body    risk.Body
+
+	isAddedCard bool // the record names only the account with this number
+}
+
+func (run *importRun) newCasePart(report *Report, s token.Subject) casePart {
+	lookup, item := run.tokenOf(s), &report.Item
+	return casePart{subject: s, token: lookup, key: listingKey{lookup.Kind, lookup.Token, item.List, item.Code, item.Origin}}
 }
 
 // addCase adds a record with several identifiers to the next command, or rejects it.
@@ -79,9 +86,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	}
 	parts := make([]casePart, len(subjects))
 	for i, s := range subjects {
-		parts[i].subject = s
-		parts[i].token = run.tokenOf(s)
-		parts[i].key = listingKey{parts[i].token.Kind, parts[i].token.Token, report.Item.List, report.Item.Code, report.Item.Origin}
+		parts[i] = run.newCasePart(report, s)
 	}
 	isRepeated := run.recordCase(report, parts)
 	if report.isDelisted() {
@@ -100,6 +105,10 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		if err := run.countInstitutionCode(s); err != nil {
 			return run.reject(row, err)
 		}
+	}
+	parts = run.addAccountCard(report, parts)
+	if last := &parts[len(parts)-1]; last.isAddedCard {
+		subjects = append(subjects, last.subject)
 	}
 	if err := run.buildCase(report, parts); err != nil {
 		if exportErr, ok := errors.AsType[*exportError](err); ok {
@@ -132,6 +141,7 @@ func (run *importRun) buildCase(report *Report, parts []casePart) (err error) {
 		}
 		if i > 0 {
 			part.item.Op = risk.ItemAddIdentifier
+			part.item.IsAddedCard = part.isAddedCard
 		}
 	}
 	if !report.isStale() {
@@ -141,7 +151,7 @@ func (run *importRun) buildCase(report *Report, parts []casePart) (err error) {
 	for i := range parts {
 		if ended, err := run.hasEnded(report, parts[i].subject, parts[i].key); err != nil {
 			return &exportError{err}
-		} else if !ended {
+		} else if !ended && !parts[i].isAddedCard {
 			return nil
 		}
 	}
@@ -271,7 +281,7 @@ func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded 
 	entry := c[l.CaseId]
 	if entry == nil {
 		isFirst = true
-		entry = &existingCase{size: len(l.Identifiers), date: l.SourceDateMs}
+		entry = &existingCase{size: countNamedIdentifiers(l), date: l.SourceDateMs}
 		if entry.listing, err = risk.ParseItemID(l.Id); err != nil {
 			return true, err
 		}
@@ -333,7 +343,8 @@ type rehashCandidates map[string]*rehashCandidate
 // a key change. Such a case is ended once its identifiers are listed under their new tokens.
 type rehashCandidate struct {
 	size          int
-	listings      []risk.ListingID
+	listings      []risk.ListingID // except an added card
+	addedCards    []risk.ListingID // at most one
 	keys          []listingKey
 	hasNewerToken bool // an identifier of the case has a newer token
 }
@@ -345,7 +356,11 @@ func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bo
 		c[l.CaseId] = entry
 	}
 	id, err := risk.ParseItemID(l.Id)
-	entry.listings = append(entry.listings, id)
+	if isAddedCard(l) {
+		entry.addedCards = append(entry.addedCards, id)
+	} else {
+		entry.listings = append(entry.listings, id)
+	}
 	entry.keys = append(entry.keys, key)
 	entry.hasNewerToken = entry.hasNewerToken || hasNewerToken
 	return err
@@ -356,7 +371,7 @@ func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bo
 // up-to-date cases to listedKeys.
 func (c rehashCandidates) findSupersededCases(
 	newTokens listingMoves, listedKeys map[listingKey]bool,
-) (first, others []risk.ListingID) {
+) (first, others, addedCards []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
 			if !entry.hasNewerToken {
@@ -369,9 +384,10 @@ func (c rehashCandidates) findSupersededCases(
 		if entry.hasNewerToken && len(entry.keys) == entry.size && !slices.ContainsFunc(entry.keys, isMissing) {
 			first = append(first, entry.listings[0])
 			others = append(others, entry.listings[1:]...)
+			addedCards = append(addedCards, entry.addedCards...)
 		}
 	}
-	return first, others
+	return first, others, addedCards
 }
 
 // mergeReasonsByCase shortens another institution's answer to a payment check. Such an answer has

@@ -200,13 +200,13 @@ func countRoundingZeros(value string) (length, zeros int, isIssuedWithZeros bool
 }
 
 // refuseSpreadsheetRounding rejects a number that appears to be rounded. A 16-digit number that ends in zero is
-// accepted if the file has other long numbers that are intact.
+// accepted if it is a card number that passes its check digit, or if the file has other long numbers that are intact.
 func (run *importRun) refuseSpreadsheetRounding(s token.Subject) error {
 	if run.Exact || !longNumberKinds.Has(s.Kind) {
 		return nil
 	}
 	_, zeros, isIssuedWithZeros := countRoundingZeros(s.Value)
-	if zeros == 0 || isIssuedWithZeros || zeros == 1 && run.hasExactNumbers {
+	if zeros == 0 || isIssuedWithZeros || zeros == 1 && (run.hasExactNumbers || isValidCardNumber(s)) {
 		return nil
 	}
 	return listfile.AddFieldName(s.Kind.String(), errRounded)

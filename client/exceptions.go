@@ -95,12 +95,18 @@ func overrideBatch(list []*apiv1.Override) *apiv1.OverrideBatch {
 }
 
 // PutOverride sets an exception on the node. It replaces the identifier's earlier exception, even if that was made
-// under another code of the same institution.
+// under another code of the same institution. If an account's number is a UnionPay card number, the card gets
+// the exception too, unless it has a different one.
 func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Override, error) {
 	list, err := c.makeOverrides(ctx, e)
 	if err != nil {
 		return nil, err
 	}
+	forCard, err := c.makeCardOverrides(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	list = append(list, forCard...)
 	replaced, err := c.overridesUnderOtherCodes(ctx, e)
 	if err != nil {
 		return nil, err
@@ -122,6 +128,13 @@ func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Overrid
 
 // RemoveOverride ends an exception early.
 func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string) ([]*apiv1.Override, error) {
+	if err := c.removeCardOverrides(ctx, kind, raw); err != nil {
+		return nil, err
+	}
+	return c.removeOverride(ctx, kind, raw)
+}
+
+func (c *Client) removeOverride(ctx context.Context, kind risk.Kind, raw string) ([]*apiv1.Override, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
@@ -156,6 +169,9 @@ func (c *Client) EndOverride(
 	if err != nil {
 		return nil, false, err
 	}
+	if err := c.removeCardOverrides(ctx, kind, raw); err != nil {
+		return nil, false, err
+	}
 	in := &apiv1.OverrideBatch{}
 	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
 		in.Overrides = append(in.Overrides, &apiv1.Override{Kind: kind.String(), Tokens: batch})
@@ -167,7 +183,7 @@ func (c *Client) EndOverride(
 	if err != nil && !isOldNode {
 		return nil, false, err
 	}
-	remaining, err = c.RemoveOverride(ctx, kind, raw)
+	remaining, err = c.removeOverride(ctx, kind, raw)
 	return remaining, isOldNode || out.GetChanged() > 0, err
 }
 
@@ -315,7 +331,7 @@ type OwnExceptions struct {
 // setOwnExceptions creates an exception for each accepted listing of a command. run.Own holds the
 // [OwnExceptions] settings.
 func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.Receipt) error {
-	var list, plainList []*apiv1.Override
+	var list, otherForms []*apiv1.Override
 	for i, outcome := range receipt.Outcomes {
 		if outcome.Status == risk.Refused.String() {
 			continue
@@ -329,7 +345,7 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 			return err
 		}
 		isVictim := content.Part == risk.CaseRoleVictim // also set for the risk types of victims
-		if isVictim && (run.Own.IncludesVictim == nil || !run.Own.IncludesVictim(item.Kind, item.Code)) {
+		if isVictim && (item.IsAddedCard || run.Own.IncludesVictim == nil || !run.Own.IncludesVictim(item.Kind, item.Code)) {
 			continue // the listing is about a victim, and already warns the payer
 		}
 		override := &apiv1.Override{
@@ -344,11 +360,15 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		if item.Scope != (risk.Scope{}) {
 			override.Scope = &apiv1.Scope{Family: uint32(item.Scope.Family), Length: uint32(item.Scope.Length)}
 		}
+		if item.IsAddedCard {
+			otherForms = append(otherForms, override)
+			continue
+		}
 		list = append(list, override)
 		if plain := command.bodies[i].PlainToken(); plain != (risk.Token{}) {
 			forPlain := proto.CloneOf(override)
 			forPlain.Tokens[0].Token = plain[:]
-			plainList = append(plainList, forPlain)
+			otherForms = append(otherForms, forPlain)
 		}
 	}
 	if len(list) == 0 {
@@ -364,8 +384,8 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		run.result.OwnEndsAt = min(override.ExpiresAtMs, cmp.Or(run.result.OwnEndsAt, override.ExpiresAtMs))
 	}
 	run.mu.Unlock()
-	if err == nil && len(plainList) > 0 {
-		_, err = run.Own.To(run.ctx, plainList) // not counted, because they are for the same subjects
+	if err == nil && len(otherForms) > 0 {
+		_, err = run.Own.To(run.ctx, otherForms) // not counted, because they are for the same subjects
 	}
 	if err != nil {
 		return fmt.Errorf("own exceptions: %w", err)

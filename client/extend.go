@@ -279,7 +279,7 @@ func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingC
 // Extend postpones the expiry of one of the author's listings without changing its content. If the
 // listing's review date has passed, Extend resets it to the default.
 func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
-	if len(listing.Identifiers) > 0 {
+	if len(listing.Identifiers) > 0 && !isSingleAccount(listing) {
 		return nil, problem.Errorf("listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again",
 			listing.Id, len(listing.Identifiers))
 	}

@@ -65,9 +65,9 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 	return c, nil
 }
 
-// isUnrelated reports whether a listing is another institution's, or on another list.
+// isUnrelated reports whether a listing is another institution's, on another list, or only an account's card.
 func (j *fraudJudge) isUnrelated(l *apiv1.Listing) bool {
-	return l.Reporter != j.Reporter.String() || l.List != j.template.Item.List.String()
+	return l.Reporter != j.Reporter.String() || l.List != j.template.Item.List.String() || isAddedCard(l)
 }
 
 // findEndedUnderClosedKeys returns our lifted and expired listings under closed token keys, whose tokens our node

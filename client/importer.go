@@ -302,7 +302,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 		}
 		return run.reject(row, err)
 	}
-	if len(report.extraIdentifiers) > 0 {
+	if _, hasCard := cardOfAccount(subject); hasCard || len(report.extraIdentifiers) > 0 {
 		return run.addCase(rows, row, &report)
 	}
 	lookup := run.tokenOf(subject)
@@ -478,6 +478,7 @@ func (run *importRun) recordSubject(report *Report, s token.Subject, lookup risk
 	if run.subjects == nil {
 		return false
 	}
+	run.stageAccountCard(s, lookup)
 	run.registerMerchantTableCode(lookup.Kind, &report.Item)
 	tokens := []risk.Token{lookup.Token}
 	if run.Keys != nil {
@@ -715,6 +716,11 @@ type ImportResult struct {
 	OwnKept int
 	// OwnEndsAt is when the first of these exceptions ends, in Unix milliseconds. It is zero if there is none.
 	OwnEndsAt int64
+	// WithOtherCard counts the records whose account number was not listed as a card, because they name another card.
+	WithOtherCard int
+	// UnsupportedCards counts the account numbers that were not listed as cards, because that requires protocol 11
+	// and [Importer.Cases].
+	UnsupportedCards int
 	// Masked counts the records in which a personal number was masked in a free-text field.
 	Masked int
 	// Undated counts inspection results without a date. They are treated as current, so importing an old file may

@@ -357,6 +357,7 @@ func (r *waitingRecord) decodeParts() ([]casePart, error) {
 		p.item = decoded.Items[0]
 		p.body = risk.NewBody(decoded.Bodies[i].Data) // Encode writes the shared fields only once
 		p.item.Op = item.Op
+		p.item.IsAddedCard = item.IsAddedCard
 		p.item.Kind = item.Kind
 		p.item.Scope = item.Scope
 		p.item.Commitment = p.body.Commit()

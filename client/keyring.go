@@ -34,6 +34,8 @@ type Keyring struct {
 	marksPastPayments bool
 	// hasCases is set if the network supports cases, and so [risk.LiftKeepingCase].
 	hasCases bool
+	// hasAddedCards is set if the network accepts [risk.Item.IsAddedCard].
+	hasAddedCards bool
 	// keepsRulings is set if new listings inherit the hub's rulings.
 	keepsRulings bool
 }
@@ -46,6 +48,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
 	k.hasCases = in.Protocol >= CasesProtocol
+	k.hasAddedCards = in.Protocol >= addedCardsProtocol
 	k.keepsRulings = in.Protocol >= rulingstate.FirstProtocol
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key

@@ -281,7 +281,7 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
 	}
-	toLift, restOfCases := cases.findSupersededCases(run.moves, current)
+	toLift, restOfCases, addedCards := cases.findSupersededCases(run.moves, current)
 	for key, id := range olderListings {
 		if current[run.moves.newest(key)] {
 			toLift = append(toLift, id)
@@ -295,6 +295,10 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	const note = "It was replaced by a listing under the newer token key or normal form."
 	if !run.Keys.hasCases {
 		restOfCases = nil // a withdrawal ends the whole case
+	}
+	// Nodes recognize a moved listing by its own lift, so a card must not end through its account here.
+	if _, err := run.liftSuperseded(ctx, addedCards, note); err != nil {
+		return err
 	}
 	if _, err := run.liftSuperseded(ctx, restOfCases, note); err != nil { // a case counts once
 		return err

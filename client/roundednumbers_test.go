@@ -38,8 +38,9 @@ func TestRoundedNumbersAreRejected(t *testing.T) {
 		{"one rounded and one exact number", rounded + "\n" + exactNumber, false, 1},
 		{"a rounded number, with --exact", rounded + "\n" + exactNumber, true, 2},
 		{"a number that was issued with many zeros", "102/6222020000000000000", false, 1},
-		{"one zero at the end, and no other number", "102/6222020200112230", false, 0},
-		{"one zero at the end, and an exact number", "102/6222020200112230\n" + exactNumber, false, 2},
+		{"one zero at the end, and no other number", "102/6222020200112240", false, 0},
+		{"one zero at the end, which is a card's check digit", "102/6222020200112230", false, 1},
+		{"one zero at the end, and an exact number", "102/6222020200112240\n" + exactNumber, false, 2},
 		{"fifteen digits", "102/622202020011223", false, 1},
 		{"a rounded number in groups", "102/6222 0202 0011 2230 000", false, 0},
 	} {
@@ -66,5 +67,15 @@ func TestRoundedListIsRefused(t *testing.T) {
 	}
 	if result, _, err := dryRun(t, risk.KindAccount, true, list.String()); err != nil || result.Accepted != 20 {
 		t.Errorf("with --exact: %+v, %v", result, err)
+	}
+}
+
+func TestCardWithCheckDigitZeroIsAccepted(t *testing.T) {
+	const card = "4111111111111210\n"
+	if result, rejects, err := dryRun(t, risk.KindCard, false, card); err != nil || result.Accepted != 1 {
+		t.Errorf("got %+v, %v, %v", result, rejects, err)
+	}
+	if _, _, err := dryRun(t, risk.KindCard, false, strings.Repeat(card, 10)); err == nil {
+		t.Error("a file in which every card ends in zero was accepted")
 	}
 }

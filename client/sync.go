@@ -214,7 +214,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 	done := run.beginStage("compare", 0)
 	err := run.exportOwn(ctx, run.Standing, false, func(l *apiv1.Listing) error {
 		done(1)
-		if !slices.Contains(epochs, risk.Epoch(l.Epoch)) {
+		if !slices.Contains(epochs, risk.Epoch(l.Epoch)) || isAddedCard(l) {
 			return nil
 		}
 		c, key, err := run.claimAndKey(l)
@@ -236,7 +236,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			}
 			found.hasUnnamed = true
 		}
-		if l.CaseId != "" {
+		if l.CaseId != "" && !isSingleAccount(l) {
 			isNewCase, err := cases.add(l, key, listed, known)
 			if isNewCase {
 				found.current++

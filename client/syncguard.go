@@ -24,6 +24,8 @@ type stagingExporter interface {
 	StagesReports()
 	// ReplaceToken says that a reported subject had another token under the same key, as before a merger.
 	ReplaceToken(former, current risk.Token)
+	// RecordAccountCard says that an account in the file has the number of this card.
+	RecordAccountCard(account, card risk.Token)
 }
 
 // stageFormerTokens lets a staging destination recognize its earlier entries of a record's subjects.

@@ -15,6 +15,8 @@ import (
 type CaseMember struct {
 	Listing ListingID
 	Kind    Kind
+	// IsAddedCard is set for the card with the number of the case's account; see [Item.IsAddedCard].
+	IsAddedCard bool
 }
 
 // Case links a listing to the other listings of its case.
@@ -29,7 +31,7 @@ type CaseMember struct {
 //	u8 flags; flag 1 marks a parallel listing (the field Beside)
 //	with flag 2, the ID of the overriding report (the field Says): u64 leaf | u16 item
 //	with flag 4, the listing's cause: u64 leaf | u16 item
-//	u8 number of members, and for each member: u64 leaf | u16 item | u8 kind
+//	u8 number of members, and for each member: u64 leaf | u16 item | u8 kind, plus 0x80 for an added card
 //	with flag 8, the listing's [Dispute]
 //	with flag 16, the listing's [VersionHistory]: u64 leaf | u8 count
 //
@@ -89,7 +91,7 @@ func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, history Vers
 	}
 	dst = append(dst, uint8(len(c.Members)))
 	for _, m := range c.Members {
-		dst = append(m.Listing.AppendTo(dst), uint8(m.Kind))
+		dst = append(m.Listing.AppendTo(dst), markAddedCard(uint8(m.Kind), m.IsAddedCard))
 	}
 	if flags&caseDispute != 0 {
 		dst = dispute.appendTo(dst)
@@ -123,7 +125,7 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, history V
 		c.Members = make([]CaseMember, n)
 	}
 	for i := range c.Members {
-		c.Members[i] = CaseMember{Listing: r.listing(), Kind: Kind(r.u8())}
+		c.Members[i] = readCaseMember(r)
 	}
 	if flags&caseDispute != 0 {
 		dispute = readDispute(r)

@@ -173,6 +173,10 @@ type Item struct {
 
 	Target ListingID
 	Reason LiftReason
+
+	// IsAddedCard marks an [ItemAddIdentifier] as the card with the number of the report's account. It requires
+	// protocol 11, and is encoded as the high bit of the operation.
+	IsAddedCard bool
 }
 
 const (
@@ -181,7 +185,7 @@ const (
 )
 
 func (item *Item) appendTo(dst []byte) []byte {
-	dst = append(dst, uint8(item.Op))
+	dst = append(dst, markAddedCard(uint8(item.Op), item.Op == ItemAddIdentifier && item.IsAddedCard))
 	switch item.Op {
 	case ItemPublish:
 		dst = item.appendContent(dst)
@@ -210,6 +214,9 @@ func (item *Item) appendContent(dst []byte) []byte {
 
 func readItem(r *reader) Item {
 	item := Item{Op: ItemOp(r.u8())}
+	if item.Op == ItemAddIdentifier|addedCardBit {
+		item.Op, item.IsAddedCard = ItemAddIdentifier, true
+	}
 	switch item.Op {
 	case ItemPublish:
 		item.readPublish(r)

@@ -105,6 +105,10 @@ func (s *stateMachine) readReportIdentifiers(firstID ItemID, n int) ([]reportIde
 			return nil, refuse(BadField, "items", "the report has two identifiers of kind %s; a case can have only one of each kind", item.Kind)
 		}
 		p.item.Kind, p.item.Scope, p.item.Commitment = item.Kind, item.Scope, item.Commitment
+		p.item.IsAddedCard = item.IsAddedCard
+		if err := validateAddedCard(item, parts[:i]); err != nil {
+			return nil, err
+		}
 		if err := s.validatePublication(&p.item); err != nil {
 			return nil, err
 		}
@@ -146,7 +150,7 @@ func (s *stateMachine) createCase(parts []reportIdentifier) error {
 func partsToMembers(parts []reportIdentifier) []CaseMember {
 	members := make([]CaseMember, len(parts))
 	for i, p := range parts {
-		if members[i] = (CaseMember{Listing: p.id, Kind: p.item.Kind}); p.current != nil {
+		if members[i] = (CaseMember{Listing: p.id, Kind: p.item.Kind, IsAddedCard: p.item.IsAddedCard}); p.current != nil {
 			members[i].Listing = p.current.ID
 		}
 	}
@@ -191,7 +195,7 @@ func (s *stateMachine) continueCase(parts []reportIdentifier, base *reportIdenti
 	}
 	members := partsToMembers(parts)
 	omitted := slices.DeleteFunc(slices.Clone(caseListings), func(m CaseMember) bool { return hasMember(members, m.Listing) })
-	withdrawOmitted := len(omitted) > 0 && (caseCount > 1 || base.item.SourceDate > base.current.Item.SourceDate)
+	withdrawOmitted := len(omitted) > 0 && !namesOnlyAnAccount(parts) && (caseCount > 1 || base.item.SourceDate > base.current.Item.SourceDate)
 	isUnchanged := len(members)+len(omitted) == len(caseListings) && caseCount == 1 && !withdrawOmitted
 	for i := 0; isUnchanged && i < len(parts); i++ {
 		var err error
@@ -445,16 +449,29 @@ func (s *stateMachine) updateRestOfCase(changed *Listing, overrideID ItemID) err
 	return nil
 }
 
-// leaveCase ends one listing of a case and keeps the others, for example when a phone number has a
-// new owner. If the others took their content from the ended listing, they revert to their own.
-func (s *stateMachine) leaveCase(l *Listing, raw []byte) error {
+// leaveCase ends the leaving listings of a case, which include l, and keeps the others, for example when a
+// phone number has a new owner. The ended listings form a case of their own. If the others took their
+// content from an ended listing, they revert to their own.
+func (s *stateMachine) leaveCase(l *Listing, raw []byte, leaving []CaseMember) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
-	remaining, endedBodyID := l.others(), l.Rev
-	l.setMembers(nil)
+	remaining := l.membersExcept(leaving)
+	l.setMembers(leaving)
 	if err := s.endListing(l, raw, LiftWithdrawn); err != nil {
 		return err
+	}
+	endedBodyIDs := []ItemID{l.Rev}
+	for _, m := range l.others() {
+		other, raw, err := s.loadMember(m.Listing)
+		if err != nil {
+			return err
+		}
+		endedBodyIDs = append(endedBodyIDs, other.Rev)
+		other.setMembers(leaving)
+		if err := s.saveListing(other, raw, other.purgeAt()); err != nil {
+			return err
+		}
 	}
 	for _, m := range remaining {
 		other, raw, err := s.loadMember(m.Listing)
@@ -463,7 +480,7 @@ func (s *stateMachine) leaveCase(l *Listing, raw []byte) error {
 		}
 		overrideID := other.ContentItem()
 		oldPurgeAt := other.purgeAt()
-		if other.setMembers(remaining); overrideID != endedBodyID && len(remaining) > 1 {
+		if other.setMembers(remaining); !slices.Contains(endedBodyIDs, overrideID) && len(remaining) > 1 {
 			other.Case.Says = overrideID
 		}
 		if err := s.saveListing(other, raw, oldPurgeAt); err != nil {

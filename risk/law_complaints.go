@@ -455,13 +455,14 @@ func (s *stateMachine) endDisputedListing(c *Complaint, id ListingID) error {
 	if err != nil {
 		return err
 	}
-	if others := l.others(); c.Ground == NotMe && len(others) > 0 {
+	wrong := l.withSameNumber()
+	if others := l.membersExcept(wrong); c.Ground == NotMe && len(others) > 0 {
 		for _, m := range others {
 			if err := s.clearEndedByComplaint(m.Listing); err != nil {
 				return err
 			}
 		}
-		if err := s.leaveCase(l, raw); err != nil {
+		if err := s.leaveCase(l, raw, wrong); err != nil {
 			return err
 		}
 		if l, raw, err = s.loadTarget(id); err != nil {

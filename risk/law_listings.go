@@ -378,7 +378,7 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 		defer s.startSavingVersions()()
 	}
 	if keepsRestOfCase {
-		return Outcome{Status: Lifted, Target: l.ID}, s.leaveCase(l, raw)
+		return Outcome{Status: Lifted, Target: l.ID}, s.leaveCase(l, raw, l.withAddedCard())
 	}
 	if err := s.endListing(l, raw, item.Reason); err != nil {
 		return Outcome{}, err
@@ -537,9 +537,9 @@ func (b *ListingBody) hasNewEvidence(earlier *ListingBody) bool {
 const firstProtocolWithSources = 3
 
 // sameSource reports whether l and item have the same source. Before protocol 3, all sources count
-// as the same.
+// as the same. An added card has its account as its source.
 func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
-	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin
+	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin && l.isAddedCard() == item.IsAddedCard
 }
 
 // canFillMissingSource reports whether item may update l and supply the source name that l lacks.

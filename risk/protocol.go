@@ -23,7 +23,8 @@ func (s *stateMachine) validateProtocol() error {
 		return refuse(Malformed, "command", "refers to an import, which protocol %d does not support; raise the protocol first", s.net.Protocol)
 	}
 	for i := range s.cmd.Items {
-		if op := s.cmd.Items[i].Op; s.net.Protocol < op.Protocol() {
+		op := s.cmd.Items[i].Op
+		if s.net.Protocol < op.Protocol() || s.cmd.Items[i].IsAddedCard && s.net.Protocol < firstProtocolWithAddedCards {
 			return refuse(Malformed, "command", "contains an item with operation %d, which protocol %d does not support; raise the protocol first", op, s.net.Protocol)
 		}
 	}

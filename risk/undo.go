@@ -171,7 +171,7 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 	}
 	versionCount, members := 0, []CaseMember(nil)
 	for _, member := range u.caseListings {
-		versionCount, members = versionCount+int(member.VersionHistory.Count), append(members, CaseMember{member.ID, member.Item.Kind})
+		versionCount, members = versionCount+int(member.VersionHistory.Count), append(members, CaseMember{Listing: member.ID, Kind: member.Item.Kind})
 	}
 	// Enforce the per-command limits on removed versions and changed listings.
 	if err := u.reserveVersionRemovals(versionCount); err != nil {

@@ -42,6 +42,15 @@ func (s Source) String() string {
 // Has reports whether the list's file has the kind.
 func (s Source) Has(kind string) bool { return slices.Contains(s.Kinds, kind) }
 
+// OwnerOf returns the kind with which entries of a kind are replaced. If the file has no cards, the list's cards
+// were added for its accounts.
+func (s Source) OwnerOf(kind string) string {
+	if kind == risk.KindCard.String() && !s.Has(kind) {
+		return risk.KindAccount.String()
+	}
+	return kind
+}
+
 // Overlaps reports whether a sync of one source replaces entries of the other.
 func (s Source) Overlaps(other Source) bool {
 	haveNoKinds := len(s.Kinds) == 0 && len(other.Kinds) == 0

@@ -116,13 +116,14 @@ func (p *PutExceptionPlan) Apply(ctx context.Context, node exceptionNode) ([]*ap
 // ExtendException postpones the end of an exception, and needs no identifier for it.
 type ExtendException struct {
 	Exception *apiv1.Override
+	Copies    []*apiv1.Override // see [CardCopiesOf]
 	Until     time.Time
 }
 
 // ExtendExceptionPlan is an extension that has passed the guards.
 type ExtendExceptionPlan struct {
 	Caveats
-	extended *apiv1.Override
+	extended []*apiv1.Override
 }
 
 // Plan needs no node.
@@ -133,8 +134,11 @@ func (r ExtendException) Plan() (*ExtendExceptionPlan, error) {
 	if err := validateExceptionEnd(r.Until); err != nil {
 		return nil, err
 	}
-	extended := proto.CloneOf(r.Exception)
-	extended.ExpiresAtMs = r.Until.UnixMilli()
+	extended := append([]*apiv1.Override{r.Exception}, r.Copies...)
+	for i := range extended {
+		extended[i] = proto.CloneOf(extended[i])
+		extended[i].ExpiresAtMs = r.Until.UnixMilli()
+	}
 	return &ExtendExceptionPlan{Caveats{NeedsSecondPerson: true}, extended}, nil
 }
 
@@ -144,6 +148,6 @@ type exceptionWriter interface {
 
 // Apply stores the exception with its new end.
 func (p *ExtendExceptionPlan) Apply(ctx context.Context, node exceptionWriter) error {
-	_, err := node.PutOverrides(ctx, []*apiv1.Override{p.extended})
+	_, err := node.PutOverrides(ctx, p.extended)
 	return err
 }

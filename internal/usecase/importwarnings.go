@@ -27,6 +27,7 @@ const (
 	WarnListingsKept  WarningKind = "listings kept"
 	WarnStaySuspended WarningKind = "stay suspended"
 	WarnAdviceKept    WarningKind = "advice kept"
+	WarnCardsLeftOut  WarningKind = "cards left out"
 	WarnWouldBeHeld   WarningKind = "sync would be held back"
 )
 
@@ -54,6 +55,7 @@ func (p *ImportPlan) warningsAfter(result *client.ImportResult, keys *client.Key
 	}
 	w.addUnlistedCodes(result.Unlisted, keys)
 	w.addRowsLeftOut(p.Rows)
+	w.addCardsLeftOut(result)
 	p.warnOfOldFile(&w, result)
 	w.addListingsKept(result, p.Rows.MissingFile())
 	w.addSuspended(result)
@@ -96,6 +98,17 @@ func (w *Warnings) addRowsLeftOut(rows *client.RowReader) {
 		w.addWithRemedy(WarnMissingFile, i18n.Textf("%s is missing", name), problem.Remedy(
 			"it contains further identifiers, so pass sdn.csv, alt.csv and sdn_comments.csv together",
 			"it contains further identifiers, so import sdn.csv, alt.csv and sdn_comments.csv with risknet list import"))
+	}
+}
+
+func (w *Warnings) addCardsLeftOut(result *client.ImportResult) {
+	if result.WithOtherCard > 0 {
+		w.add(WarnCardsLeftOut, i18n.Textf("warning: the account number in %s is also a card number, but was not listed as a card, because a different card is named too; report that number as a card in a separate record",
+			i18n.Count(result.WithOtherCard, "record")))
+	}
+	if result.UnsupportedCards > 0 {
+		w.add(WarnCardsLeftOut, i18n.Textf("warning: the account number in %s is also a card number, but was not listed as a card; ask the hub to raise the network's protocol to 11, then import the list again",
+			i18n.Count(result.UnsupportedCards, "record")))
 	}
 }
 

@@ -32,6 +32,7 @@ type ownList struct {
 	claimOf        map[risk.Token]int32      // of each token of the file; plainSpelling for a subject's second token
 	recordTokens   []risk.Token              // the first token of each record
 	currentTokens  map[risk.Token]risk.Token // by a subject's former token under the same key
+	accountCards   map[risk.Token]risk.Token // the card with each account's number
 	victims        int
 	hasPlainTokens bool
 	epoch          uint32
@@ -71,7 +72,7 @@ func newOwnList(node *client.Client, source listname.Source, before []*apiv1.Own
 	return &ownList{
 		node: node, source: source, before: before, template: template, epochs: epochs, epoch: slices.Max(epochs),
 		claimOf: map[risk.Token]int32{}, compared: map[string]bool{}, exported: map[risk.Token]bool{},
-		currentTokens: map[risk.Token]risk.Token{},
+		currentTokens: map[risk.Token]risk.Token{}, accountCards: map[risk.Token]risk.Token{},
 	}
 }
 
@@ -80,6 +81,18 @@ func (l *ownList) StagesReports() {}
 
 // ReplaceToken makes Export show an earlier entry under its subject's current token.
 func (l *ownList) ReplaceToken(former, current risk.Token) { l.currentTokens[former] = current }
+
+// RecordAccountCard makes carryOver keep an account's card with it.
+func (l *ownList) RecordAccountCard(account, card risk.Token) { l.accountCards[account] = card }
+
+// addAccountCard treats an added card as a second token of its account. The source does not gain the kind, or
+// a sync of accounts would replace a list of cards with the same name.
+func (l *ownList) addAccountCard(card risk.Token) {
+	if _, isInFile := l.claimOf[card]; !isInFile {
+		l.claimOf[card] = plainSpelling
+	}
+	l.hasPlainTokens = l.hasPlainTokens || l.source.Has(risk.KindCard.String())
+}
 
 func (l *ownList) currentToken(token risk.Token) risk.Token {
 	if _, isInFile := l.claimOf[token]; isInFile {
@@ -104,6 +117,10 @@ func (l *ownList) addReport(item *risk.Item, body risk.Body) error {
 	content, err := risk.DecodeListingBody(body.Data)
 	if err != nil {
 		return err
+	}
+	if item.IsAddedCard {
+		l.addAccountCard(content.Token)
+		return nil
 	}
 	if item.Op == risk.ItemPublish {
 		l.recordTokens = append(l.recordTokens, content.Token)
@@ -153,6 +170,9 @@ func (l *ownList) carryOver() (count uint32) {
 	for _, e := range l.missing {
 		if !e.isLifted && !e.hasOlderKey {
 			l.addToken(e.token[:], e.group.Kind, e.group.Scope, e.group.ExpiresAtMs)
+			if card, hasCard := l.accountCards[e.token]; hasCard {
+				l.addToken(card[:], risk.KindCard.String(), nil, e.group.ExpiresAtMs)
+			}
 			count++
 		}
 	}

@@ -78,7 +78,7 @@ func caseListings(c *risk.Case) (id string, members []*apiv1.CaseListing) {
 		return "", nil
 	}
 	for _, m := range c.Members {
-		members = append(members, &apiv1.CaseListing{Listing: m.Listing.String(), Kind: m.Kind.String()})
+		members = append(members, &apiv1.CaseListing{Listing: m.Listing.String(), Kind: m.Kind.String(), AddedCard: m.IsAddedCard})
 	}
 	return c.ID().String(), members
 }

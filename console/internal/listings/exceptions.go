@@ -268,6 +268,11 @@ func (h *Handlers) exceptionFromURL(pc *web.Page) (*apiv1.Override, error) {
 	return exceptions[index], nil
 }
 
+func (h *Handlers) findCardCopies(pc *web.Page, exception *apiv1.Override) ([]*apiv1.Override, error) {
+	all, _, err := h.Node.OverridesWithoutListing(pc.Context(), usecase.MaxExceptionsToRead)
+	return usecase.CardCopiesOf(exception, all), err
+}
+
 func (h *Handlers) extendExceptionPage(pc *web.Page) error { return h.showExtendException(pc, nil) }
 
 func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
@@ -295,12 +300,12 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 	}, formErr)
 }
 
-func readExceptionExtension(pc *web.Page, exception *apiv1.Override) (*usecase.ExtendExceptionPlan, error) {
+func readExceptionExtension(pc *web.Page, exception *apiv1.Override, copies ...*apiv1.Override) (*usecase.ExtendExceptionPlan, error) {
 	until, err := web.EndOfDay(pc.PostForm.Get("until"))
 	if err != nil {
 		return nil, err
 	}
-	return usecase.ExtendException{Exception: exception, Until: until}.Plan()
+	return usecase.ExtendException{Exception: exception, Copies: copies, Until: until}.Plan()
 }
 
 func (h *Handlers) extendException(pc *web.Page) error {
@@ -308,7 +313,11 @@ func (h *Handlers) extendException(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	extension, err := readExceptionExtension(pc, exception)
+	copies, err := h.findCardCopies(pc, exception)
+	if err != nil {
+		return err
+	}
+	extension, err := readExceptionExtension(pc, exception, copies...)
 	if err != nil {
 		return err
 	}
@@ -336,10 +345,18 @@ func (h *Handlers) endExceptionPage(pc *web.Page) error {
 
 func (h *Handlers) endException(pc *web.Page) error {
 	exception, err := h.exceptionFromURL(pc)
-	if err == nil {
-		_, err = h.Node.EndOverrides(pc.Context(), []*apiv1.Override{{Kind: exception.Kind, Tokens: exception.Tokens}})
-	}
 	if err != nil {
+		return err
+	}
+	copies, err := h.findCardCopies(pc, exception)
+	if err != nil {
+		return err
+	}
+	var ended []*apiv1.Override
+	for _, o := range append(copies, exception) {
+		ended = append(ended, &apiv1.Override{Kind: o.Kind, Tokens: o.Tokens})
+	}
+	if _, err := h.Node.EndOverrides(pc.Context(), ended); err != nil {
 		return err
 	}
 	return pc.Redirect("exceptions")

@@ -81,6 +81,7 @@ func (s stored) splitOff(old *apiv1.OwnList, source listname.Source) (id string,
 
 // halfOf returns the entries of some kinds as an import. Two nodes that split at once choose the same id.
 func (s stored) halfOf(old *apiv1.OwnList, half listname.Source) (list *apiv1.OwnList, parts []string, err error) {
+	whole := listname.Parse(old.Source)
 	list = proto.CloneOf(old)
 	// Replaces stays, although those imports are deleted, so that an undo of the half is refused.
 	list.Source, list.Entries, list.ExpiresAtMs = half.String(), 0, 0
@@ -90,7 +91,7 @@ func (s stored) halfOf(old *apiv1.OwnList, half listname.Source) (list *apiv1.Ow
 		if err := part.UnmarshalVT([]byte(value)); err != nil {
 			return nil, nil, err
 		}
-		part.Groups = slices.DeleteFunc(part.Groups, func(g *apiv1.OwnListGroup) bool { return !half.Has(g.Kind) })
+		part.Groups = slices.DeleteFunc(part.Groups, func(g *apiv1.OwnListGroup) bool { return !half.Has(whole.OwnerOf(g.Kind)) })
 		if len(part.Groups) == 0 {
 			continue
 		}
