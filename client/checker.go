@@ -22,13 +22,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/payment/counted"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // Checker runs a check for every record in a file. It sends the checks in batches over one stream,
@@ -245,16 +245,8 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 				run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
 		}
 	}
-	for i, c := range run.columns {
-		if row.Cells[i] == "" {
-			continue
-		}
-		if strings.HasPrefix(c.Field, "amount") && token.IsMissing(row.Cells[i]) {
-			return q, problem.Errorf("amount: %s marks a missing value; fill in the amount paid", row.Cells[i])
-		}
-		if err := q.SetLenient(c.Field, row.Cells[i]); err != nil {
-			return q, err
-		}
+	if err := q.setCells(run.columns, row); err != nil {
+		return q, err
 	}
 	return q, cmp.Or(refuseYuanInOtherCurrency(run.columns, row, q.Payment.GetCurrency()), q.Validate())
 }
@@ -265,7 +257,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 func columnsSharingField(columns []Column) (pairs [][2]int) {
 	for i, c := range columns {
 		first := slices.IndexFunc(columns, func(other Column) bool { return other.Field == c.Field })
-		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject {
+		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject && !cell.IsTypeField(c.Field) {
 			pairs = append(pairs, [2]int{first, i})
 		}
 	}
@@ -456,7 +448,7 @@ func streamEndError(err error) error {
 func PaymentRowOptions(o RowOptions) RowOptions {
 	o.Fields, o.Repeat = QuestionFields(), true
 	o.HasFacts = true
-	return o
+	return withTypeFields(o)
 }
 
 // checkerExceptions holds our institution's exceptions (private advice overrides) during a Checker

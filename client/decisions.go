@@ -173,6 +173,9 @@ const maxOutcomes = 1_000
 func (c *Client) ReportOutcomes(
 	ctx context.Context, outcomes []*apiv1.PaymentOutcome,
 ) (results []*apiv1.PaymentOutcomeResult, err error) {
+	if outcomes, err = c.fitDatesToProtocol(ctx, outcomes); err != nil {
+		return nil, err
+	}
 	for batch := range slices.Chunk(outcomes, maxOutcomes) {
 		request := &apiv1.ReportOutcomesRequest{}
 		dropReasons := make([]string, len(batch))
@@ -231,6 +234,7 @@ func OutcomesForPayment(
 			DecisionId: decision.Id,
 			Result:     outcome.Result,
 			AtMs:       outcome.AtMs,
+			DayEndMs:   outcome.DayEndMs,
 			Note:       outcome.Note,
 		})
 	}

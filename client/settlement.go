@@ -52,20 +52,10 @@ var settlementColumns = append([]listfile.Field{
 	{Name: "transaction_id"}, {Name: "transaction_date", Titles: "交易日期 日期 date"}, {Name: "time"}, {Name: "amount"}, {Name: "amount_decimal"}, {Name: "currency"},
 	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
 	{Name: "result", Titles: "交易状态 支付状态 订单状态 status trade_state trade_status"},
-	{Name: "transaction_type", Titles: "交易类型 type trade_type"}, {Name: "business_type", Titles: "业务类型"},
-}, partyFields()...)
+}, slices.Concat(typeFields, partyFields())...)
 
 // SettlementRowOptions returns the options for reading a settlement file.
 func SettlementRowOptions(o RowOptions) RowOptions { return o.WithFields(settlementColumns) }
-
-// refundWords are substrings that identify a transaction type as a refund or reversal.
-var refundWords = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
-
-// isRefund reports whether a transaction type is a refund. Unknown types count as payments.
-func isRefund(text string) bool {
-	text = strings.ToLower(norm.NFKC.String(text))
-	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
-}
 
 // ReadPayments reads a file and adds its payments to s.Book.
 func (s *SettlementReader) ReadPayments(rows *RowReader) error {
@@ -398,26 +388,6 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 		*party = figures.HashParty(kindIndex+1, text)
 	}
 	return parties
-}
-
-// refundResults are the statuses of a refund transaction, as opposed to the payment that it
-// refunds.
-// WeChat Pay's bills mark such rows with REFUND and REVOKED.
-var refundResults = regexp.MustCompile(`^(?:(?:退款|退货|冲正)(?:成功|完成|中|处理中|失败|关闭)?|撤销成功|revoked|reversal` +
-	`|refund_?(?:success|succeeded|successful|completed|processing|pending|failed|closed?)?)$`)
-
-// isRefundRow reports whether the type or the status of a row marks it as a refund or reversal.
-func isRefundRow(columns []Column, row *Row) bool {
-	for i, c := range columns {
-		switch cell := row.Cells[i]; {
-		case cell == "":
-		case strings.HasSuffix(c.Field, "_type") && isRefund(cell):
-			return true
-		case c.Field == "result" && refundResults.MatchString(risk.FoldWord(cell)):
-			return true
-		}
-	}
-	return false
 }
 
 // paymentTypes matches the types of transactions that are known to be payments.

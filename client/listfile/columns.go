@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/textform"
@@ -72,6 +73,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		r.isLabelColumn[col] = isLabelTitle(title)
 	}
 	r.unreviewedColumns = r.findUnreviewedColumns(titles, o)
+	r.findFindingColumns(titles, o)
 	if r.isUnmappedJSON {
 		return nil
 	}
@@ -114,7 +116,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 			r.Unused = append(r.Unused, title)
 		case hasMappedIdentifier && !o.Repeat && isIdentifier(field) || ambiguousID && field == "transaction_id":
 			r.Unused = append(r.Unused, title)
-		case !r.hasField(field) || o.Repeat && isSubject(field):
+		case !r.hasField(field) || o.Repeat && (isSubject(field) || cell.IsTypeField(field)):
 			r.Columns = append(r.Columns, Column{Name: title, Field: field})
 			r.columnIndexes = append(r.columnIndexes, col)
 		case o.Repeat:

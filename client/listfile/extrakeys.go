@@ -25,7 +25,7 @@ func (o *RowOptions) isCloseToField(key string) bool {
 	if slices.ContainsFunc(o.Fields, isSimilar) || fieldPrefix.MatchString(name) {
 		return true
 	}
-	return o.helperField(key) != "" || o.isDateColumn(key) || o.Repeat && isIdentifier(fieldAtEnd(key))
+	return o.helperField(key) != "" || o.isDateColumn(key) || o.asksAboutChargeback(key) || o.Repeat && isIdentifier(fieldAtEnd(key))
 }
 
 // extraKey says what an unknown key in a file without mappings may mean.

@@ -251,7 +251,8 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	if !r.isOutcomes {
 		return true
 	}
-	if r.skipIfUndecidedDispute(row, cellAt) {
+	r.chooseFinding(row, cellAt)
+	if r.skipIfUndecidedDispute(row, cellAt) || r.skipIfNoChargeback(row, cellAt) {
 		return false
 	}
 	for _, col := range r.unreviewedColumns {
@@ -267,7 +268,7 @@ func (r *RowReader) hasEndDate(cells []string) bool {
 }
 
 func (r *RowReader) lastUsedIndex() int {
-	last := slices.Max(r.columnIndexes)
+	last := slices.Max(slices.Concat(r.columnIndexes, r.findings.results, r.findings.chargebacks))
 	for _, helper := range r.helperColumns {
 		last = max(last, helper.index)
 	}

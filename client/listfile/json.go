@@ -37,6 +37,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 			return !slices.Contains(o.Fields, o.field(key)) &&
 				o.helperField(key) == "" &&
 				!o.isDateColumn(key) &&
+				!o.asksAboutChargeback(key) &&
 				(!r.isBlacklist || !isRangeTitle(key)) &&
 				!o.isUnitOrZone(key)
 		})

@@ -83,6 +83,7 @@ type Row struct {
 	err        error          // the record's error, in English and Chinese
 	zone       *time.Location // time zone declared by the table, if any
 	hasOwnZone bool
+	dayEnd     int64
 }
 
 // RowReader reads the records of a file in order. It is not safe for concurrent use.
@@ -121,6 +122,7 @@ type RowReader struct {
 	findDateOrder     func() DateOrder          // see RowOptions.FindDateOrder
 	fields            []string                  // see RowOptions.Fields
 	unusedLabels      map[string]*labelEvidence // by title; outcomes only
+	findings          findingColumns
 	cells             cellReader
 	unit              amountUnit // see units.go
 	hasMajorUnits     bool       // amounts are in yuan, dollars etc., not in cents
@@ -200,6 +202,9 @@ type RowOptions struct {
 	// AreOutcomes says that the rows are outcomes of payments, so open and won disputes are skipped. The
 	// field decision_id implies it.
 	AreOutcomes bool
+	// Finding is the finding that the caller gives to outcomes without their own, such as "charged_back". If it is
+	// set, a row's result is its own finding from any result column, and never an authorization result.
+	Finding string
 	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then
 	// only helps to find the header.
 	ChooseColumns func(titles []string) []Column

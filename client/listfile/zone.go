@@ -113,6 +113,9 @@ func addClock(date, clock string) string {
 // zone was not applied.
 func (row *Row) HasOwnZone() bool { return row.hasOwnZone }
 
+// DayEnd returns the last millisecond of the day if an outcome's time is only a date, and otherwise zero.
+func (row *Row) DayEnd() int64 { return row.dayEnd }
+
 // addZones adds a zone to each time of a row that lacks one.
 func (r *RowReader) addZones(row *Row) {
 	mainColumn := r.cells.timeColumn
@@ -123,6 +126,11 @@ func (r *RowReader) addZones(row *Row) {
 	for i, cell := range row.Cells {
 		if t := r.cells.types[i]; t != timeCell && t != expiryCell || !mayBeTime(cell) {
 			continue
+		}
+		if r.isOutcomes && i == r.cells.timeColumn {
+			if span, err := ParseSpan(cell, cmp.Or(declaredZone, r.Zone())); err == nil && span.IsDay {
+				row.dayEnd = span.Last
+			}
 		}
 		text, usesDefault := r.cells.addZone(r.Columns[i].Field, cell, declaredZone)
 		row.Cells[i] = text

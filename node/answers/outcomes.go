@@ -240,6 +240,7 @@ func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.NodeRec
 		}
 		for _, d := range localResults[i].PeerAnswers {
 			byID := &apiv1.PaymentOutcome{DecisionId: d.Id, Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: localResults[i].LastCheckAt}
+			byID.DayEndMs = o.DayEndMs
 			forwarded, outcomeIndexes = append(forwarded, byID), append(outcomeIndexes, i)
 		}
 	}

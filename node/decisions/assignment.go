@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"cmp"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -34,6 +35,9 @@ func assign(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]assignment, e
 		return nil, err
 	}
 	reported := stored.OutcomeOf(o)
+	if o.DayEndMs != 0 {
+		reported.AtMs = cmp.Or(storedTimeOfDay(o, candidates...), o.DayEndMs)
+	}
 	assignments := []assignment{payment.Assign(candidates, reported)}
 	chosen := assignments[0].Payment
 	if reported.Result != outcome.ConfirmedGood || !chosen.IsFraud() {

@@ -94,6 +94,7 @@ func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) e
 		record := &apiv1.PaymentOutcome{
 			DecisionId: c.Source.Id, TransactionId: c.Source.Payment.GetTransactionId(),
 			Result: r.reported.Result, AtMs: o.AtMs, Note: r.reported.Note, PaidFromMs: c.PaidAtMs(),
+			DayEndMs: r.reported.DayEndMs,
 		}
 		if !r.isLocal(c) {
 			b.forwarded[c.Source.Id] = append(b.forwarded[c.Source.Id], record)
@@ -174,6 +175,9 @@ func (r *outcomeReport) timeToStore(now int64) int64 {
 			now = max(now, c.AtMs+1)
 		}
 	}
+	if r.reported.DayEndMs != 0 {
+		return cmp.Or(storedTimeOfDay(r.reported, r.Payment), min(r.reported.DayEndMs, now))
+	}
 	return cmp.Or(r.reported.AtMs, now)
 }
 
@@ -187,7 +191,7 @@ func (r *outcomeReport) isNewTo(c *stored.Check) bool {
 		if identifiesPaymentExactly && existing.PaidFromMs == 0 || existing.Result != o.Result || !isSameNote(existing.Note, o.Note) {
 			continue
 		}
-		if existing.AtMs == o.AtMs || o.AtMs == 0 && r.stillHolds(c) {
+		if hasSameTime(existing, o) || o.AtMs == 0 && r.stillHolds(c) {
 			return false
 		}
 	}

@@ -155,6 +155,8 @@ func (a *Archive) validateOutcome(o *apiv1.PaymentOutcome) error {
 		return problem.Errorf("decision_id: specify either the decision id or the transaction id, but not both")
 	case o.AtMs != 0 && (o.AtMs < minTimeMillis || o.AtMs > a.now()+dayMillis):
 		return problem.Errorf("at_ms: %d is not a time in the past (in milliseconds since 1970); correct it, or omit it to use the current time", o.AtMs)
+	case o.DayEndMs != 0 && !hasValidDay(o):
+		return problem.Errorf("day_end_ms: applies only to a finding, and must be the end of the day that starts at at_ms")
 	case len(o.Note) > risk.MaxNameBytes:
 		return problem.Errorf("note: the text has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
 	case a.containsPersonalData(o.Note):

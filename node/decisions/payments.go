@@ -155,7 +155,7 @@ func summaryForPeer(d *apiv1.Decision) *apiv1.Decision {
 		Payment: d.Payment, Subjects: d.Subjects, Answer: answer, Past: d.Past,
 	}
 	for _, o := range d.Outcomes {
-		summary.Outcomes = append(summary.Outcomes, &apiv1.PaymentOutcome{Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: o.PaidFromMs})
+		summary.Outcomes = append(summary.Outcomes, &apiv1.PaymentOutcome{Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: o.PaidFromMs, DayEndMs: o.DayEndMs})
 	}
 	return summary
 }

@@ -29,7 +29,7 @@ const (
 )
 
 var (
-	paymentFields = append(client.QuestionFields(),
+	paymentFields = append(client.PaymentRowOptions(listfile.RowOptions{}).Fields,
 		fieldPayer, fieldPayee, fieldFraud, fieldResult, fieldReported, fieldInstitution, fieldOldDecision, fieldScenario)
 	outcomeFields = []string{fieldID, fieldFraud, fieldResult, fieldReported, fieldTime}
 

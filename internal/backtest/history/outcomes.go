@@ -104,6 +104,9 @@ func (t *outcomeTable) readRow(row *listfile.Row) error {
 	// payment, so taking it for that of the report would flatter the figures.
 	span, _ := listfile.ParseSpan(firstFilled(row.Cells, t.indexes[fieldTime]), t.rows.Zone())
 	at := cmp.Or(reportedAt, span.First)
+	if !l.result.IsAuthorization() {
+		at = cmp.Or(reportedAt, row.DayEnd(), at)
+	}
 	t.outcomeRows++
 	switch {
 	case l.result != outcome.None:

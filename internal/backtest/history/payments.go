@@ -2,11 +2,13 @@ package history
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/internal/problem"
@@ -38,7 +40,7 @@ type paymentTable struct {
 	facts         []factColumn
 	detailColumns [len(DetailFields)][]int
 	// These have the indexes of a field's columns.
-	id, time, amount, amountDecimal, reported, institution, oldDecision, scenario, refund []int
+	id, time, amount, amountDecimal, reported, institution, oldDecision, scenario, refund, types []int
 }
 
 type factColumn struct {
@@ -84,7 +86,7 @@ func (r *Reader) newPaymentTable(rows *listfile.RowReader) *paymentTable {
 		id: columns[fieldID], time: columns[fieldTime], amount: columns[fieldAmount], amountDecimal: columns[fieldAmountDecimal],
 		labels: newLabelReader(rows.Columns), reported: columns[fieldReported],
 		institution: columns[fieldInstitution], oldDecision: columns[fieldOldDecision], scenario: columns[fieldScenario],
-		refund: columns[fieldRefund],
+		refund: columns[fieldRefund], types: slices.Concat(columns[cell.TransactionType], columns[cell.BusinessType]),
 	}
 	for i, field := range DetailFields {
 		t.detailColumns[i] = columns[field]
@@ -197,7 +199,7 @@ func (t *paymentTable) readAmount(cells []string, d *details) (amount, error) {
 	return parseAmount(text, unit, d.Currency, d.decimals)
 }
 
-func isMissing(cell string) bool { return cell == "" || token.IsMissing(cell) }
+func isMissing(text string) bool { return text == "" || token.IsMissing(text) }
 
 func (t *paymentTable) readTimes(p *Payment, cells []string) error {
 	at, isMidnight, err := parsePaymentTime(firstFilled(cells, t.time), t.zone)

@@ -78,7 +78,8 @@ func NewReader(o Options) *Reader {
 func (r *Reader) OpenPayments(in io.Reader, o listfile.RowOptions) (*listfile.RowReader, error) {
 	flags := mappings(o.Columns)
 	o = client.PaymentRowOptions(o)
-	o.Fields, o.Titles = paymentFields, maps.Clone(fieldsByTitle)
+	o.Fields = paymentFields
+	maps.Copy(o.Titles, fieldsByTitle)
 	r.hasUserZone = o.Zone != nil
 	rows, err := openTable(in, o, func(titles []string) []listfile.Column {
 		r.mapped = flags.forPayments(titles, r.usedByOutcomes)

@@ -1,18 +1,21 @@
 package history
 
 import (
+	"slices"
+
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/risk"
 )
 
-// readRefundMark reads the column is_refund as "check --file" does.
+// readRefundMark reads the column is_refund, or else the transaction type, as "check --file" does.
 func (t *paymentTable) readRefundMark(cells []string) (bool, error) {
 	text := firstFilled(cells, t.refund)
 	if text == "" {
-		return false, nil
+		return slices.ContainsFunc(t.types, func(i int) bool { return cell.IsRefundType(cells[i]) }), nil
 	}
 	var q client.Question
 	err := q.Set(fieldRefund, text)

@@ -47,3 +47,19 @@ func TestColumnOfRefundedAmountsIsNoMark(t *testing.T) {
 		t.Errorf("got %d payments, want 1", len(h.Payments))
 	}
 }
+
+func TestRefundTypesAndPlaceholdersOfPayers(t *testing.T) {
+	h, _ := input{payments: `time,payer,payee,amount_decimal,交易类型
+2026-03-01 10:00,0,shop,10.00,消费
+2026-03-01 11:00,未知,shop,11.00,消费
+2026-03-01 12:00,9999999999,shop,12.00,
+2026-03-01 13:00,0,shop,10.00,退款
+`}.mustRead(t)
+	var hasPayer []bool
+	for _, p := range h.Payments {
+		hasPayer = append(hasPayer, p.Payer != None)
+	}
+	if want := []bool{true, false, false}; !slices.Equal(hasPayer, want) || len(h.Refunds) != 1 {
+		t.Errorf("got payers %v and %d refunds, want %v and 1", hasPayer, len(h.Refunds), want)
+	}
+}

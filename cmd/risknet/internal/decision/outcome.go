@@ -8,12 +8,14 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
@@ -24,6 +26,7 @@ import (
 
 type OutcomeOptions struct {
 	outcome apiv1.PaymentOutcome
+	dayEnd  int64 // set if --time is only a date
 	file    string
 	table   *cli.TableFlags
 }
@@ -31,6 +34,7 @@ type OutcomeOptions struct {
 type outcomesJSON struct {
 	Read       int                      `json:"read"`
 	Recorded   int                      `json:"noted"`
+	ByResult   map[string]int           `json:"by_result"`
 	LineErrors []shared.FailedCheckJSON `json:"faults"`
 
 	causesByLine map[int]error // the errors of the lines that were not sent
@@ -87,6 +91,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 		if o.outcome.AtMs, _, err = cli.ParsePastTime(outcomeTime, wallclock.Now()); err != nil {
 			return cli.TimeError("time", err)
 		}
+		o.dayEnd = parseDayEnd(outcomeTime)
 		err = cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.RefuseUnusedZone(o.file))
 		if err != nil {
 			return err
@@ -95,6 +100,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			if o.file != "" {
 				return reportOutcomeFile(cmd, c, &o)
 			}
+			setDayEnd(&o.outcome, o.dayEnd)
 			results, err := c.ReportOutcomes(cmd.Context(), []*apiv1.PaymentOutcome{&o.outcome})
 			if err != nil {
 				return err
@@ -102,7 +108,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			if results[0].Error != "" {
 				return cli.RewordRefusedTime(cli.OutcomeError(results[0].Error), "at_ms", o.outcome.AtMs)
 			}
-			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []shared.FailedCheckJSON{}}
+			out := outcomesJSON{Read: 1, Recorded: 1, ByResult: map[string]int{o.outcome.Result: 1}, LineErrors: []shared.FailedCheckJSON{}}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
 				cli.Printf(w, "%s recorded for %s\n",
@@ -159,7 +165,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		return err
 	}
 	defer closeFile()
-	out := outcomesJSON{LineErrors: []shared.FailedCheckJSON{}, causesByLine: map[int]error{}}
+	out := outcomesJSON{ByResult: map[string]int{}, LineErrors: []shared.FailedCheckJSON{}, causesByLine: map[int]error{}}
 	var batch []*apiv1.PaymentOutcome
 	var lineNumbers []int // line numbers of the outcomes in batch
 	undatedCount := 0
@@ -170,6 +176,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 				out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: lineNumbers[i], Error: r.Error})
 			} else {
 				out.Recorded++
+				out.ByResult[batch[i].Result]++
 			}
 		}
 		batch, lineNumbers = nil, nil
@@ -237,6 +244,9 @@ func openOutcomes(cmd *cobra.Command, o *OutcomeOptions) (*client.RowReader, out
 
 // OpenRows opens a reader for a file of outcomes.
 func (o *OutcomeOptions) OpenRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	if paymentoutcome.Parse(o.outcome.Result).IsFinding() {
+		options.Finding = o.outcome.Result
+	}
 	rows, err := client.NewRowReader(in, client.OutcomeRows(options))
 	if err == nil {
 		err = o.requireColumns(rows)
@@ -265,11 +275,16 @@ func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 		return nil, errors.New(row.Fault)
 	}
 	outcome := proto.CloneOf(&o.outcome)
+	dayEnd := o.dayEnd
 	for i, c := range columns {
+		if c.Field == "time" && row.Cells[i] != "" {
+			dayEnd = row.DayEnd()
+		}
 		if err := client.SetOutcome(outcome, c.Field, row.Cells[i]); err != nil {
 			return nil, err
 		}
 	}
+	setDayEnd(outcome, dayEnd)
 	if outcome.AtMs == 0 && apiv1.IsAuthorizationResult(outcome.Result) {
 		outcome.AtMs = outcome.PaidFromMs
 	}
@@ -282,6 +297,22 @@ func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 	return outcome, nil
 }
 
+// parseDayEnd returns the last millisecond of the day if a time flag is only a date, and otherwise zero.
+func parseDayEnd(text string) int64 {
+	span, err := listfile.ParseSpan(cli.ResolvePastTime(text, wallclock.Now()), time.Local)
+	if err != nil || !span.IsDay {
+		return 0
+	}
+	return span.Last
+}
+
+// setDayEnd leaves an authorization result at the start of its day.
+func setDayEnd(outcome *apiv1.PaymentOutcome, dayEnd int64) {
+	if paymentoutcome.Parse(outcome.Result).IsFinding() {
+		outcome.DayEndMs = dayEnd
+	}
+}
+
 func printOutcomes(w io.Writer, out *outcomesJSON) {
 	cli.Printf(w, "%s read: %s recorded, %s failed\n",
 		cli.FormatCount(out.Read), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors)))
@@ -290,6 +321,11 @@ func printOutcomes(w io.Writer, out *outcomesJSON) {
 	}
 	if omitted := len(out.LineErrors) - cli.MaxShownErrors; omitted > 0 {
 		cli.Printf(w, "  and %s more; use -o json to see all errors\n", cli.FormatCount(omitted))
+	}
+	for _, result := range client.PaymentResults {
+		if count := out.ByResult[result]; count > 0 {
+			cli.Printf(w, "recorded as %s: %s\n", cli.TermFromTable(paymentOutcomeTerms, result), cli.FormatCount(count))
+		}
 	}
 }
 

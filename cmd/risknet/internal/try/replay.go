@@ -42,7 +42,7 @@ order. Identifiers may be any text. These additional fields are supported:
   institution    who checked the payment; otherwise payers are divided among --institutions
   old_decision   what your old system did: approved or declined
 
-A row with a negative amount, or with true in the column is_refund, is a refund. Rules can take
+A row with a negative amount, a refund type, or true in the column is_refund, is a refund. Rules can take
 earlier refunds into account, but the result tables count only payments.
 
 A label takes effect only once it is known. Then the payer's institution reports the payee, as

@@ -1,0 +1,59 @@
+package decision
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+)
+
+func TestTypedFindingAndTheColumnsOfAFile(t *testing.T) {
+	for _, c := range []struct{ typed, table, want string }{
+		{"confirmed_fraud", "订单号,交易结果\nA,成功\nB,失败\nC,误报\n", "A confirmed_fraud B confirmed_fraud C confirmed_good"},
+		{"confirmed_fraud", "订单号,交易结果,是否欺诈\nA,成功,是\nB,成功,否\n", "A confirmed_fraud B confirmed_good"},
+		{"confirmed_fraud", "订单号,交易结果,label\nA,成功,1\nB,成功,0\n", "refused"},
+		{"confirmed_fraud", "订单号,是否拒付\nA,否\n", "A confirmed_fraud"},
+		{"charged_back", "订单号,是否拒付\nA,是\nB,否\nC,\n", "A charged_back"},
+		{"charged_back", "order_id,result,is_chargeback\nA,success,1\nB,success,0\nC,fraud,0\n", "A charged_back C confirmed_fraud"},
+		{"charged_back", `{"order_id":"A","chargeback":true}` + "\n" + `{"order_id":"B","chargeback":false}` + "\n", "A charged_back"},
+		{"approved", "订单号,交易结果\nA,失败\n", "A declined"},
+		{"", "order_id,result,time(UTC+8)\nA,fraud,2026-01-02\nB,fraud,2026-01-02 00:00:01\nC,approved,2026-01-02\n",
+			"A confirmed_fraud 2026-01-02T15:59:59Z B confirmed_fraud C approved"},
+	} {
+		if got := describeOutcomes(t, c.typed, c.table); got != c.want {
+			t.Errorf("%s with %q: got %q, want %q", c.typed, c.table, got, c.want)
+		}
+	}
+}
+
+func describeOutcomes(t *testing.T, typed, table string) string {
+	t.Helper()
+	cmd := &cobra.Command{}
+	o := OutcomeOptions{file: "-", table: cli.AddTableFlags(cmd, cli.TableFormatsHelp)}
+	o.outcome.Result = typed
+	cmd.SetContext(t.Context())
+	cmd.SetIn(strings.NewReader(table))
+	cmd.SetErr(io.Discard)
+	rows, _, closeFile, err := openOutcomes(cmd, &o)
+	if err != nil {
+		t.Log(err)
+		return "refused"
+	}
+	defer closeFile()
+	var words []string
+	for _, row := range rows.Peek() {
+		outcome, err := o.readRow(rows.Columns, &row)
+		if err != nil {
+			t.Fatal(err)
+		}
+		words = append(words, outcome.TransactionId, outcome.Result)
+		if outcome.DayEndMs != 0 {
+			words = append(words, time.UnixMilli(outcome.DayEndMs).UTC().Format(time.RFC3339))
+		}
+	}
+	return strings.Join(words, " ")
+}

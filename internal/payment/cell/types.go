@@ -1,0 +1,27 @@
+// Package cell interprets the cells of a payment file in the same way for checks, backtests and reports.
+package cell
+
+import (
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// The fields that hold the type of a transaction.
+const (
+	TransactionType = "transaction_type"
+	BusinessType    = "business_type"
+)
+
+// IsTypeField reports whether a field holds the type of a transaction.
+func IsTypeField(field string) bool { return field == TransactionType || field == BusinessType }
+
+// refundWords are substrings that identify a transaction type as a refund or reversal.
+var refundWords = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
+
+// IsRefundType reports whether a transaction type is a refund. Unknown types count as payments.
+func IsRefundType(text string) bool {
+	text = strings.ToLower(norm.NFKC.String(text))
+	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
+}
