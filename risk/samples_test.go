@@ -191,7 +191,7 @@ func sampleLeaves() map[string]*Leaf {
 }
 
 func sampleCase() *Case {
-	return &Case{Members: []CaseMember{{ListingID{Leaf: 5, Item: 7}, KindMerchant}, {ListingID{Leaf: 5, Item: 8}, KindIP}},
+	return &Case{Members: []CaseMember{{Listing: ListingID{Leaf: 5, Item: 7}, Kind: KindMerchant}, {Listing: ListingID{Leaf: 5, Item: 8}, Kind: KindIP}},
 		Says: ItemID{Leaf: 6, Item: 0x0102}, Beside: true}
 }
 
