@@ -78,6 +78,7 @@ func TestAddedCardNeedsItsProtocolAndAnAccount(t *testing.T) {
 	card, cardBody := reports[1].itemAndBody(t)
 	network.mustRefuse(network.command(acquirer, 1, &Listings{}, account, card), []Body{accountBody, cardBody}, Malformed)
 
+	network = newTestNetwork(t)
 	network.raiseProtocol(firstProtocolWithAddedCards)
 	if out := network.publish(acquirer, 1, reportsWithAddedCard(network, KindPhone)...).Outcomes[0]; out.Refusal != BadField {
 		t.Errorf("without an account: got %+v, want bad_field", out)
