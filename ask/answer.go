@@ -51,6 +51,8 @@ type Answer struct {
 	// DecisionID identifies the stored answer. Log it, so that you can look the answer up later
 	// with `risknet decision show`.
 	DecisionID string `json:"decisionId"`
+	// LedgerSize is the length of the ledger that the decision is based on.
+	LedgerSize uint64 `json:"size,string,omitempty"`
 	// Listed reports whether any identifier in the payment has a listing in force, regardless of
 	// the advice. A listing is an entry on the black, watch or hint list.
 	Listed  bool     `json:"listed"`

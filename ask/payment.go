@@ -116,18 +116,23 @@ func (p *Payment) encode() ([]byte, error) {
 			return nil, problem.Errorf("%s: %q is not UTF-8; convert the value to UTF-8", field.name, field.text)
 		}
 	}
-	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: make([]wireSubject, len(p.Subjects)), NoSubjects: p.NoSubjects}
+	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: p.wireSubjects(), NoSubjects: p.NoSubjects}
 	request.Facts = encodeFacts(p.Facts)
 	if !p.Time.IsZero() {
 		request.Payment.TimeMillis = p.Time.UnixMilli()
 	}
+	return json.Marshal(&request)
+}
+
+func (p *Payment) wireSubjects() []wireSubject {
+	subjects := make([]wireSubject, len(p.Subjects))
 	for i, s := range p.Subjects {
-		request.Subjects[i].Subject = s
+		subjects[i].Subject = s
 		if !utf8.ValidString(s.Value) {
-			request.Subjects[i].Value, request.Subjects[i].Problem = "", "is not UTF-8"
+			subjects[i].Value, subjects[i].Problem = "", "is not UTF-8"
 		}
 	}
-	return json.Marshal(&request)
+	return subjects
 }
 
 func (p *Payment) header() http.Header {

@@ -13,7 +13,7 @@ import (
 // then to submit the payment again. The results of identity checks are stored in a separate
 // [Exceptions] set. Each key combines a payer identifier with a device; see [IdentityKeys]. A card
 // payment at a terminal has no device, so its identity check is valid for that payment only; see
-// [PaymentKeys].
+// [PaymentKeys]. An identity check that names a payment on a device has other keys; see verifiedpayment.go.
 
 // IsPayer reports whether the subject identifies the payer.
 func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payment.IdentifiesPayer(s.Kind) }
@@ -145,17 +145,17 @@ func (w *workspace) findVerification(q *Query) (reason risk.Reason, isFound bool
 	if q.Payment.TransactionID != "" && !q.hasPayersDevice() {
 		scope.payment = &q.Payment
 	}
-	passed, ok := w.findIdentityCheck(q, scope)
-	if !ok {
+	var newestLeaf uint64 // if a listing is newer than the identity check, the payer must be verified again
+	for _, listing := range w.inForce {
+		newestLeaf = max(newestLeaf, listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf)
+	}
+	if passed, ok := w.findIdentityCheck(q, scope); ok && passed.leaf >= newestLeaf {
+		return identityReason(passed.subject, passed.expires, scope.payment != nil), true
+	}
+	if w.view.predatesDuties() || !q.hasPayersDevice() {
 		return reason, false
 	}
-	for _, listing := range w.inForce {
-		// If a listing is newer than the identity check, the payer must be identified again.
-		if max(listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf) > passed.leaf {
-			return reason, false
-		}
-	}
-	return identityReason(passed.subject, passed.expires, scope.payment != nil), true
+	return w.findVerifiedPayment(q, newestLeaf)
 }
 
 func (q *Query) hasPayersDevice() bool {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -120,6 +121,7 @@ type workspace struct {
 	inForce         []subjectListing
 	matching        []*risk.ListingDetail // all listings of the current subject
 	payee           payeeListings
+	verifiedPayment verification.Payment
 	protocol10      protocol10Workspace
 	payment         counters.Payment
 	hashes          [risk.MaxSubjects]uint64 // see countedHash

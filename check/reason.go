@@ -89,6 +89,12 @@ func identityReason(subject int, expires int64, isForOnePayment bool) risk.Reaso
 	return r
 }
 
+func waiverReason(subject int, expires int64) risk.Reason {
+	r := risk.Reason{Rule: risk.ReasonIdentity, Advice: risk.Allow, Subject: subject, Expires: expires}
+	r.Text, r.TextZH = i18n.Both("the payer is already verified on this device, so the payer's own listings require no further step_up")
+	return r
+}
+
 func protectedReason(p *risk.ProtectionDetail, subject int) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonProtected, Advice: risk.Allow, Subject: subject, Expires: p.Expiry,
 		Text:   fmt.Sprintf("%s is protected (%s), so reports alone cannot raise the advice above step_up; %s", p.Kind, p.Body.Covers, p.Body.Comment),

@@ -38,6 +38,9 @@ type View struct {
 // Policy returns the policy by which reports are weighed in this view.
 func (v *View) Policy() *risk.Policy { return v.policy }
 
+// Protocol returns the active protocol version.
+func (v *View) Protocol() uint32 { return v.protocol }
+
 // Exceptions returns the institution's own exceptions.
 func (v *View) Exceptions() *Exceptions {
 	if v.exceptions == nil {

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -24,8 +25,9 @@ type IdentityCheck struct {
 	Size uint64
 }
 
-// AddIdentityCheck reports an identity check to our nodes. question must contain the subjects of
-// the payment that got the advice step_up.
+// AddIdentityCheck reports an identity check to our nodes. question is the payment that got the
+// advice step_up. The result covers that payment; see docs/integrate/identity.md. Without a
+// transaction ID, it covers all of the payer's payments on the device.
 //
 // If the subjects include a terminal or store but no device, the result is valid for only one
 // payment. question must then also contain the transaction ID, amount and currency. A failed check
@@ -69,16 +71,25 @@ func (c *Client) addIdentityCheck(
 		})
 	}
 	hasDevice := hasPayerDevice(subjects)
-	if hasDevice && (check.Passed || payment.GetTransactionId() == "") {
+	if hasDevice && payment.GetTransactionId() == "" {
 		return send()
 	}
 	in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
+	if amount, err := risk.ParseAmount(payment.GetAmountDecimal(), strings.ToUpper(in.Currency)); err == nil && in.Amount == 0 {
+		in.Amount = amount
+	}
 	response, err := send()
-	if hasDevice && status.Code(err) == codes.InvalidArgument { // v0.2.0 rejects these fields
+	if hasDevice && status.Code(err) == codes.InvalidArgument && c.mayHaveOldNodes(ctx) { // v0.2.0 rejects these fields
 		in.TransactionId, in.Amount, in.Currency = "", 0, ""
 		return send()
 	}
 	return response, err
+}
+
+// mayHaveOldNodes reports false once omitting the payment would make an identity check cover more.
+func (c *Client) mayHaveOldNodes(ctx context.Context) bool {
+	keys, err := c.Keyring(ctx)
+	return err == nil && !keys.hasDuties
 }
 
 func hasPayerDevice(subjects []*apiv1.Subject) bool {

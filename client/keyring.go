@@ -38,6 +38,8 @@ type Keyring struct {
 	hasAddedCards bool
 	// keepsRulings is set if new listings inherit the hub's rulings.
 	keepsRulings bool
+	// hasDuties is set from [risk.FirstProtocolWithDuties] on.
+	hasDuties bool
 }
 
 // pastPaymentsProtocol is the first protocol in which a check can be marked as past.
@@ -50,6 +52,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k.hasCases = in.Protocol >= CasesProtocol
 	k.hasAddedCards = in.Protocol >= addedCardsProtocol
 	k.keepsRulings = in.Protocol >= rulingstate.FirstProtocol
+	k.hasDuties = in.Protocol >= risk.FirstProtocolWithDuties
 	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key
 	for _, key := range in.Keys {

@@ -227,7 +227,12 @@ func TestLibrariesTraceIdentifyAndReport(t *testing.T) {
 		}
 	})
 	all[:2].forEach(t, "two payers decline on one order", func(t *testing.T, d *driver) { d.want(t, "payers", goodMerchant, "recorded") })
-	all[:2].forEach(t, "identity check", func(t *testing.T, d *driver) { d.want(t, "identify", "203.0.113.7", "step_up allow") })
+	all.forEach(t, "identity check", func(t *testing.T, d *driver) {
+		id := d.want(t, "identify", "203.0.113.7", "step_up allow")
+		if shown := n.runAs("member-1", "decision", "show", "--transaction", id, "-o", "json"); !strings.Contains(shown, "verified for this payment") {
+			t.Errorf("the identity check did not name its payment:\n%s", shown)
+		}
+	})
 	all[:2].forEach(t, "report", func(t *testing.T, d *driver) {
 		merchant := "0102/" + d.name + "77"
 		key := d.want(t, "report", merchant, "created active")

@@ -159,6 +159,7 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.answers.Archive != nil {
+		f.answers.Archive.OnNewOutcomes = f.endIdentityChecks
 		f.answers.Archive.OnFinding = newFindingRecorder(n.checker)
 		f.answers.Archive.OnPaymentFinding = newHabitRecorder(n.checker)
 		f.answers.Archive.OnAuthorization = newAuthorizationRecorder(n.checker)
@@ -178,6 +179,7 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	f.identityChecks.Failures = unverifiedPayments{n.checker, f.answers}
+	f.identityChecks.Payments = verifiedPayments{checkService, f.answers}
 	if f.partners, err = n.openPartners(); err != nil {
 		return err
 	}

@@ -205,8 +205,8 @@ type IdentityCheck struct {
 	// passed; or failed, which ends what an earlier check has given.
 	Result string `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
 	// The subjects of the question that was answered with step_up, as they were sent. What
-	// counts are the payer's identifiers and the device; the others are passed over. Later
-	// questions may name fewer of the payer's identifiers, but no other ones.
+	// counts are the payer's identifiers, the device and the payee's identifiers. Later
+	// questions may name fewer of these identifiers, but no other ones.
 	Subjects []*Subject `protobuf:"bytes,2,rep,name=subjects,proto3" json:"subjects,omitempty"`
 	// How long it holds: 24 hours at most, which is also the default.
 	ValidMs int64 `protobuf:"varint,3,opt,name=valid_ms,json=validMs,proto3" json:"valid_ms,omitempty"`
@@ -214,7 +214,10 @@ type IdentityCheck struct {
 	// answered by it. Left out, it is the node's size now.
 	Size uint64 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
 	// If the subjects have a terminal or a store and no device, the check holds for one payment: the
-	// one with this transaction id, amount and currency. With a device, a passed check ignores them.
+	// one with this transaction id, amount and currency.
+	// With a device, it clears this payment up to this amount, and for ten minutes a retry under a new
+	// id. For other payments, it waives only the payer's own listings. Without a transaction id, and
+	// before protocol 11, it clears all of the payer's payments on the device.
 	// A failed check takes the payment that they name out of paid_count_today and paid_amount_today.
 	TransactionId string `protobuf:"bytes,5,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	Amount        int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`

@@ -374,7 +374,7 @@ const (
 // Attestations records what an institution has verified about a subject.
 type AttestationsClient interface {
 	// AddIdentityCheck records that the payer's identity was verified (远程核身) after step_up advice.
-	// From then on, step_up counts as satisfied when this payer pays from this device. The result is
+	// From then on, step_up counts as satisfied for the payment that the request names. The result is
 	// shared with all of the institution's nodes, but not with other institutions.
 	AddIdentityCheck(ctx context.Context, in *IdentityCheck, opts ...grpc.CallOption) (*IdentityCheckResponse, error)
 }
@@ -404,7 +404,7 @@ func (c *attestationsClient) AddIdentityCheck(ctx context.Context, in *IdentityC
 // Attestations records what an institution has verified about a subject.
 type AttestationsServer interface {
 	// AddIdentityCheck records that the payer's identity was verified (远程核身) after step_up advice.
-	// From then on, step_up counts as satisfied when this payer pays from this device. The result is
+	// From then on, step_up counts as satisfied for the payment that the request names. The result is
 	// shared with all of the institution's nodes, but not with other institutions.
 	AddIdentityCheck(context.Context, *IdentityCheck) (*IdentityCheckResponse, error)
 	mustEmbedUnimplementedAttestationsServer()

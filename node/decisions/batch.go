@@ -21,6 +21,7 @@ type outcomeBatch struct {
 	archive     *Archive
 	institution string
 	gaps        gapReader
+	added       newOutcomes
 	lacksPeer   bool // another node of the institution is unreachable
 	// forwarded holds, by decision id, the outcomes that other nodes will store after this batch.
 	forwarded map[string][]*apiv1.PaymentOutcome
@@ -111,6 +112,7 @@ func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) e
 			result.Decisions++
 		}
 	}
+	b.added.add(r)
 	if last := r.lastCheck(); last != nil {
 		result.LastCheckAt = last.AtMs
 	}

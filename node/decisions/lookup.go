@@ -48,6 +48,9 @@ type Archive struct {
 	OnAuthorization func(d *apiv1.Decision, result string)
 	// OnReport, if not nil, is called for a new decline or fraud, and for the withdrawal of a fraud.
 	OnReport func(d *apiv1.Decision, report check.Report)
+	// OnNewOutcomes, if not nil, is called after a batch of outcomes, with this node's decisions that the batch has
+	// marked as approved or as frauds. It does not block other batches.
+	OnNewOutcomes func(ctx context.Context, approved, frauds []*apiv1.Decision)
 
 	reportLock  sync.Mutex    // prevents recording an outcome twice
 	searchSlots chan struct{} // semaphore that limits concurrent searches

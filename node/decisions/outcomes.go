@@ -122,12 +122,13 @@ func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 // ReportWithPeers is like Report, but also considers the other nodes' answers. They are needed to
 // pick the right payment, because payments at different nodes can share a transaction id.
 func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]OutcomeResultWithPeers, error) {
-	a.reportLock.Lock()
-	defer a.reportLock.Unlock()
 	batch := &outcomeBatch{
 		archive: a, institution: institution, gaps: newGapReader(0),
 		lacksPeer: peerAnswers.IsIncomplete, forwarded: map[string][]*apiv1.PaymentOutcome{},
 	}
+	defer a.reportNewOutcomes(ctx, &batch.added)
+	a.reportLock.Lock()
+	defer a.reportLock.Unlock()
 	results := make([]OutcomeResultWithPeers, len(outcomes))
 	for i, o := range outcomes {
 		switch err := a.validateOutcome(o); {

@@ -8,6 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/serving"
@@ -46,21 +47,40 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	if req.Size != 0 {
 		ledgerSize = min(ledgerSize, req.Size)
 	}
-	if expiresAt == 0 {
-		changes, wasVerified, err := checks.cancel(keys, check.DeviceKeys(caller.Institution, subjects))
-		checks.sendToInstitutionNodes(ctx, changes)
-		if id := serving.UsableTransactionID(req.TransactionId); err == nil && id != "" && checks.Failures != nil {
-			payment := risk.Payment{TransactionID: id, Amount: req.Amount, Currency: req.Currency}
-			err = checks.Failures.RecordFailure(ctx, &check.Query{Institution: caller.Institution, Payment: payment, Subjects: subjects})
-		}
-		return &apiv1.IdentityCheckResponse{Changed: wasVerified}, err
+	var changes []check.ExceptionChange
+	switch {
+	case expiresAt == 0:
+		return checks.addFailure(ctx, req, subjects, keys)
+	case checks.namesPaymentOnDevice(req, subjects):
+		passed := &verification.Passed{Payment: namedPayment(caller.Institution, subjects, req), Leaf: ledgerSize - 1, Expires: expiresAt}
+		changes, err = checks.addForPayment(ctx, passed, req.Subjects)
+	default:
+		changes, err = checks.add(keys, ledgerSize-1, expiresAt)
 	}
-	changes, err := checks.add(keys, ledgerSize-1, expiresAt)
 	if err != nil {
 		return nil, err
 	}
 	checks.sendToInstitutionNodes(ctx, changes)
 	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expiresAt}, nil
+}
+
+// addFailure ends earlier identity checks, and frees the amount of the named payment.
+func (checks *IdentityChecks) addFailure(
+	ctx context.Context, req *apiv1.IdentityCheck, subjects []check.Subject, keys []check.IdentityKey,
+) (*apiv1.IdentityCheckResponse, error) {
+	institution := checks.Caller(ctx).Institution
+	changes, wasVerified, err := checks.cancel(keys, check.DeviceKeys(institution, subjects))
+	if err != nil {
+		return nil, err
+	}
+	named := namedPayment(institution, subjects, req)
+	more, wasPaymentVerified, err := checks.cancelForPayments(&named)
+	checks.sendToInstitutionNodes(ctx, append(changes, more...))
+	if id := serving.UsableTransactionID(req.TransactionId); err == nil && id != "" && checks.Failures != nil {
+		payment := risk.Payment{TransactionID: id, Amount: req.Amount, Currency: req.Currency}
+		err = checks.Failures.RecordFailure(ctx, &check.Query{Institution: institution, Payment: payment, Subjects: subjects})
+	}
+	return &apiv1.IdentityCheckResponse{Changed: wasVerified || wasPaymentVerified}, err
 }
 
 // identityKeysFor returns the keys under which an identity check is stored. Normally the keys tie

@@ -11,6 +11,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/internal/sys/durable"
@@ -20,8 +22,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentityChecks records which payers passed identity verification in the last 24 hours. Only a
-// hash of the payer and device is stored; see check.IdentityKeys.
+// IdentityChecks records which payers passed identity verification in the last 24 hours. Only hashes
+// and amounts are stored; see check.IdentityKeys and package verification.
 //
 // The records are stored and replicated like exceptions (local overrides of the advice), but in a
 // separate replicatedSet. They therefore never appear in exception lists, counts or client caches.
@@ -32,6 +34,11 @@ type IdentityChecks struct {
 	// Failures, if not nil, learns of each failed identity check that names a transaction id.
 	Failures interface {
 		RecordFailure(ctx context.Context, named *check.Query) error
+	}
+	// Payments completes the payment that a successful identity check names. If it is nil, an identity check covers
+	// all payments on its device.
+	Payments interface {
+		Complete(ctx context.Context, caller identity.Identity, subjects []*apiv1.Subject, passed *verification.Passed) error
 	}
 }
 
@@ -58,7 +65,7 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 }
 
 // maxIdentityValidityMillis is the longest time for which an identity check is valid.
-const maxIdentityValidityMillis = int64(24 * time.Hour / time.Millisecond)
+const maxIdentityValidityMillis = verification.MaxValidityMillis
 
 // cancel revokes a payer's identity checks. It also records a failed check under deviceKeys, which
 // invalidates all earlier identity checks made on the same device.

@@ -10,8 +10,8 @@
 //   - overrides.go: serves the RPCs
 //   - tied.go: decides whether an import replaces the exception of another listing
 //
-// Identity checks are stored the same way, in a separate set. See identitychecks.go and
-// attestations.go.
+// Identity checks are stored the same way, in a separate set. See identitychecks.go,
+// attestations.go and verifiedpayments.go.
 //
 // This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
 // and the types that those three expose.

@@ -6,6 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 )
@@ -15,19 +16,11 @@ import (
 // because they indicate the payer's location. A placeholder such as "null" gets no tokens, and an
 // unreadable identifier is an error.
 func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
-	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
+	scratch, keys, err := s.decodeSubjects(caller, subjects)
 	if err != nil {
-		return nil, rpcerror.From(err, problem.Invalid)
+		return nil, err
 	}
-	scratch := &checkScratch{caller: caller}
-	if err := scratch.decoded.decode(request); err != nil {
-		return nil, rpcerror.From(err, problem.Invalid)
-	}
-	if err := s.keys.Err(); err != nil {
-		return nil, rpcerror.From(err, problem.NotNow)
-	}
-	keys, payerSubjects := s.keys.Current(), []check.Subject{}
-	scratch.decoded.scopesVersion = keys.ScopesVersion // so that subjectTokens accepts the tokens
+	payerSubjects := []check.Subject{}
 	hasDevice := false
 	for i := range scratch.decoded.subjects {
 		subject := check.Subject{Kind: scratch.decoded.subjects[i].kind, Role: scratch.decoded.subjects[i].role}
@@ -52,4 +45,46 @@ func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]
 		payerSubjects = append(payerSubjects, subject)
 	}
 	return payerSubjects, nil
+}
+
+// Payees selects the subjects that say where the money goes. They get the same tokens as in a check, even if they are
+// placeholders or unreadable.
+func (s *Service) Payees(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
+	scratch, keys, err := s.decodeSubjects(caller, subjects)
+	if err != nil {
+		return nil, err
+	}
+	var payees []check.Subject
+	for i := range scratch.decoded.subjects {
+		requested := &scratch.decoded.subjects[i]
+		if !verification.MayBePayee(requested.kind, requested.role) {
+			continue
+		}
+		tokens, err := s.subjectTokens(scratch, requested, keys)
+		if _, hasStatus := status.FromError(err); err != nil && hasStatus {
+			return nil, err
+		}
+		if err != nil {
+			s.acceptListedCard(&scratch.query, requested, &tokens)
+		}
+		payees = append(payees, check.Subject{Kind: requested.kind, Role: requested.role, Asked: tokens})
+	}
+	return payees, nil
+}
+
+func (s *Service) decodeSubjects(caller identity.Identity, subjects []*apiv1.Subject) (*checkScratch, *KeyState, error) {
+	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
+	if err != nil {
+		return nil, nil, rpcerror.From(err, problem.Invalid)
+	}
+	scratch := &checkScratch{caller: caller}
+	if err := scratch.decoded.decode(request); err != nil {
+		return nil, nil, rpcerror.From(err, problem.Invalid)
+	}
+	if err := s.keys.Err(); err != nil {
+		return nil, nil, rpcerror.From(err, problem.NotNow)
+	}
+	keys := s.keys.Current()
+	scratch.decoded.scopesVersion = keys.ScopesVersion // so that subjectTokens accepts the tokens
+	return scratch, keys, nil
 }

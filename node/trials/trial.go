@@ -80,6 +80,9 @@ func (e *evaluator) rulesImposing(duties duty.Set, amount int64) []uint16 {
 }
 
 func isPayerVerified(answer *apiv1.CheckResponse) bool {
+	if answer.GetAdvice() == risk.StepUp.String() { // the payer's listings may be waived while an own rule still asks
+		return false
+	}
 	return slices.ContainsFunc(answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonIdentity })
 }
 

@@ -42,6 +42,14 @@ func run(client *ask.Client, id, verb, argument string) any {
 	p := ask.Payment{TransactionID: id, Amount: 9900, Currency: "CNY", Traceparent: os.Getenv("TRACEPARENT"),
 		Subjects: []ask.Subject{ask.Payee("merchant", argument)}}
 	p.Refund = verb == "refund"
+	if verb == "identify" {
+		p.Subjects = []ask.Subject{ask.Payer("phone", "13800138000"), ask.Payer("device", id), ask.Payer("ip", argument)}
+		asked := client.Decide(context.Background(), p)
+		if err := client.RecordIdentityCheck(context.Background(), p, asked, true); err != nil {
+			return err
+		}
+		return fmt.Sprintf("%s %s", asked.Action, client.Decide(context.Background(), p).Action)
+	}
 	if verb == "marks" {
 		r := client.Decide(context.Background(), p)
 		a := r.Answer

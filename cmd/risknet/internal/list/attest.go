@@ -47,10 +47,13 @@ func newAttestAddCommand() *cobra.Command {
 		Short: "Record the result of a payer's identity check, or of merchant inspections",
 		Long: `Record the result of a payer's identity check (远程核身), or of a merchant inspection (数字化巡检).
 
-After a payer has passed an identity check on a device, your nodes stop advising step_up (verify the
-payer) for this payer on this device. This lasts up to 24 hours. Use --subject to specify the device
-and every identifier of the payer that your payments contain. Nodes of other institutions do not
-learn the result.
+Specify the payment that got the advice step_up (verify the payer) with --transaction-id, --amount
+and --currency. Use --subject for the device and every identifier of the payer and the payee. A passed
+identity check clears this payment up to this amount. For other payments on the device, it waives only
+the payer's own listings, for up to 24 hours. Nodes of other institutions do not learn the result.
+
+Without --transaction-id, the identity check clears every payment by this payer on this device,
+whatever its amount and payee. This is not recommended.
 
 A passed identity check does not change advice that is stricter than step_up. A node can also advise
 step_up again if a new listing appears, or if the node's data is out of date. If you record a failed
@@ -66,7 +69,7 @@ of the merchant are not affected. Sending the same result twice changes nothing.
 
 To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its columns are "merchant",
 "result", "next" (the day of the next inspection) and "note".`,
-		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964e6c998dee827110c --hours 12\n" +
+		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964 --subject payee.merchant=0102/8001 --transaction-id A-1 --amount 800 --currency CNY\n" +
 			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000 --currency CNY\n" +
 			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
 			"  risknet attest add --inspection passed --subject merchant=0102/4711\n" +
@@ -77,7 +80,7 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 	flags.StringVar(&o.identity, "identity", "", "`result` of an identity check: passed or failed")
 	flags.StringArrayVar(&o.subjects, "subject", nil, "identifier of the payer, device, terminal or merchant, as `kind=value` or role.kind=value, such as payer.phone=…; may be repeated")
 	flags.StringVar(&o.transaction, "transaction-id", "",
-		"`id` of the payment that the identity check is for; for payments at a terminal or in a store, and for a failed check, so that the payment uses up no limit")
+		"`id` of the payment that the identity check is for; after a failed check, this payment uses up no limit")
 	flags.Int64Var(&o.amount, "amount", 0, "amount of the payment in minor units, such as 100 for 1 yuan")
 	flags.StringVar(&o.currency, "currency", "", "currency of the payment as an ISO 4217 `code`, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
@@ -195,8 +198,8 @@ func (o *attestOptions) buildQuery(passed bool) (*client.Question, error) {
 			return nil, cli.Usagef("subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
 		}
 		isDevice := field == "device" || field == "payer.device"
-		if passed && isDevice && (o.transaction+o.currency != "" || o.amount != 0) {
-			return nil, cli.Usagef("transaction-id: an identity check on a device is valid for all payments on that device; remove --transaction-id, --amount and --currency")
+		if passed && isDevice && o.transaction == "" && (o.currency != "" || o.amount != 0) {
+			return nil, cli.Usagef("transaction-id: required with --amount and --currency; add the id of the payment that the identity check is for")
 		}
 		if err := query.Set(field, value); err != nil {
 			return nil, problem.Usage.Wrap(err)

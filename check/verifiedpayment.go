@@ -1,0 +1,67 @@
+package check
+
+import (
+	"github.com/risknet/risknet/internal/payment/verification"
+	"github.com/risknet/risknet/risk"
+)
+
+// findVerifiedPayment is the part of findVerification for identity checks that named a payment on a device.
+func (w *workspace) findVerifiedPayment(q *Query, newestLeaf uint64) (reason risk.Reason, isFound bool) {
+	p := &w.verifiedPayment
+	*p = verification.Payment{
+		Institution: q.Institution, TransactionID: q.Payment.TransactionID,
+		Amount: q.Payment.Amount, Currency: q.Payment.Currency, Subjects: p.Subjects[:0],
+	}
+	for i := range q.Subjects {
+		p.Subjects = append(p.Subjects, verification.Subject(q.Subjects[i]))
+		if q.Subjects[i].IsPayer() && w.isPlaceholder(q, i) {
+			p.Placeholders |= 1 << i
+		}
+	}
+	defer w.resetVerifiedPayment()
+	records := verification.Records{Lookup: w.lookupVerification, Now: w.now}
+	if m, ok := records.FindClearance(p, newestLeaf); ok {
+		return identityReason(m.Subject, m.Expires, true), true
+	}
+	if !w.isStepUpOnlyForPayersListings() {
+		return reason, false
+	}
+	m, ok := records.FindWaiver(p, newestLeaf)
+	return waiverReason(m.Subject, m.Expires), ok
+}
+
+// resetVerifiedPayment removes the references to the caller's data.
+func (w *workspace) resetVerifiedPayment() {
+	subjects := w.verifiedPayment.Subjects
+	clear(subjects)
+	w.verifiedPayment = verification.Payment{Subjects: subjects}
+}
+
+func (w *workspace) lookupVerification(token risk.Token) verification.Record {
+	key := Key{risk.KindDevice, token}
+	e, _ := w.view.identities.find(w.checker.hasher.fingerprint(key), key, w.now)
+	if e == nil {
+		return verification.Record{}
+	}
+	return verification.Record{Changed: e.Changed, Expires: e.Expires, Leaf: e.Leaf, Terms: e.Comment}
+}
+
+// isStepUpOnlyForPayersListings reports whether every step_up comes from a listing that casts doubt on who is paying.
+// Rules and other listings concern the payment. So does a victim's listing, because a victim passes every verification.
+func (w *workspace) isStepUpOnlyForPayersListings() bool {
+	for i := range w.verdict.Reasons {
+		r := &w.verdict.Reasons[i]
+		if r.Advice != risk.StepUp {
+			continue
+		}
+		if r.Rule != "" || r.Part == risk.CaseRoleVictim {
+			return false
+		}
+		s := &w.subjects[r.Subject]
+		isPayersAddress := s.Kind == risk.KindIP && s.Role != risk.RolePayee
+		if !s.IsPayer() && !s.IsPayersDevice() && !isPayersAddress {
+			return false
+		}
+	}
+	return true
+}

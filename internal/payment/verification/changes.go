@@ -1,0 +1,137 @@
+package verification
+
+import (
+	"slices"
+	"strconv"
+	"time"
+)
+
+const (
+	// MaxValidityMillis is the longest time for which an identity check is valid.
+	MaxValidityMillis = int64(24 * time.Hour / time.Millisecond)
+	// retryMillis is how long it also covers a retry under a new transaction id.
+	retryMillis = int64(10 * time.Minute / time.Millisecond)
+)
+
+// Change stores one record under several keys.
+type Change struct {
+	Record
+	Keys []Key
+}
+
+// Passed is a successful identity check.
+type Passed struct {
+	Payment
+	Leaf    uint64
+	Expires int64
+	// IsPartial means that the payment may have a payee, an amount or a currency that Payment omits. Under its own
+	// transaction id, an omitted part then matches any value. Otherwise the payer could never pass.
+	IsPartial bool
+}
+
+// Pass returns the changes that record a successful identity check.
+//
+// The request may be a repeat, or may arrive after the payment's outcome. It always clears its own payment, because
+// the payer may have been asked again. But it does not restore a retry or a waiver that an outcome has ended.
+func (r Records) Pass(passed *Passed) []Change {
+	p := &passed.Payment
+	anyAmount := Record{Expires: passed.Expires, Leaf: passed.Leaf}
+	upToAmount := anyAmount
+	upToAmount.Terms = strconv.FormatInt(p.Amount, 10)
+
+	kind := passed.clearanceKind()
+	changes := []Change{{upToAmount, p.keys(kind)}}
+	if passed.IsPartial && p.Amount == 0 {
+		changes[0].Record = anyAmount
+	}
+	if r.lastChange(p.keys(fraud)) != 0 {
+		return r.stamp(p, changes)
+	}
+	changes = append(changes, Change{anyAmount, p.keys(waiver)})
+	if _, isRepeat := r.findUnrevoked(p, kind); !isRepeat && r.lastChange(p.keys(approval)) == 0 {
+		upToAmount.Expires = min(passed.Expires, r.Now+retryMillis)
+		changes = append(changes, Change{upToAmount, p.keys(retry)})
+	}
+	return r.stamp(p, changes)
+}
+
+func (passed *Passed) clearanceKind() recordKind {
+	kind := clearance
+	if passed.IsPartial && !passed.HasPayee() {
+		kind &^= byPayee
+	}
+	if passed.IsPartial && passed.Currency == "" {
+		kind &^= byCurrency
+	}
+	return kind
+}
+
+// Fail returns the changes that end the identity checks on the payment's device, or the payer's if it names no device.
+func (r Records) Fail(p *Payment) []Change {
+	keys := p.revocationKeys((*Subject).isDevice)
+	if len(keys) == 0 {
+		keys = p.revocationKeys((*Subject).isPayer)
+	}
+	return r.stamp(p, []Change{r.mark(keys)})
+}
+
+// Outcome is a payment that was just reported as approved, or as a fraud.
+type Outcome struct {
+	Payment
+	IsFraud   bool
+	CheckedAt int64
+	// NeededVerification means that the check advised step_up, or would have without an identity check.
+	NeededVerification bool
+}
+
+// Apply returns the changes that follow from an outcome. Most approvals cause none.
+func (r Records) Apply(o *Outcome) []Change {
+	p := &o.Payment
+	if o.IsFraud {
+		keys := p.revocationKeys((*Subject).isPayerOrDevice)
+		return r.stamp(p, []Change{r.mark(append(keys, p.keys(fraud)...))})
+	}
+	retryKeys := p.keys(retry)
+	openedAt := r.lastChange(retryKeys)
+	if !o.NeededVerification && (openedAt == 0 || o.CheckedAt < openedAt) {
+		return nil
+	}
+	changes := []Change{r.mark(p.keys(approval))}
+	// A later identity check for another payment keeps its retry. An unknown retry is ended too, because another
+	// node may have it.
+	if clearedAt := r.lastChange(p.keys(clearance)); clearedAt == 0 || clearedAt >= openedAt {
+		changes = append(changes, Change{Keys: retryKeys})
+	}
+	return r.stamp(p, changes)
+}
+
+// mark returns a record that outlasts all earlier identity checks.
+func (r Records) mark(keys []Key) Change {
+	return Change{Record{Expires: r.Now + MaxValidityMillis}, keys}
+}
+
+// lastChange returns the time of the newest unexpired record under any of the keys, or zero.
+func (r Records) lastChange(keys []Key) (changed int64) {
+	for _, k := range keys {
+		if record := r.Lookup(k.Token); record.Expires > r.Now {
+			changed = max(changed, record.Changed)
+		}
+	}
+	return changed
+}
+
+// stamp dates the changes after the records that they must supersede, because another node's clock may be ahead.
+func (r Records) stamp(p *Payment, changes []Change) []Change {
+	keys := slices.Concat(p.keys(waiver), p.keys(clearance), p.revocationKeys((*Subject).isPayerOrDevice))
+	for _, c := range changes {
+		keys = append(keys, c.Keys...)
+	}
+	changed := r.Now
+	for _, k := range keys {
+		changed = max(changed, r.Lookup(k.Token).Changed+1)
+	}
+	for i := range changes {
+		changes[i].Changed = changed
+	}
+	return changes
+}

@@ -1,0 +1,106 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/internal/payment/verification"
+	"github.com/risknet/risknet/node/answers"
+	"github.com/risknet/risknet/node/internal/checklog"
+	"github.com/risknet/risknet/risk"
+)
+
+// verifiedTimeout keeps a node that is down from delaying a verified payer for long.
+const verifiedTimeout = 200 * time.Millisecond
+
+// verifiedPayments determines the payment for which a payer has passed an identity check.
+type verifiedPayments struct {
+	checks lazyCheckService
+	stored *answers.Service
+}
+
+// Complete adds the payee among subjects. The stored decision supplies any part that the request omits.
+func (v verifiedPayments) Complete(ctx context.Context, caller Identity, subjects []*apiv1.Subject, passed *verification.Passed) error {
+	payees, err := v.checks().Payees(caller, subjects)
+	if err != nil {
+		return err
+	}
+	addPayees(&passed.Payment, payees)
+	if passed.HasPayee() && passed.Amount != 0 && passed.Currency != "" {
+		return nil
+	}
+	asked := v.findLastCheck(ctx, &passed.Payment)
+	if asked == nil {
+		passed.IsPartial = true
+		return nil
+	}
+	passed.Amount = cmp.Or(passed.Amount, asked.Payment.Amount)
+	passed.Currency = cmp.Or(passed.Currency, strings.ToUpper(asked.Payment.Currency))
+	if !passed.HasPayee() {
+		addPayees(&passed.Payment, asked.Subjects)
+	}
+	return nil
+}
+
+func addPayees(p *verification.Payment, subjects []check.Subject) {
+	for _, s := range subjects {
+		if verification.MayBePayee(s.Kind, s.Role) {
+			p.Subjects = append(p.Subjects, verification.Subject(s))
+		}
+	}
+}
+
+// findLastCheck returns the payment's last check, or nil if no reachable node has stored it.
+func (v verifiedPayments) findLastCheck(ctx context.Context, p *verification.Payment) *check.Query {
+	ctx, cancel := context.WithTimeout(ctx, verifiedTimeout)
+	defer cancel()
+	found, _, _ := v.stored.SearchTransaction(ctx, p.Institution, p.TransactionID) // a partial result is usable
+	named := &check.Query{Payment: risk.Payment{Amount: p.Amount, Currency: p.Currency}}
+	for _, s := range p.Subjects {
+		named.Subjects = append(named.Subjects, check.Subject(s))
+	}
+	// The last advice need not be step_up: it may be limit, or this request may be a repeat.
+	parties := stored.PartiesOf(checklog.SubjectsOf(named))
+	for _, candidate := range slices.Backward(stored.Group(found)) {
+		if !candidate.Parties.Differ(parties) && hasNamedAmount(candidate, &named.Payment) {
+			asked, _ := queryOfAnswer(candidate.Last().Source)
+			return asked
+		}
+	}
+	return nil
+}
+
+// endIdentityChecks passes new approvals and frauds to the identity checks.
+func (f *features) endIdentityChecks(ctx context.Context, approved, frauds []*apiv1.Decision) {
+	isDevice := func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() }
+	var outcomes []verification.Outcome
+	for _, d := range approved {
+		if slices.ContainsFunc(d.Subjects, isDevice) {
+			outcomes = append(outcomes, verificationOutcome(d, false))
+		}
+	}
+	for _, d := range frauds {
+		outcomes = append(outcomes, verificationOutcome(d, true))
+	}
+	if len(outcomes) > 0 {
+		f.identityChecks.ApplyOutcomes(ctx, outcomes)
+	}
+}
+
+func verificationOutcome(d *apiv1.Decision, isFraud bool) verification.Outcome {
+	q, _ := queryOfAnswer(d)
+	p := verification.Payment{Institution: d.Institution, TransactionID: q.Payment.TransactionID, Currency: strings.ToUpper(q.Payment.Currency)}
+	for _, s := range q.Subjects {
+		p.Subjects = append(p.Subjects, verification.Subject(s))
+	}
+	isStepUp := func(r *apiv1.Reason) bool { return r.AdviceBeforeVerification() == risk.StepUp.String() }
+	return verification.Outcome{
+		Payment: p, IsFraud: isFraud, CheckedAt: d.AtMs, NeededVerification: slices.ContainsFunc(d.Answer.GetReasons(), isStepUp),
+	}
+}
