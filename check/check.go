@@ -202,12 +202,14 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 			if isExcepted && exception.HasListing() && exception.hasCurrentListing(list, w.now) {
 				w.addReason(overrideReason(exception, i))
 			}
+			w.addSecondException(key, list, i)
 			if q.Foreign != nil {
 				q.Foreign.addListings(asked.Token, list, w.now)
 			}
 			w.recordDelayingListings(s, list)
 			w.collectMatchingListings(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, firstInForce)
 		}
+		isOverridden = isOverridden && w.isStillOverridden(s, firstInForce)
 		w.weighListings(s, firstInForce, isOverridden)
 		if w.view.ownLists != nil && !isOverridden {
 			w.addOwnLists(q, i)

@@ -25,11 +25,18 @@ type Exception struct {
 	// the advice stricter.
 	//
 	// If Reporter is zero, the exception replaces the advice of all listings, except that it cannot
-	// override "deny" advice that comes from a public authority's listing.
+	// override "deny" advice that comes from a public authority's listing. From protocol 11 on, an
+	// exception other than allow stops doing so while its subject has a newer listing or own-list entry.
 	Reporter risk.ID
 	// Leaf is a ledger index at which the tied listing was current, or zero if unknown. A listing
-	// that was first reported after Leaf is a different listing.
+	// that was first reported after Leaf is a different listing. For a manual exception, Leaf is the
+	// last ledger index at the time Since.
 	Leaf uint64
+	// Since is when a manual exception or an own-list entry was first added. A renewal keeps it. Zero
+	// means Changed.
+	Since int64
+	// IsSecond marks a tied exception that is stored beside a manual exception, under a derived token.
+	IsSecond bool
 
 	// If a token is changed twice, the later change wins. The higher node id breaks a tie.
 	Changed int64  // time of the change
@@ -72,10 +79,11 @@ func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool
 
 // isNewer reports whether e supersedes old. Exceptions written by risknet's first release have no
 // timestamp, so among them the stricter advice wins. A copy that an old node has passed on has lost its
-// names, and gives way to the original.
+// names or Since, and gives way to the original.
 func (e *Exception) isNewer(old *Exception) bool {
 	return cmp.Or(cmp.Compare(e.Changed, old.Changed), cmp.Compare(e.By, old.By), cmp.Compare(e.Advice, old.Advice),
-		cmp.Compare(e.Expires, old.Expires), cmp.Compare(e.Comment, old.Comment), cmp.Compare(e.Certificate, old.Certificate)) > 0
+		cmp.Compare(e.Expires, old.Expires), cmp.Compare(e.Comment, old.Comment), cmp.Compare(e.Certificate, old.Certificate),
+		cmp.Compare(e.Since, old.Since)) > 0
 }
 
 // ExceptionChange is an exception with its tokens.

@@ -106,6 +106,7 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 			isOverridden = w.addPastListings(p.query, i, j, lists[0], firstInForce) || isOverridden
 			lists = lists[1:]
 		}
+		isOverridden = isOverridden && w.isStillOverridden(s, firstInForce)
 		w.weighListings(s, firstInForce, isOverridden)
 		if w.view.ownLists != nil && !isOverridden {
 			w.addOwnLists(p.query, i)
@@ -132,6 +133,7 @@ func (w *workspace) addPastListings(q *Query, subject, tokenIndex int, list []ri
 		if purpose == 0 {
 			purpose = risk.PurposeScreening
 		}
+		w.addSecondException(key, list, subject)
 		w.recordDelayingListings(&q.Subjects[subject], list)
 		// A placeholder is a value that many people share, such as "unknown". Most of its listings are
 		// ignored.

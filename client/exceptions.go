@@ -469,7 +469,9 @@ type ownException struct {
 	comment   string
 	reporter  string // reporter of the related listing, if any
 	changedMs int64
-	leaf      uint64 // ledger index of that listing; zero if unknown
+	leaf      uint64 // ledger index of that listing, or at sinceMs; zero if unknown
+	sinceMs   int64  // when a manual exception was first added
+	isSecond  bool   // see [duty.SecondToken]
 }
 
 func (x *ownExceptions) group(token []byte) *exceptionGroup {
@@ -643,6 +645,8 @@ func (x *ownExceptions) addPart(part *apiv1.ExceptionsPart) error {
 			reporter:  g.Reporter,
 			changedMs: g.ChangedAtMs,
 			leaf:      g.ListedAtLeaf,
+			sinceMs:   cmp.Or(g.SinceMs, g.ChangedAtMs),
+			isSecond:  g.Second,
 		}
 		if err := e.parse(g.Kind, g.Advice); err != nil {
 			return err

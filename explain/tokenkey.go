@@ -24,5 +24,8 @@ func explainTokenKey(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, i18n.Textf("add %s again, with risknet override put or the original import; see risknet override list",
 			i18n.Count(int(left.Exceptions), "exception")))
 	}
+	if left.Exceptions > 0 && e.What != "token_key_closed" {
+		texts = append(texts, i18n.Textf("listings and own-list entries count as new once they move to the new key, so exceptions other than allow then stop softening them; to soften them again, remove and add the exception after the move"))
+	}
 	return texts
 }

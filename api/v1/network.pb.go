@@ -6177,8 +6177,14 @@ type ExceptionGroup struct {
 	// As in Override.
 	ListedAtLeaf uint64 `protobuf:"varint,12,opt,name=listed_at_leaf,json=listedAtLeaf,proto3" json:"listed_at_leaf,omitempty"`
 	// As in OverrideOrigin.
-	Certificate   string `protobuf:"bytes,13,opt,name=certificate,proto3" json:"certificate,omitempty"`
-	Person        string `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"`
+	Certificate string `protobuf:"bytes,13,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	Person      string `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"`
+	// When a manual exception other than allow was first added; zero means changed_at_ms. Its
+	// listed_at_leaf is the last ledger index at that time. A renewal keeps both.
+	SinceMs int64 `protobuf:"varint,15,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// True for an import's advice that is stored beside a manual exception. The last byte of each
+	// token is then inverted. From protocol 11 on.
+	Second        bool `protobuf:"varint,16,opt,name=second,proto3" json:"second,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6309,6 +6315,20 @@ func (x *ExceptionGroup) GetPerson() string {
 		return x.Person
 	}
 	return ""
+}
+
+func (x *ExceptionGroup) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *ExceptionGroup) GetSecond() bool {
+	if x != nil {
+		return x.Second
+	}
+	return false
 }
 
 type CosignRequest struct {
@@ -7072,7 +7092,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x0eExceptionsPart\x122\n" +
 	"\x06groups\x18\x01 \x03(\v2\x1a.risknet.v1.ExceptionGroupR\x06groups\x12)\n" +
 	"\x06scopes\x18\x02 \x03(\v2\x11.risknet.v1.ScopeR\x06scopes\x12\x12\n" +
-	"\x04sums\x18\x03 \x03(\x06R\x04sums\"\xb4\x03\n" +
+	"\x04sums\x18\x03 \x03(\x06R\x04sums\"\xe7\x03\n" +
 	"\x0eExceptionGroup\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x14\n" +
@@ -7089,7 +7109,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06tokens\x18\v \x01(\fR\x06tokens\x12$\n" +
 	"\x0elisted_at_leaf\x18\f \x01(\x04R\flistedAtLeaf\x12 \n" +
 	"\vcertificate\x18\r \x01(\tR\vcertificate\x12\x16\n" +
-	"\x06person\x18\x0e \x01(\tR\x06person\"/\n" +
+	"\x06person\x18\x0e \x01(\tR\x06person\x12\x19\n" +
+	"\bsince_ms\x18\x0f \x01(\x03R\asinceMs\x12\x16\n" +
+	"\x06second\x18\x10 \x01(\bR\x06second\"/\n" +
 	"\rCosignRequest\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\x01 \x01(\fR\n" +

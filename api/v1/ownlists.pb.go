@@ -215,7 +215,9 @@ type OwnListGroup struct {
 	Scope       *Scope                 `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`
 	ExpiresAtMs int64                  `protobuf:"varint,3,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	// 16 bytes for each.
-	Tokens        []byte `protobuf:"bytes,4,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	Tokens []byte `protobuf:"bytes,4,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	// If the entries renew earlier ones, when those were first imported. The node sets it, and ignores it in a request.
+	SinceMs       int64 `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +278,13 @@ func (x *OwnListGroup) GetTokens() []byte {
 		return x.Tokens
 	}
 	return nil
+}
+
+func (x *OwnListGroup) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
 }
 
 type UndoOwnListRequest struct {
@@ -485,12 +494,13 @@ const file_risknet_v1_ownlists_proto_rawDesc = "" +
 	"\x05parts\x18\v \x01(\rR\x05parts\"h\n" +
 	"\vOwnListPart\x12'\n" +
 	"\x04list\x18\x01 \x01(\v2\x13.risknet.v1.OwnListR\x04list\x120\n" +
-	"\x06groups\x18\x02 \x03(\v2\x18.risknet.v1.OwnListGroupR\x06groups\"\x87\x01\n" +
+	"\x06groups\x18\x02 \x03(\v2\x18.risknet.v1.OwnListGroupR\x06groups\"\xa2\x01\n" +
 	"\fOwnListGroup\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\"\n" +
 	"\rexpires_at_ms\x18\x03 \x01(\x03R\vexpiresAtMs\x12\x16\n" +
-	"\x06tokens\x18\x04 \x01(\fR\x06tokens\"$\n" +
+	"\x06tokens\x18\x04 \x01(\fR\x06tokens\x12\x19\n" +
+	"\bsince_ms\x18\x05 \x01(\x03R\asinceMs\"$\n" +
 	"\x12UndoOwnListRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x15\n" +
 	"\x13ListOwnListsRequest\"+\n" +

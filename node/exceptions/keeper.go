@@ -9,6 +9,7 @@
 //   - scopes.go: tracks the IP prefix lengths and domain depths in use
 //   - overrides.go: serves the RPCs
 //   - tied.go: decides whether an import replaces the exception of another listing
+//   - newevidence.go: keeps a manual exception from hiding later listings
 //
 // Identity checks are stored the same way, in a separate set. See identitychecks.go,
 // attestations.go and verifiedpayments.go.

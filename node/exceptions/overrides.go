@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
@@ -81,10 +82,15 @@ func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.O
 		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, maskedComments[override.Comment]
 		e.Reporter, _ = parseReporter(override)
 		e.Leaf = override.ListedAtLeaf // the listing's index in the ledger
+		if e.HasListing() {
+			e.IsSecond = k.isSecond(&e, override.Tokens, set, now)
+		} else {
+			k.setStart(&e, override.Tokens, set, now)
+		}
 		if e.HasListing() && !k.fitToExisting(&e, override.Tokens, set, batchLeaf, now) {
 			return false
 		}
-		e.Keep = e.Expires // when the record may be deleted
+		e.Keep = keepUntil(&e)
 		for _, t := range override.Tokens {
 			changes.addToken(e, t)
 		}
@@ -114,7 +120,7 @@ func (c *changeList) addToken(e check.Exception, t *apiv1.AskedListing) {
 		c.indexes[e] = index
 		c.changes = append(c.changes, check.ExceptionChange{Exception: e})
 	}
-	c.changes[index].Tokens = append(c.changes[index].Tokens, risk.Token(t.Token))
+	c.changes[index].Tokens = append(c.changes[index].Tokens, storedKey(&e, t).Token)
 }
 
 // parseReporter returns the institution that reported the exception's listing, or zero for a manual
@@ -150,8 +156,10 @@ func (k *Keeper) applyOverrides(ctx context.Context, overrides []*apiv1.Override
 			for _, t := range override.Tokens {
 				// The new change must sort after the previous change, even if that came from a node
 				// whose clock is ahead.
-				if old := set.Lookup(tokenKey(kind, t)); old != nil {
-					changedAt = max(changedAt, old.Changed+1)
+				for _, token := range [...]risk.Token{risk.Token(t.Token), duty.SecondToken(risk.Token(t.Token))} {
+					if old := set.Lookup(check.Key{Kind: kind, Token: token}); old != nil {
+						changedAt = max(changedAt, old.Changed+1)
+					}
 				}
 			}
 		}
@@ -259,16 +267,20 @@ func (k *Keeper) remove(ctx context.Context, overrides []*apiv1.Override) (*apiv
 	return k.applyOverrides(ctx, overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
 		e.Keep = now + risk.RetentionMillis
 		for _, t := range override.Tokens {
-			old := set.Lookup(tokenKey(e.Kind, t))
-			switch {
-			case old != nil && old.InForce(now) && (override.Reporter == "" || override.Reporter == old.Reporter.String()):
-				changed = true
-			case old == nil && override.Reporter == "" && e.Kind.Valid():
-				// Record the removal anyway, in case another node has the exception.
-			default:
-				continue
+			for _, isSecond := range [...]bool{false, true} {
+				e.IsSecond = isSecond
+				old := set.Lookup(storedKey(&e, t))
+				isInForce := old != nil && old.IsSecond == isSecond && old.InForce(now)
+				switch {
+				case isInForce && (override.Reporter == "" || override.Reporter == old.Reporter.String()):
+					changed = true
+				case old == nil && !isSecond && override.Reporter == "" && e.Kind.Valid():
+					// Record the removal anyway, in case another node has the exception.
+				default:
+					continue
+				}
+				changes.addToken(e, t)
 			}
-			changes.addToken(e, t)
 		}
 		return changed
 	})
@@ -323,7 +335,7 @@ func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) b
 		if tokens[exception] == nil {
 			matching = append(matching, exception)
 		}
-		tokens[exception] = append(tokens[exception], token)
+		tokens[exception] = append(tokens[exception], convertToken(exception, token))
 	}
 	slices.SortStableFunc(matching, func(a, b *check.Exception) int {
 		return cmp.Or(cmp.Compare(a.Changed, b.Changed), cmp.Compare(a.By, b.By), cmp.Compare(a.Expires, b.Expires), cmp.Compare(b.Epoch, a.Epoch))

@@ -21,7 +21,7 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 		// Keep is the time until which the record must be stored, even after it has expired.
 		e := check.Exception{Scope: wire.ScopeOf(group.Scope), Epoch: risk.Epoch(group.Epoch), Expires: group.ExpiresAtMs, Comment: group.Comment,
 			Changed: group.ChangedAtMs, By: group.ChangedBy, Keep: group.KeepUntilMs, Leaf: group.ListedAtLeaf,
-			Certificate: group.Certificate, Person: group.Person}
+			Certificate: group.Certificate, Person: group.Person, Since: group.SinceMs, IsSecond: group.Second}
 		if e.Kind, err = risk.ParseKind(group.Kind); err != nil {
 			return nil, nil, err
 		}
@@ -52,7 +52,7 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	g := &apiv1.ExceptionGroup{Kind: e.Kind.String(), Epoch: uint32(e.Epoch), ExpiresAtMs: e.Expires, Comment: e.Comment,
 		ChangedAtMs: e.Changed, ChangedBy: e.By, KeepUntilMs: e.Keep, ListedAtLeaf: e.Leaf,
-		Certificate: e.Certificate, Person: e.Person}
+		Certificate: e.Certificate, Person: e.Person, SinceMs: e.Since, Second: e.IsSecond}
 	if e.Scope != (risk.Scope{}) {
 		g.Scope = wire.Scope(e.Scope)
 	}

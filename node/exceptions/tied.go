@@ -78,7 +78,7 @@ func (k *Keeper) fitToExisting(
 		e.Leaf = batchLeaf
 	}
 	for _, t := range tokens {
-		old := set.Lookup(tokenKey(e.Kind, t))
+		old := set.Lookup(storedKey(e, t))
 		if old == nil || !old.InForce(now) {
 			continue
 		}
@@ -110,7 +110,8 @@ func (k *Keeper) countStillListed(oldestOpen risk.Epoch, now int64) map[check.Ex
 		if e.Epoch >= oldestOpen || !e.HasListing() || !e.InForce(now) {
 			continue
 		}
-		own := k.readOwnListings(e, []*apiv1.AskedListing{{Token: token[:]}})
+		listed := convertToken(e, token)
+		own := k.readOwnListings(e, []*apiv1.AskedListing{{Token: listed[:]}})
 		isListed := own.ledgerSize == 0 || slices.ContainsFunc(own.all, func(l risk.Listing) bool {
 			return !l.StateAt(now).Terminal() && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
 		})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -46,6 +47,9 @@ func (k *Keeper) hasEffect(ctx context.Context, view *check.View, e *check.Excep
 	}
 	if err := ctx.Err(); err != nil {
 		return false, err
+	}
+	if e.IsSecond {
+		token = duty.SecondToken(token)
 	}
 	listings, _, err := k.listings(view.Version, e.Kind, token, now)
 	return slices.ContainsFunc(listings, func(detail risk.ListingDetail) bool {

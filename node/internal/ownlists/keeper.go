@@ -143,6 +143,7 @@ func decodePart(list *apiv1.OwnList, value []byte) (entries []check.ExceptionCha
 	for _, group := range part.Groups {
 		e := check.ExceptionChange{}
 		e.Advice, e.Scope, e.Expires, e.Comment = advice, wire.ScopeOf(group.Scope), group.ExpiresAtMs, list.Id
+		e.Since = cmp.Or(group.SinceMs, list.AtMs)
 		if e.Kind, err = risk.ParseKind(group.Kind); err != nil {
 			return nil, err
 		}

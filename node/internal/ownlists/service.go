@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/listname"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
@@ -57,7 +58,7 @@ type upload struct {
 
 var errFull = rpcerror.Errorf(problem.TooMuch, "only-here: your own lists would exceed the limit of about four million entries; replace earlier imports with --sync, or undo some (see risknet override list)")
 
-func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
+func (u *upload) add(part *apiv1.OwnListPart, view *check.View, now int64) error {
 	if u.list == nil {
 		given := part.List
 		u.list = &apiv1.OwnList{Source: given.GetSource(), Advice: given.GetAdvice(), Entries: given.GetEntries(), Epoch: given.GetEpoch(), Sync: given.GetSync()}
@@ -69,6 +70,12 @@ func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
 	}
 	if err = cmp.Or(err, wire.KnownFieldsOnly(part)); err != nil {
 		return rpcerror.From(err, problem.Invalid)
+	}
+	if advice, _ := adviceOf(u.list); advice != 0 {
+		markRenewals(part, advice, view, now)
+		if value, err = part.MarshalVT(); err != nil {
+			return env.InternalError(err)
+		}
 	}
 	for _, group := range part.Groups {
 		u.list.ExpiresAtMs = max(u.list.ExpiresAtMs, group.ExpiresAtMs)
@@ -89,7 +96,7 @@ func (u *upload) add(part *apiv1.OwnListPart, now int64) error {
 
 func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPart, apiv1.OwnListsResponse]) error {
 	ctx, now, u := stream.Context(), k.Now().UnixMilli(), &upload{}
-	if err := loop.Receive(stream, func(part *apiv1.OwnListPart) error { return u.add(part, now) }); err != nil {
+	if err := loop.Receive(stream, func(part *apiv1.OwnListPart) error { return u.add(part, k.checker.Load(), now) }); err != nil {
 		return err
 	}
 	k.records.Refresh(ctx)

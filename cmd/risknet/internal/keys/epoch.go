@@ -155,6 +155,7 @@ start the node again after you have given it the right key.`,
 			return err
 		}
 		cli.Note(cmd, "when an import moves a listing to the new key, payers who already passed an identity check for that listing get step_up once more")
+		cli.Note(cmd, "listings and own-list entries count as new once they move to the new key, so exceptions other than allow then stop softening them; to soften them again, remove and add the exception after the move")
 		err = cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch)
 		if err != nil {
 			return err

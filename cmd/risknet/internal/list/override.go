@@ -160,6 +160,10 @@ func newOverridePutCommand() *cobra.Command {
 identifier, for a limited time. An exception for an IP range or a domain applies to every
 address or name within it.
 
+After a new report or a new entry in one of your own lists, an exception other than allow can only
+make the advice stricter, even if you renew it. To replace that evidence too, remove the exception and
+add it again.
+
 All nodes of your institution receive the exception within seconds. A node that is down receives
 it when it comes back. Other institutions never receive it.`,
 		Example: "  risknet override put --kind ip --advice allow --expires 24h --comment 'our own office' 203.0.113.9\n" +

@@ -1,0 +1,85 @@
+package check
+
+import (
+	"cmp"
+
+	"github.com/risknet/risknet/internal/payment/duty"
+	"github.com/risknet/risknet/risk"
+)
+
+// An exception other than allow is a judgment on the evidence at its time, so it must not hide later evidence.
+
+func (e *Exception) asManual() duty.Exception {
+	return duty.Exception{Advice: e.Advice, Since: cmp.Or(e.Since, e.Changed), Leaf: e.Leaf}
+}
+
+func (w *workspace) findIn(set *Exceptions, key Key) (e *Exception, isInForce bool) {
+	return set.find(w.checker.hasher.fingerprint(key), key, w.now)
+}
+
+// isStillOverridden reports whether any of a subject's manual exceptions replaces its listings and own-list entries.
+func (w *workspace) isStillOverridden(s *Subject, firstInForce int) bool {
+	if w.view.predatesDuties() {
+		return true
+	}
+	for i := range s.Asked {
+		e, isInForce := w.findIn(w.exceptions, Key{s.Asked[i].Kind, s.Asked[i].Token})
+		if isInForce && !e.HasListing() && !w.hasNewListing(e.asManual(), firstInForce) && !w.hasNewEntry(e.asManual(), s) {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *workspace) hasNewListing(e duty.Exception, firstInForce int) bool {
+	for _, found := range w.inForce[firstInForce:] {
+		if appliesIn(found.ListingDetail, w.phase) && e.YieldsToListing(found.Listing.ID.Leaf, found.Listing.ReportedAt) {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *workspace) hasNewEntry(e duty.Exception, s *Subject) bool {
+	if w.view.ownLists == nil {
+		return false
+	}
+	for _, set := range w.view.ownLists.byAdvice {
+		for i := range s.Asked {
+			if entry, isInForce := w.findIn(set, Key{s.Asked[i].Kind, s.Asked[i].Token}); isInForce && e.YieldsToEntry(entry.Since) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// addSecondException adds the advice that an import has stored beside a manual exception. list holds the key's listings.
+func (w *workspace) addSecondException(key Key, list []risk.ListingDetail, subject int) {
+	if w.exceptions.filter == nil {
+		return
+	}
+	second, isInForce := w.findIn(w.exceptions, Key{key.Kind, duty.SecondToken(key.Token)})
+	if !isInForce || !second.IsSecond || !second.hasCurrentListing(list, w.now) {
+		return
+	}
+	first, isInForce := w.findIn(w.exceptions, key)
+	if !isInForce || first.HasListing() || first.asManual().YieldsToListing(second.Leaf, second.Changed) {
+		w.addReason(overrideReason(second, subject))
+	}
+}
+
+// OwnListedSince returns since when the own lists have given a token at least this advice, in Unix milliseconds. It
+// returns zero if they do not give it at time now.
+func (v *View) OwnListedSince(k Key, advice risk.Advice, now int64) (since int64) {
+	if v.ownLists == nil {
+		return 0
+	}
+	for _, set := range v.ownLists.byAdvice {
+		e, isInForce := set.find(set.hasher.fingerprint(k), k, now)
+		if isInForce && e.Advice >= advice {
+			since = e.Since // the closest advice comes last
+		}
+	}
+	return since
+}

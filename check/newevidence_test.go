@@ -1,0 +1,56 @@
+package check
+
+import (
+	"testing"
+	"time"
+
+	"github.com/risknet/risknet/risk"
+)
+
+func TestExceptionYieldsToLaterEvidence(t *testing.T) {
+	delay := Exception{Advice: risk.DelaySettlement, Leaf: 7, Since: reportTime, Changed: reportTime + 9}
+	allow := Exception{Advice: risk.Allow, Changed: reportTime}
+	released := Exception{Advice: risk.Observe, Changed: reportTime}
+	same := func(*risk.ListingDetail) {}
+	later := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Listing.ReportedAt = 8, reportTime+1 }
+	renewed := func(d *risk.ListingDetail) { d.Listing.Rev.Leaf, d.Listing.ChangedAt = 8, reportTime+1 }
+	otherPhase := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Body.Phases = 8, 1<<risk.PhasePost }
+	withdrawn := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Listing.State = 8, risk.Withdrawn }
+	for name, c := range map[string]struct {
+		protocol   uint32
+		exception  Exception
+		editReport func(*risk.ListingDetail)
+		entrySince int64
+		want       risk.Advice
+	}{
+		"earlier evidence":                  {11, delay, same, reportTime, risk.DelaySettlement},
+		"a later report":                    {11, delay, later, 0, risk.Deny},
+		"a later entry":                     {11, delay, same, reportTime + 1, risk.Deny},
+		"a renewed report":                  {11, delay, renewed, 0, risk.DelaySettlement},
+		"a report for another phase":        {11, delay, otherPhase, 0, risk.DelaySettlement},
+		"a withdrawn report":                {11, delay, withdrawn, 0, risk.DelaySettlement},
+		"allow":                             {11, allow, later, reportTime + 1, risk.Allow},
+		"from v0.6.0, with earlier reports": {11, released, same, 0, risk.Observe},
+		"from v0.6.0, with a later report":  {11, released, later, 0, risk.Deny},
+		"protocol 10":                       {10, delay, later, reportTime + 1, risk.DelaySettlement},
+	} {
+		source := newTestSource()
+		checker := newChecker(t, source, 0, Config{Now: func() time.Time { return time.UnixMilli(reportTime + 10) }})
+		reports := []risk.ListingDetail{newFirstHandReport(merchantKey, 1, 12, risk.Deny), newFirstHandReport(merchantKey, 2, 12, risk.Deny, c.editReport)}
+		batch := source.write(func(listings map[Key][]risk.ListingDetail) { listings[merchantKey] = reports }, []Key{merchantKey}, nil)
+		batch.Protocol = c.protocol
+		checker.ApplyBatch(batch)
+		forMerchant := func(e Exception) []ExceptionChange {
+			e.Kind, e.Expires, e.Keep = merchantKey.Kind, farFuture, farFuture
+			return []ExceptionChange{{e, []risk.Token{merchantKey.Token}}}
+		}
+		set, _ := checker.EmptyExceptions().With(0, forMerchant(c.exception))
+		checker.SetExceptions(set)
+		if c.entrySince != 0 {
+			checker.SetOwnLists(forMerchant(Exception{Advice: risk.Deny, Since: c.entrySince}))
+		}
+		if v := mustCheck(t, checker, queryFor(merchantKey)); v.Advice != c.want {
+			t.Errorf("%s: got %s, want %s", name, v.Advice, c.want)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package duty
+
+import "github.com/risknet/risknet/risk"
+
+// Exception describes a manual exception, for nodes and for clients that apply it after a failover.
+type Exception struct {
+	Advice risk.Advice
+	Since  int64  // when it was first added, in Unix milliseconds; zero if unknown
+	Leaf   uint64 // the last ledger index at that time; zero if unknown
+}
+
+// YieldsToListing reports whether a listing stops the exception from replacing its subject's listings. The exception
+// then only adds its own duty. leaf and reportedAt refer to the listing's first report, so a renewal is not new.
+func (e Exception) YieldsToListing(leaf uint64, reportedAt int64) bool {
+	if e.Leaf == 0 {
+		return e.YieldsToEntry(reportedAt)
+	}
+	return e.Advice != risk.Allow && leaf > e.Leaf
+}
+
+// YieldsToEntry is like [Exception.YieldsToListing], for an entry of an own list.
+func (e Exception) YieldsToEntry(importedAt int64) bool {
+	return e.Advice != risk.Allow && e.Since != 0 && importedAt > e.Since
+}
+
+// SecondToken returns the token under which an import's advice is stored if a manual exception occupies the
+// identifier's token. The function is its own inverse. Its results are stored, so it must not change.
+func SecondToken(token risk.Token) risk.Token {
+	token[len(token)-1] ^= 0xff
+	return token
+}

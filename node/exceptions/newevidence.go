@@ -1,0 +1,80 @@
+package exceptions
+
+import (
+	"cmp"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/duty"
+	"github.com/risknet/risknet/node/internal/endings"
+	"github.com/risknet/risknet/risk"
+)
+
+// findManual returns the oldest manual exception in force for any of the tokens. It includes an exception that has
+// expired recently if added, the new exception, renews it with the same advice.
+func findManual(set *check.Exceptions, added *check.Exception, tokens []*apiv1.AskedListing, now int64) (oldest duty.Exception, isFound bool) {
+	for _, t := range tokens {
+		e := set.Lookup(tokenKey(added.Kind, t))
+		if e == nil || e.HasListing() {
+			continue
+		}
+		isRenewedLate := !added.HasListing() && added.Advice == e.Advice && now < keepUntil(e)
+		if !e.InForce(now) && !isRenewedLate {
+			continue
+		}
+		if since := cmp.Or(e.Since, e.Changed); !isFound || since < oldest.Since {
+			oldest, isFound = duty.Exception{Advice: e.Advice, Since: since, Leaf: e.Leaf}, true
+		}
+	}
+	return oldest, isFound
+}
+
+// keepUntil returns when an exception's record may be deleted. If a renewal could hide later evidence, the record
+// stays for as long as the inbox asks for that renewal.
+func keepUntil(e *check.Exception) int64 {
+	if e.HasListing() || e.Advice == risk.Allow || e.Advice == risk.Deny {
+		return e.Expires
+	}
+	return e.Expires + endings.Linger.Milliseconds()
+}
+
+// setStart records which evidence a manual exception replaces. A renewal keeps the earlier exception's start, so that
+// it hides nothing that has arrived since.
+func (k *Keeper) setStart(e *check.Exception, tokens []*apiv1.AskedListing, set *check.Exceptions, now int64) {
+	if e.Advice == risk.Allow {
+		return
+	}
+	e.Since, e.Leaf = now, max(1, k.checker.Load().Head.Size)-1
+	if old, ok := findManual(set, e, tokens, now); ok && old.Advice != risk.Allow && old.Since != 0 {
+		e.Since, e.Leaf = old.Since, old.Leaf
+	}
+}
+
+// isSecond reports whether an imported exception is stored beside a manual exception. Both are kept, because either
+// may end first.
+func (k *Keeper) isSecond(e *check.Exception, tokens []*apiv1.AskedListing, set *check.Exceptions, now int64) bool {
+	if k.checker.Load().Protocol() < risk.FirstProtocolWithDuties {
+		return false
+	}
+	if manual, ok := findManual(set, e, tokens, now); ok {
+		return manual.YieldsToListing(e.Leaf, e.Changed)
+	}
+	for _, t := range tokens { // a renewal stays there after the manual exception has ended
+		if old := set.Lookup(check.Key{Kind: e.Kind, Token: duty.SecondToken(risk.Token(t.Token))}); old != nil && old.IsSecond && old.InForce(now) {
+			return true
+		}
+	}
+	return false
+}
+
+// convertToken converts an identifier's token to the token under which e is stored, and back.
+func convertToken(e *check.Exception, token risk.Token) risk.Token {
+	if e.IsSecond {
+		return duty.SecondToken(token)
+	}
+	return token
+}
+
+func storedKey(e *check.Exception, t *apiv1.AskedListing) check.Key {
+	return check.Key{Kind: e.Kind, Token: convertToken(e, risk.Token(t.Token))}
+}
