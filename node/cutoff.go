@@ -138,12 +138,13 @@ func (n *Node) pollSiblings(ctx context.Context) {
 	})
 	name, lowestAge := "", lastgood.NotReady
 	for i, s := range statuses {
-		age := lastgood.NotReady
-		if s.GetReady() && !s.GetOwnControls().GetMissing() {
-			age = wire.Millis(s.GetAgeMs())
-		}
-		if s != nil && age <= lowestAge {
+		if age := wire.Millis(s.GetAgeMs()); s.GetReady() && !s.GetOwnControls().GetMissing() && age < lowestAge {
 			name, lowestAge = siblings[i].Name, age
+		}
+		if s.GetSize() > n.Head().Size { // the entries that this node lacks may include its removal
+			if _, refused := gatherWitnessReplies(ctx, n.peers, n.id, []nodeAddress{addressOf(siblings[i])}); refused > 0 {
+				n.lastGood.Void(errRemoved)
+			}
 		}
 	}
 	n.lastGood.RecordSibling(name, lowestAge)

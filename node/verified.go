@@ -27,7 +27,7 @@ type verifiedPayments struct {
 
 // Complete adds the payee among subjects. The stored decision supplies any part that the request omits.
 func (v verifiedPayments) Complete(ctx context.Context, caller Identity, subjects []*apiv1.Subject, passed *verification.Passed) error {
-	payees, err := v.checks().Payees(caller, subjects)
+	payees, err := v.checks.get().Payees(caller, subjects)
 	if err != nil {
 		return err
 	}

@@ -188,12 +188,6 @@ func TestCutOffNodeLeavesPaymentsToACurrentSibling(t *testing.T) {
 // Package node tests the two faults that no correct program can cause: divergence and a newer protocol.
 func TestWrongDataStopsPayments(t *testing.T) {
 	discard := slog.New(slog.DiscardHandler)
-	removeN2 := func(o *outage) {
-		id, err := risk.ParseID(o.loadConfig("n2").ID)
-		o.must(err)
-		_, err = o.author(hubName).Do(o.ctx, &risk.RemoveNode{Node: id}, nil, nil)
-		o.must(err)
-	}
 	for name, test := range map[string]struct {
 		voters int
 		inject func(*outage)
@@ -317,5 +311,23 @@ func TestRebuiltStateIsNoLastGoodCopy(t *testing.T) {
 	o.must(o.Kill("n2"))
 	o.must(os.RemoveAll(filepath.Join(o.dir("n2"), "data", "state")))
 	o.must(o.Start("n2"))
+	o.wantPayments(readiness.ModeStale)
+}
+
+func removeN2(o *outage) {
+	id, err := risk.ParseID(o.loadConfig("n2").ID)
+	o.must(err)
+	_, err = o.author(hubName).Do(o.ctx, &risk.RemoveNode{Node: id}, nil, nil)
+	o.must(err)
+}
+
+func TestWrongDataStopsPaymentsIfOnlyASiblingKnowsOfTheRemoval(t *testing.T) {
+	o := startOutage(t, 1, "hub", "member-1", "member-1")
+	o.must(o.Kill("n2"))
+	removeN2(o)
+	o.awaitEqualRoots()
+	o.must(o.Kill("n1"))
+	o.must(o.Start("n2"))
+	o.waitUntil("the confirmation is void", func() bool { return !hasConfirmation(o.dir("n2")) })
 	o.wantPayments(readiness.ModeStale)
 }

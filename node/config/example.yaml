@@ -99,9 +99,11 @@ stale:
   # How often the node asks the leader which entries are committed. In an idle network,
   # this is roughly the maximum age of the node's data.
   #ask_every: 250ms
-  # Age at which the node's data becomes stale. The node then reports that it is not
-  # ready, and its advice is stale.advice or stricter. The value must be at least four
-  # times stale.ask_every.
+  # Age at which the node's data becomes stale. The node then raises an alarm, and its
+  # advice is stale.advice or stricter. If you leave this key out, a node that is merely
+  # cut off from the leader raises the alarm, but decides normally for 24 hours. Setting
+  # it, even to 30s, limits that period too. The value must be at least four times
+  # stale.ask_every.
   #max_age: 30s
   # The mildest advice that a stale node returns: observe, step_up, limit,
   # delay_settlement, hold_funds or deny.
@@ -121,7 +123,8 @@ disk:
 backup:
   # Directory for this node's backups, preferably on a separate disk. The node backs up
   # its own data hourly and the shared state daily, and keeps the backups for seven days.
-  # If it is empty, automatic backups are disabled.
+  # A network's only voter also backs up its changed state hourly. If it is empty,
+  # automatic backups are disabled.
   #dir: 
 
 # A record of the institution's past checks. If a listing changes later, the institution

@@ -57,7 +57,7 @@ type Keeper struct {
 	contactSince, contactAt time.Time
 	sibling                 string // a node of the same institution with current data
 	siblingCurrentUntil     time.Time
-	sharedOutageAt          time.Time // when the siblings were last seen to be no better off
+	noSiblingAt             time.Time // when no sibling was better off
 
 	// Only save uses these.
 	saved       *confirmation
@@ -134,21 +134,22 @@ const (
 	// minSiblingLead is how much newer a sibling's data must be.
 	minSiblingLead = 3 * time.Second
 	// reconnectTime exceeds the ten seconds for which raft may pause replication to a node that was away.
+	// It also lets clients find a sibling again that was down.
 	reconnectTime = 12 * time.Second
 )
 
-// NotReady is the age of a sibling that responds, but cannot take over the payments.
+// NotReady is the age of a sibling that cannot take over the payments.
 const NotReady time.Duration = math.MaxInt64
 
-// RecordSibling records the sibling with the newest data. The name is empty if none has responded.
+// RecordSibling records the sibling with the newest data.
 func (k *Keeper) RecordSibling(name string, age time.Duration) {
 	k.update(func(now time.Time) {
 		k.sibling = ""
 		switch {
-		case name == "" || k.last == nil:
+		case k.last == nil:
 		case age > min(k.cfg.Stale.MaxAge, now.Sub(k.last.at)-minSiblingLead-k.cfg.Stale.AskEvery):
-			k.sharedOutageAt = now
-		case now.Sub(k.sharedOutageAt).Abs() > reconnectTime:
+			k.noSiblingAt = now
+		case now.Sub(k.noSiblingAt).Abs() > reconnectTime:
 			k.sibling, k.siblingCurrentUntil = name, now.Add(k.cfg.Stale.MaxAge-age)
 		}
 	})

@@ -256,11 +256,13 @@ func (s *statusJSON) printNodes(w io.Writer) {
 	for _, n := range s.OwnNodes {
 		if n.Role == "down" {
 			rows = append(rows, table.Row{n.Name, shared.NodeRoleInStatus(n.Role), "–", "–", "–"})
-		} else {
-			rows = append(rows, table.Row{
-				n.Name, shared.NodeRoleInStatus(n.Role), n.Lag, cli.AgeText(n.AgeMillis), n.RulesVersion,
-			})
+			continue
 		}
+		age := n.AgeMillis
+		if n.Payments != nil {
+			age = n.Payments.AgeMillis // also known after a restart
+		}
+		rows = append(rows, table.Row{n.Name, shared.NodeRoleInStatus(n.Role), n.Lag, cli.AgeText(age), n.RulesVersion})
 	}
 	if len(rows) > 0 {
 		cli.PrintTable(w, cli.Columns("node", "role", "lag", "age", "rules"), rows)
