@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -199,14 +200,35 @@ func countRoundingZeros(value string) (length, zeros int, isIssuedWithZeros bool
 	return len(number), len(number) - sheetDigits, strings.HasSuffix(number[:sheetDigits], "0000")
 }
 
+// explainRoundedCard adds the likely cause to the error for a card that fails its check digit and ends in zeros.
+func explainRoundedCard(card token.Subject, err error) error {
+	if _, zeros, _ := countRoundingZeros(card.Value); zeros > 0 && errors.Is(err, errCardNeedsExact) {
+		return problem.Errorf("card: fails its check digit (Luhn) and %w", errRounded)
+	}
+	return err
+}
+
+// maskDamagedNumber masks the long number at the end of a cell. Package mask overlooks one that fails its check digit.
+func maskDamagedNumber(cell string) string {
+	const minDigits, shownDigits = 12, 2
+	value := stripSeparators.Replace(cell)
+	start := len(strings.TrimRight(value, "0123456789"))
+	if len(value)-start < minDigits {
+		return cell
+	}
+	from, to := start+shownDigits, len(value)-shownDigits
+	return value[:from] + strings.Repeat("*", to-from) + value[to:]
+}
+
 // refuseSpreadsheetRounding rejects a number that appears to be rounded. A 16-digit number that ends in zero is
-// accepted if it is a card number that passes its check digit, or if the file has other long numbers that are intact.
+// accepted if the file has other long numbers that are intact. So is a card number that passes its check digit,
+// unless others in the file fail theirs: one rounded card in ten still passes.
 func (run *importRun) refuseSpreadsheetRounding(s token.Subject) error {
 	if run.Exact || !longNumberKinds.Has(s.Kind) {
 		return nil
 	}
 	_, zeros, isIssuedWithZeros := countRoundingZeros(s.Value)
-	if zeros == 0 || isIssuedWithZeros || zeros == 1 && (run.hasExactNumbers || isValidCardNumber(s)) {
+	if zeros == 0 || isIssuedWithZeros || zeros == 1 && (run.hasExactNumbers || !run.hasRoundedNumbers && isValidCardNumber(s)) {
 		return nil
 	}
 	return listfile.AddFieldName(s.Kind.String(), errRounded)
@@ -221,8 +243,11 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 			if row.Fault != "" || !run.mayBeRounded(c) {
 				continue
 			}
-			switch length, zeros, _ := countRoundingZeros(stripSeparators.Replace(row.Cells[i])); {
+			value := stripSeparators.Replace(row.Cells[i])
+			switch length, zeros, isIssuedWithZeros := countRoundingZeros(value); {
 			case zeros > 0:
+				card := token.Subject{Kind: risk.KindCard, Value: value[len(value)-length:]}
+				run.hasRoundedNumbers = run.hasRoundedNumbers || !isIssuedWithZeros && !isValidCardNumber(card)
 				longCount++
 				roundedCount++
 			case length > sheetDigits:

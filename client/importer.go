@@ -169,10 +169,11 @@ type importRun struct {
 
 	isInOtherFile func(*apiv1.Listing) bool // set if the source has other files that may contain a listing
 
-	hasExactNumbers bool // the file has long numbers that were not rounded
-	unreadableRows  unreadableLines
-	sources         currentOriginByFormer // maps the list's former origins to its current one; may be nil
-	isPublicList    bool                  // the file is a public list, compiled from other lists
+	hasExactNumbers   bool // the file has long numbers that were not rounded
+	hasRoundedNumbers bool // the file has numbers that look rounded, and that no check digit confirms
+	unreadableRows    unreadableLines
+	sources           currentOriginByFormer // maps the list's former origins to its current one; may be nil
+	isPublicList      bool                  // the file is a public list, compiled from other lists
 
 	firstIdentifiers string // see startMarking
 

@@ -655,13 +655,17 @@ func englishLines(texts []i18n.Text) (lines []string) {
 func maskCell(field, cell string) string {
 	masked := mask.Text(field + " " + cell)
 	kind, err := risk.ParseKind(field[strings.LastIndexByte(field, '.')+1:])
-	if err != nil ||
-		masked != field+" "+cell ||
-		kind != risk.KindPhone && kind != risk.KindCard && kind != risk.KindPerson {
+	if err != nil || masked != field+" "+cell {
+		return masked
+	}
+	if _, zeros, _ := countRoundingZeros(cell); zeros > 0 && kind == risk.KindAccount {
+		return field + " " + maskDamagedNumber(cell)
+	}
+	if kind != risk.KindPhone && kind != risk.KindCard && kind != risk.KindPerson {
 		return masked
 	}
 	if s, err := token.Normalise(kind, cell); err == nil {
 		return mask.Text(field + " " + s.Value)
 	}
-	return masked
+	return field + " " + maskDamagedNumber(cell)
 }

@@ -58,13 +58,17 @@ func isRefundByType(columns []Column, row *Row) bool {
 
 // isPayerPlaceholder reports whether a payer's cell is read as empty. A node sees only tokens, so it would
 // count all such rows as one payer. A device's placeholder is still sent, because the hub may have listed an
-// id that emulators share. So is a failed formula, such as #REF!, which may hide a real identifier.
+// id that emulators share. So is a failed formula, such as #REF!, which may hide a real identifier,
+// and a masked mailbox, whose domain may be listed.
 func isPayerPlaceholder(field, text string) bool {
-	kind, isPayer := strings.CutPrefix(field, "payer.")
-	if !isPayer || strings.HasPrefix(text, "#") {
+	subject := subjectFields[field]
+	if subject.role != risk.RolePayer.String() || strings.HasPrefix(text, "#") {
 		return false
 	}
-	return cell.IsEmptyHash(text) || kind != risk.KindDevice.String() && cell.IsPlaceholder(text)
+	if mailbox, _, hasDomain := strings.Cut(text, "@"); hasDomain && cell.IsMasked(mailbox) {
+		return false
+	}
+	return cell.IsEmptyHash(text) || subject.kind != risk.KindDevice && cell.IsPlaceholderOfKind(subject.kind, text)
 }
 
 // setCells fills a question from a row. If all its identifiers are placeholders, one is kept, so that the

@@ -31,3 +31,30 @@ func TestRefundsAndPlaceholdersInAFileOfChecks(t *testing.T) {
 		}
 	}
 }
+
+func TestPlaceholdersInAnyPayerColumn(t *testing.T) {
+	for text, want := range map[string]bool{
+		"payer.email=none@none.com": true, "payer.email=test@test.com": true, "payer.email=NULL@null.com": true,
+		"payer.wallet=alipay:null": true, "payer.account=102/6222****1234": true, "payer.person=name/unknown": true,
+		"payer.email=li@test.com": false, "payer.email=l***@evil.example": false, "payer.wallet=near:1111111111": false,
+		"payer.card=6222****1234": false, "payer.device=null": false, "payee.email=none@none.com": false,
+	} {
+		field, value, _ := strings.Cut(text, "=")
+		if got := isPayerPlaceholder(field, value); got != want {
+			t.Errorf("%s: got %t, want %t", text, got, want)
+		}
+	}
+}
+
+func TestPreviewMasksRoundedNumbers(t *testing.T) {
+	for _, c := range []struct{ field, cell, want string }{
+		{"payee.card", "6222023814480920", "62************20"},
+		{"card", "6222 0238 1448 0921", "62************21"},
+		{"account", "102/6222023814480920", "102/62************20"},
+		{"merchant", "0102/8981101581200010", "0102/8981101581200010"},
+	} {
+		if got := maskCell(c.field, c.cell); got != c.field+" "+c.want {
+			t.Errorf("%s: got %s, want %s", c.cell, got, c.want)
+		}
+	}
+}

@@ -322,7 +322,7 @@ func (r *Report) subject() (token.Subject, error) {
 	}
 	s, err := token.Normalise(r.Kind, value)
 	if card, isCard := cardWithoutLuhn(r.Kind, value, err); isCard && r.isImported {
-		s, err = card, r.cardWithoutLuhnErr
+		s, err = card, explainRoundedCard(card, r.cardWithoutLuhnErr)
 	}
 	if err != nil {
 		return s, asFieldError(err)

@@ -79,3 +79,23 @@ func TestCardWithCheckDigitZeroIsAccepted(t *testing.T) {
 		t.Error("a file in which every card ends in zero was accepted")
 	}
 }
+
+func TestValidCardAmongRoundedCardsIsRejected(t *testing.T) {
+	for kind, list := range map[risk.Kind]string{
+		risk.KindCard:    "6222020200112230\n6222020200112240\n6222020200112250\n",
+		risk.KindAccount: "102/6222020200112230\n102/6222020200112240\n102/6222020200112250\n",
+	} {
+		result, rejects, _ := dryRun(t, kind, false, list)
+		if result.Accepted != 0 || len(rejects) != 3 {
+			t.Errorf("%s: got %+v, %v", kind, result, rejects)
+		}
+		for _, r := range rejects {
+			if !strings.Contains(r.Reason, "may have rounded") {
+				t.Errorf("%s: got %s", kind, r.Reason)
+			}
+		}
+	}
+	if result, _, err := dryRun(t, risk.KindCard, false, "6222020200112230\n4111111111111210\n"); err != nil || result.Accepted != 2 {
+		t.Errorf("two valid cards: got %+v, %v", result, err)
+	}
+}

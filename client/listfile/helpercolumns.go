@@ -251,12 +251,13 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	if !r.isOutcomes {
 		return true
 	}
-	r.chooseFinding(row, cellAt)
-	if r.skipIfUndecidedDispute(row, cellAt) || r.skipIfNoChargeback(row, cellAt) {
+	if r.skipIfUndecidedDispute(row, cellAt) || !r.chooseFinding(row, cellAt) {
 		return false
 	}
 	for _, col := range r.unreviewedColumns {
-		r.watchUnusedCell(r.layout.titles[col], cellAt(col))
+		if !slices.Contains(r.findings.indexes, col) {
+			r.watchUnusedCell(r.layout.titles[col], cellAt(col))
+		}
 	}
 	return true
 }
@@ -268,7 +269,7 @@ func (r *RowReader) hasEndDate(cells []string) bool {
 }
 
 func (r *RowReader) lastUsedIndex() int {
-	last := slices.Max(slices.Concat(r.columnIndexes, r.findings.results, r.findings.chargebacks))
+	last := slices.Max(slices.Concat(r.columnIndexes, r.findings.indexes))
 	for _, helper := range r.helperColumns {
 		last = max(last, helper.index)
 	}

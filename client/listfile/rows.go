@@ -203,7 +203,8 @@ type RowOptions struct {
 	// field decision_id implies it.
 	AreOutcomes bool
 	// Finding is the finding that the caller gives to outcomes without their own, such as "charged_back". If it is
-	// set, a row's result is its own finding from any result column, and never an authorization result.
+	// set, a row's result is its own finding from any result column, and never an authorization result. A yes-or-no
+	// column selects the rows, and never gives one the opposite finding.
 	Finding string
 	// ChooseColumns, if set, returns the mappings once the titles of the table are known. Columns then
 	// only helps to find the header.

@@ -1,10 +1,12 @@
 package history
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/payment/cell"
+	"github.com/risknet/risknet/risk"
 )
 
 // An export may give many strangers one identifier. Such a value is read as an empty cell.
@@ -26,4 +28,13 @@ func damageOf(text string) damage {
 		return roundedNumber
 	}
 	return 0
+}
+
+// truncatedCard matches a card with at least its first six and last four digits. A gateway's export often has no
+// other identifier of the payer, and these digits tell most payers apart.
+var truncatedCard = regexp.MustCompile(`^(?:[0-9][ -]?){6,}[*xX][*xX -]+[0-9]{4}$`)
+
+// isSharedByPayers reports whether a payer's cell is a placeholder, or is masked too much to identify anybody.
+func isSharedByPayers(kind risk.Kind, text string) bool {
+	return cell.IsPlaceholderOfKind(kind, text) || cell.IsMasked(text) && !truncatedCard.MatchString(text)
 }

@@ -63,3 +63,16 @@ func TestRefundTypesAndPlaceholdersOfPayers(t *testing.T) {
 		t.Errorf("got payers %v and %d refunds, want %v and 1", hasPayer, len(h.Refunds), want)
 	}
 }
+
+func TestSharedValuesIdentifyNoPayer(t *testing.T) {
+	for text, want := range map[string]bool{
+		"payer.card=6222****1234": false, "payer.wallet=alipay:null": false, "payer.email=none@none.com": false,
+		"payer.phone=138****8000": false, "payer.card=434505******9116": true, "payer=alex": true,
+	} {
+		field, value, _ := strings.Cut(text, "=")
+		h, _ := input{payments: "time,payee,amount_decimal," + field + "\n2026-03-01 10:00,shop,10.00," + value + "\n"}.mustRead(t)
+		if hasPayer := h.Payments[0].Payer != None; hasPayer != want {
+			t.Errorf("%s: has a payer: got %t, want %t", text, hasPayer, want)
+		}
+	}
+}

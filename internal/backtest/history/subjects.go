@@ -7,7 +7,6 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/payment/blame"
-	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -101,7 +100,7 @@ const maxKnownSubjects = 1 << 20
 // terminals may be numbered from 0.
 func (c *subjectColumn) normalise(text string) (value string, isOfKind bool) {
 	text = listfile.RemoveZeroDecimals(text)
-	if text != "0" && (token.IsMissing(text) || c.role == risk.RolePayer && cell.IsPlaceholder(text)) {
+	if text != "0" && (token.IsMissing(text) || c.role == risk.RolePayer && isSharedByPayers(c.kind, text)) {
 		return "", true
 	}
 	if !c.isTyped {

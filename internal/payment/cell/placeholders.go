@@ -24,6 +24,29 @@ func IsPlaceholder(text string) bool {
 	return !mayBeMasked && number != "" && token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: number}) == token.Placeholder
 }
 
+// IsPlaceholderOfKind is like [IsPlaceholder], but also knows the placeholders that a node ignores for one kind,
+// such as none@none.com or 102/6222****1234.
+func IsPlaceholderOfKind(kind risk.Kind, text string) bool {
+	if IsPlaceholder(text) {
+		return true
+	}
+	if token.HasPlausibleNumber(text) {
+		return false
+	}
+	subject, err := token.Normalise(kind, text)
+	if err != nil {
+		_, number, _ := strings.Cut(text, ":")
+		return kind == risk.KindWallet && IsPlaceholder(number)
+	}
+	return token.WhyNonIdentifying(subject) == token.Placeholder
+}
+
+// IsMasked reports whether a part of an identifier is hidden, as in 6222****1234.
+func IsMasked(text string) bool {
+	return strings.ContainsAny(text, "*xX") &&
+		token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: withoutInstitution(text)}) == token.Placeholder
+}
+
 // withoutInstitution removes a prefix such as 0102/. It leaves a hash in base64 whole, which may end in /0.
 func withoutInstitution(text string) string {
 	const maxCodeLength = 14

@@ -14,9 +14,21 @@ import (
 func TestTypedFindingAndTheColumnsOfAFile(t *testing.T) {
 	for _, c := range []struct{ typed, table, want string }{
 		{"confirmed_fraud", "订单号,交易结果\nA,成功\nB,失败\nC,误报\n", "A confirmed_fraud B confirmed_fraud C confirmed_good"},
-		{"confirmed_fraud", "订单号,交易结果,是否欺诈\nA,成功,是\nB,成功,否\n", "A confirmed_fraud B confirmed_good"},
+		{"confirmed_fraud", "订单号,交易结果,是否欺诈\nA,成功,是\nB,成功,否\n", "A confirmed_fraud"},
 		{"confirmed_fraud", "订单号,交易结果,label\nA,成功,1\nB,成功,0\n", "refused"},
-		{"confirmed_fraud", "订单号,是否拒付\nA,否\n", "A confirmed_fraud"},
+		{"confirmed_fraud", "订单号,是否拒付\nA,否\nB,是\n", "B confirmed_fraud"},
+		{"confirmed_fraud", "订单号,是否欺诈\nA,是\nB,否\nC,\nD,待定\nE,legit\n", "A confirmed_fraud rejected"},
+		{"confirmed_fraud", "订单号,是否欺诈,是否拒付\nA,是,否\nB,否,是\n", "A confirmed_fraud"},
+		{"confirmed_fraud", "订单号,是否欺诈,是否误报\nA,是,否\nB,是,是\n", "A confirmed_fraud"},
+		{"confirmed_fraud", "订单号,交易结果\nA,已退款\nB,正常\nC,OK\nD,ChargebackReversed\n", "A confirmed_fraud B confirmed_fraud C confirmed_fraud"},
+		{"confirmed_fraud", "订单号,核查结论\nA,正常\nB,欺诈\n", "rejected B confirmed_fraud"},
+		{"confirmed_good", "order_id,is_fraud\nA,1\nB,0\nC,\n", "B confirmed_good"},
+		{"charged_back", "订单号,是否欺诈,是否拒付\nA,否,否\nB,否,是\nC,是,否\n", "B charged_back C confirmed_fraud"},
+		{"charged_back", "订单号,交易结果,是否欺诈,是否拒付\nA,成功,否,是\n", "A charged_back"},
+		{"charged_back", "订单号,是否拒付\nA,×\nB,未发生\nC,#N/A\nD,待定\nE,无\nF,正常\nG,Y\n", "rejected rejected rejected rejected G charged_back"},
+		{"charged_back", "订单号,拒付状态\nA,否\nB,已拒付\nC,抗辩成功\n", "B charged_back"},
+		{"charged_back", "订单号,CB Flag\nA,否\nB,是\n", "B charged_back"},
+		{"", "订单号,是否欺诈\nA,是\nB,否\n", "A confirmed_fraud B confirmed_good"},
 		{"charged_back", "订单号,是否拒付\nA,是\nB,否\nC,\n", "A charged_back"},
 		{"charged_back", "order_id,result,is_chargeback\nA,success,1\nB,success,0\nC,fraud,0\n", "A charged_back C confirmed_fraud"},
 		{"charged_back", `{"order_id":"A","chargeback":true}` + "\n" + `{"order_id":"B","chargeback":false}` + "\n", "A charged_back"},
@@ -48,7 +60,9 @@ func describeOutcomes(t *testing.T, typed, table string) string {
 	for _, row := range rows.Peek() {
 		outcome, err := o.readRow(rows.Columns, &row)
 		if err != nil {
-			t.Fatal(err)
+			t.Log(err)
+			words = append(words, "rejected")
+			continue
 		}
 		words = append(words, outcome.TransactionId, outcome.Result)
 		if outcome.DayEndMs != 0 {
@@ -56,4 +70,12 @@ func describeOutcomes(t *testing.T, typed, table string) string {
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+func TestTotalIncludesRowsThatAreLeftOut(t *testing.T) {
+	var got strings.Builder
+	printOutcomes(&got, &outcomesJSON{Read: 1, Recorded: 1, LeftOut: 7})
+	if want := "8 read: 1 recorded, 0 failed, 7 left out\n"; got.String() != want {
+		t.Errorf("got %q, want %q", got.String(), want)
+	}
 }

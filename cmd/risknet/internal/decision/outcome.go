@@ -34,6 +34,7 @@ type OutcomeOptions struct {
 type outcomesJSON struct {
 	Read       int                      `json:"read"`
 	Recorded   int                      `json:"noted"`
+	LeftOut    int                      `json:"left_out,omitempty"` // skipped rows, which Read does not include
 	ByResult   map[string]int           `json:"by_result"`
 	LineErrors []shared.FailedCheckJSON `json:"faults"`
 
@@ -213,6 +214,9 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)",
 			err, cli.FormatCount(out.Recorded), cli.FormatCount(out.Read))
 	}
+	for _, count := range rows.SkippedByReason() {
+		out.LeftOut += count
+	}
 	cli.NoteSkippedRows(cmd, rows)
 	cli.NoteZone(cmd, c, rows.AssumedZone())
 	cli.NoteUndated(cmd, undatedCount, "time")
@@ -314,8 +318,12 @@ func setDayEnd(outcome *apiv1.PaymentOutcome, dayEnd int64) {
 }
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	cli.Printf(w, "%s read: %s recorded, %s failed\n",
-		cli.FormatCount(out.Read), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors)))
+	read, recorded, failed := cli.FormatCount(out.Read+out.LeftOut), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors))
+	if out.LeftOut > 0 {
+		cli.Printf(w, "%s read: %s recorded, %s failed, %s left out\n", read, recorded, failed, cli.FormatCount(out.LeftOut))
+	} else {
+		cli.Printf(w, "%s read: %s recorded, %s failed\n", read, recorded, failed)
+	}
 	for _, f := range out.LineErrors[:min(cli.MaxShownErrors, len(out.LineErrors))] {
 		cli.Printf(w, "  line %d: %s\n", f.Line, cmp.Or(out.causesByLine[f.Line], errors.New(f.Error)))
 	}
