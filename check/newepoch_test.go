@@ -48,6 +48,40 @@ func TestCountersSurviveKeyRotation(t *testing.T) {
 	}
 }
 
+func TestOutcomeReachesAPaymentFromBeforeKeyRotation(t *testing.T) {
+	for _, c := range []struct {
+		mcc      string
+		outcomes []Correction
+		want     int64
+	}{
+		{deniedMCC, []Correction{Approved, Approved, Declined}, 200},
+		{"", []Correction{Declined, Declined}, 100},
+		{"", []Correction{Declined, NotDeclined}, 200},
+	} {
+		now := startTime
+		p := newPair(t, &now)
+		before, after := numberedSubject(risk.KindCard, risk.RolePayer, 1), numberedSubject(risk.KindCard, risk.RolePayer, 2)
+		after.Asked[0].Epoch = 2
+		after.Asked = append(after.Asked, before.Asked...)
+		q := newPayment(1, before)
+		q.Now, q.Payment.MCC = time.UnixMilli(now), c.mcc
+		advice := mustCheck(t, p.nodes[0], q).Advice
+		mustCheck(t, p.nodes[0], newPayment(2, after))
+		p.exchange()
+		p.restart(1)
+		for _, correction := range c.outcomes {
+			p.nodes[0].Correct(q, advice, correction)
+			velocityOf(t, p.nodes[0], after)
+		}
+		p.exchange()
+		for node, checker := range p.nodes {
+			if got := velocityOf(t, checker, after).PaidAmountToday; got != c.want {
+				t.Errorf("%s, then %v: node %d has %d paid, want %d", advice, c.outcomes, node, got, c.want)
+			}
+		}
+	}
+}
+
 func TestCountsThatANewKeyHasCutShortSaySo(t *testing.T) {
 	const never, hour = 0, int64(time.Hour / time.Millisecond)
 	noon := startTime - startTime%(24*hour) + 36*hour

@@ -27,12 +27,32 @@ func (a *Archive) reportAuthorization(r *outcomeReport) {
 		if !r.isLocal(c) || !r.coversAmountOf(c) || isDecline && wasApproved && !isNewAttempt {
 			continue
 		}
+		if !isDecline && isCountedAgain(c, r.Payment.AllChecks()) {
+			continue
+		}
 		d := proto.CloneOf(c.Source)
 		if !isNewAttempt {
 			d.AtMs = r.Payment.First().AtMs
 		}
 		a.OnAuthorization(d, r.reported.Result)
 	}
+}
+
+// isCountedAgain reports whether one of the checks has counted c's payment under a newer token key. The counters take
+// them for two payments, so only the newer one may be approved.
+func isCountedAgain(c *stored.Check, checks []*stored.Check) bool {
+	return slices.ContainsFunc(checks, func(other *stored.Check) bool {
+		return newestEpochOf(other) > newestEpochOf(c) && isCounted(other) && !other.IsPast
+	})
+}
+
+func newestEpochOf(c *stored.Check) (epoch uint32) {
+	for _, s := range c.Source.Subjects {
+		for _, t := range s.Tokens {
+			epoch = max(epoch, t.Epoch)
+		}
+	}
+	return epoch
 }
 
 // coversAmountOf leaves out a check whose change of the amount was refused, unless that check was approved anyway.

@@ -129,6 +129,9 @@ func (s *Store) lock(subject uint64) *shard {
 func (s *Store) Read(p *Payment, into *rules.Velocity) (mayLackPayments bool) {
 	*into = rules.Velocity{}
 	s.inherit(p)
+	if p.Former != 0 {
+		s.followFormer(p)
+	}
 	sh := s.lock(p.Subject)
 	defer sh.mu.Unlock()
 	earlier := s.findPayment(p)
