@@ -23,17 +23,31 @@ func (w *workspace) isStillOverridden(s *Subject, firstInForce int) bool {
 		return true
 	}
 	for i := range s.Asked {
-		e, isInForce := w.findIn(w.exceptions, Key{s.Asked[i].Kind, s.Asked[i].Token})
-		if isInForce && !e.HasListing() && !w.hasNewListing(e.asManual(), firstInForce) && !w.hasNewEntry(e.asManual(), s) {
+		key := Key{s.Asked[i].Kind, s.Asked[i].Token}
+		e, isInForce := w.findIn(w.exceptions, key)
+		if isInForce && !e.HasListing() && !w.hasNewListing(e.asManual(), key, firstInForce) && !w.hasNewEntry(e.asManual(), s) {
 			return true
 		}
 	}
 	return false
 }
 
-func (w *workspace) hasNewListing(e duty.Exception, firstInForce int) bool {
+// hasNewListing reports whether a listing was created, made stricter or given an import's advice after the exception
+// under key started.
+func (w *workspace) hasNewListing(e duty.Exception, key Key, firstInForce int) bool {
+	var baseline duty.Baseline
+	if note, _ := w.findIn(w.exceptions, Key{key.Kind, duty.BaselineToken(key.Token)}); note != nil && note.Leaf == e.Leaf {
+		baseline = duty.Baseline(note.Comment)
+	}
+	second, isInForce := w.findIn(w.exceptions, Key{key.Kind, duty.SecondToken(key.Token)})
+	hasNewAdvice := isInForce && second.IsSecond && e.YieldsToAdvice(second.Leaf, second.Changed)
 	for _, found := range w.inForce[firstInForce:] {
-		if appliesIn(found.ListingDetail, w.phase) && e.YieldsToListing(found.Listing.ID.Leaf, found.Listing.ReportedAt) {
+		l := &found.Listing
+		if hasNewAdvice && l.Reporter == second.Reporter && second.MayBelongToListing(l.ID.Leaf, l.ReportedAt) {
+			return true
+		}
+		isNew := e.YieldsToListing(l.ID.Leaf, l.ReportedAt) || e.YieldsToRevision(found.ListingDetail, baseline)
+		if isNew && appliesIn(found.ListingDetail, w.phase) {
 			return true
 		}
 	}
@@ -64,7 +78,7 @@ func (w *workspace) addSecondException(key Key, list []risk.ListingDetail, subje
 		return
 	}
 	first, isInForce := w.findIn(w.exceptions, key)
-	if !isInForce || first.HasListing() || first.asManual().YieldsToListing(second.Leaf, second.Changed) {
+	if !isInForce || first.HasListing() || first.asManual().YieldsToAdvice(second.Leaf, second.Changed) {
 		w.addReason(overrideReason(second, subject))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -14,6 +15,12 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 	same := func(*risk.ListingDetail) {}
 	later := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Listing.ReportedAt = 8, reportTime+1 }
 	renewed := func(d *risk.ListingDetail) { d.Listing.Rev.Leaf, d.Listing.ChangedAt = 8, reportTime+1 }
+	graver := func(d *risk.ListingDetail) { d.Listing.Rev.Leaf, d.Listing.Item.Level = 8, 1 }
+	proven := func(d *risk.ListingDetail) { d.Listing.Rev.Leaf, d.Body.Tier = 8, 3 }
+	milder := func(d *risk.ListingDetail) { d.Listing.Rev.Leaf, d.Body.Action = 8, risk.StepUp }
+	withoutBaseline := Exception{Advice: risk.DelaySettlement, Leaf: 6, Since: reportTime}
+	baseline := duty.NewBaseline([]risk.ListingDetail{newFirstHandReport(merchantKey, 2, 12, risk.Deny)}, 7)
+	note := Exception{Kind: merchantKey.Kind, Leaf: 7, Keep: farFuture, Comment: string(baseline)}
 	otherPhase := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Body.Phases = 8, 1<<risk.PhasePost }
 	withdrawn := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Listing.State = 8, risk.Withdrawn }
 	for name, c := range map[string]struct {
@@ -28,6 +35,12 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 		"a later entry":                     {11, delay, same, reportTime + 1, risk.Deny},
 		"a renewed report":                  {11, delay, renewed, 0, risk.DelaySettlement},
 		"a report for another phase":        {11, delay, otherPhase, 0, risk.DelaySettlement},
+		"a graver level":                    {11, delay, graver, 0, risk.Deny},
+		"a higher tier":                     {11, delay, proven, 0, risk.Deny},
+		"a milder action":                   {11, delay, milder, 0, risk.DelaySettlement},
+		"a revision without a baseline":     {11, withoutBaseline, renewed, 0, risk.Deny},
+		"allow, and a graver level":         {11, allow, graver, 0, risk.Allow},
+		"protocol 10, and a graver level":   {10, delay, graver, 0, risk.DelaySettlement},
 		"a withdrawn report":                {11, delay, withdrawn, 0, risk.DelaySettlement},
 		"allow":                             {11, allow, later, reportTime + 1, risk.Allow},
 		"from v0.6.0, with earlier reports": {11, released, same, 0, risk.Observe},
@@ -45,6 +58,7 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 			return []ExceptionChange{{e, []risk.Token{merchantKey.Token}}}
 		}
 		set, _ := checker.EmptyExceptions().With(0, forMerchant(c.exception))
+		set, _ = set.With(0, []ExceptionChange{{note, []risk.Token{duty.BaselineToken(merchantKey.Token)}}})
 		checker.SetExceptions(set)
 		if c.entrySince != 0 {
 			checker.SetOwnLists(forMerchant(Exception{Advice: risk.Deny, Since: c.entrySince}))

@@ -722,13 +722,15 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 		for j := range a.buffer {
 			lookup := &a.buffer[j]
 			exception := exceptions.find(lookup, now)
-			if second := exceptions.findSecond(lookup, exception, now); second != nil && second.hasCurrentListing(answer, lookup, int32(i)) {
+			second := exceptions.findSecond(lookup, exception, now)
+			hasSecond := second != nil && second.hasCurrentListing(answer, lookup, int32(i))
+			if hasSecond {
 				newReasons = append(newReasons, second.reason(int32(i)))
 			}
 			switch {
 			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)):
 				continue
-			case exception.reporter == "" &&
+			case exception.reporter == "" && !hasSecond &&
 				!hasAuthorityListing(answer, int32(i)) &&
 				!a.hasNewListing(answer, int32(i), exception) &&
 				!slices.Contains(replacedSubjects, int32(i)):

@@ -10,6 +10,7 @@
 //   - overrides.go: serves the RPCs
 //   - tied.go: decides whether an import replaces the exception of another listing
 //   - newevidence.go: keeps a manual exception from hiding later listings
+//   - replaced.go: records what a manual exception has replaced
 //
 // Identity checks are stored the same way, in a separate set. See identitychecks.go,
 // attestations.go and verifiedpayments.go.

@@ -57,7 +57,8 @@ func (k *Keeper) isSecond(e *check.Exception, tokens []*apiv1.AskedListing, set 
 		return false
 	}
 	if manual, ok := findManual(set, e, tokens, now); ok {
-		return manual.YieldsToListing(e.Leaf, e.Changed)
+		isNewAdvice := manual.YieldsToEntry(e.Changed) && !repeatsReplacedAdvice(e, tokens, set, now)
+		return isNewAdvice || manual.YieldsToListing(e.Leaf, e.Changed)
 	}
 	for _, t := range tokens { // a renewal stays there after the manual exception has ended
 		if old := set.Lookup(check.Key{Kind: e.Kind, Token: duty.SecondToken(risk.Token(t.Token))}); old != nil && old.IsSecond && old.InForce(now) {

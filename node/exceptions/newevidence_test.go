@@ -1,10 +1,13 @@
 package exceptions
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -36,6 +39,46 @@ func TestLateRenewalKeepsTheStartOnlyWithTheSameAdvice(t *testing.T) {
 		e := node.currentSet().Lookup(tokenKey(risk.KindPhone, added.Tokens[0]))
 		if age := node.now.Sub(time.UnixMilli(e.Since)); age != wantAge {
 			t.Errorf("%s: the exception started %v ago, want %v", advice, age, wantAge)
+		}
+	}
+}
+
+// A step that names an advice imports it for a listing that is older than the manual exception.
+func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
+	for steps, want := range map[string]risk.Advice{
+		"put deny":                 risk.Deny,
+		"put deny put deny":        risk.Deny,
+		"step_up put deny":         risk.Deny,
+		"deny put deny":            0,
+		"deny put put step_up":     0,
+		"put deny remove put deny": 0,
+	} {
+		node := newTestNode(t)
+		node.checker.ApplyBatch(check.Batch{Version: 1, Head: risk.Head{Size: 8}, Protocol: risk.FirstProtocolWithDuties})
+		tokens := []*apiv1.AskedListing{{Epoch: 1, Token: []byte("token of epoch 1")}}
+		for step := range strings.FieldsSeq(steps) {
+			node.now = node.now.Add(time.Second)
+			o := &apiv1.Override{Kind: "phone", Tokens: tokens, Comment: "c", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli()}
+			switch step {
+			case "remove":
+				node.removeException(o)
+				continue
+			case "put":
+				o.Advice = "delay_settlement"
+			default:
+				o.Advice, o.Reporter, o.ListedAtLeaf, o.Tokens = step, risk.ID{9}.String(), 5, tokens[:1]
+			}
+			if _, err := node.PutOverride(t.Context(), o); err != nil {
+				t.Fatal(err)
+			}
+		}
+		node.mustOpen()
+		var got risk.Advice
+		if e := node.currentSet().Lookup(check.Key{Kind: risk.KindPhone, Token: duty.SecondToken(risk.Token(tokens[0].Token))}); e != nil {
+			got = e.Advice
+		}
+		if got != want {
+			t.Errorf("%s: got %s beside the exception, want %s", steps, got, want)
 		}
 	}
 }

@@ -93,6 +93,10 @@ func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.O
 		e.Keep = keepUntil(&e)
 		for _, t := range override.Tokens {
 			changes.addToken(e, t)
+			if !e.HasListing() && e.Advice != risk.Allow {
+				k.noteBaseline(&e, t, set, changes)
+				noteReplacedAdvice(&e, t, set, now, changes)
+			}
 		}
 		return true
 	})
@@ -274,6 +278,9 @@ func (k *Keeper) remove(ctx context.Context, overrides []*apiv1.Override) (*apiv
 				switch {
 				case isInForce && (override.Reporter == "" || override.Reporter == old.Reporter.String()):
 					changed = true
+					if isSecond && override.Reporter == "" { // the exception may be added again, to replace this advice too
+						changes.noteAdvice(&e, old, t)
+					}
 				case old == nil && !isSecond && override.Reporter == "" && e.Kind.Valid():
 					// Record the removal anyway, in case another node has the exception.
 				default:

@@ -21,6 +21,14 @@ type listingStore interface {
 	Head() risk.Head
 }
 
+func readListings(state listingStore, key check.Key) ([]risk.ListingDetail, error) {
+	details, _, err := state.Reader().Standing(state.Version(), key.Kind, key.Token)
+	if errors.Is(err, store.ErrVersionGone) {
+		details, _, err = state.Reader().Standing(state.Version(), key.Kind, key.Token)
+	}
+	return details, err
+}
+
 // ownListings are the reporter's listings for the tokens of an imported exception.
 type ownListings struct {
 	all []risk.Listing // including ended ones
@@ -35,10 +43,7 @@ func (k *Keeper) readOwnListings(e *check.Exception, tokens []*apiv1.AskedListin
 	}
 	own := ownListings{ledgerSize: state.Head().Size}
 	for _, t := range tokens {
-		details, _, err := state.Reader().Standing(state.Version(), e.Kind, risk.Token(t.Token))
-		if errors.Is(err, store.ErrVersionGone) {
-			details, _, err = state.Reader().Standing(state.Version(), e.Kind, risk.Token(t.Token))
-		}
+		details, err := readListings(state, tokenKey(e.Kind, t))
 		if err != nil {
 			return ownListings{}
 		}

@@ -23,6 +23,18 @@ func (e Exception) YieldsToEntry(importedAt int64) bool {
 	return e.Advice != risk.Allow && e.Since != 0 && importedAt > e.Since
 }
 
+// YieldsToAdvice is like [Exception.YieldsToListing], for the advice that an import stored at changedAt. The listing
+// at leaf may be older than the exception.
+func (e Exception) YieldsToAdvice(leaf uint64, changedAt int64) bool {
+	return e.YieldsToListing(leaf, changedAt) || e.YieldsToEntry(changedAt)
+}
+
+// ReplacedToken returns the token under which a node notes the import's advice that a manual exception has replaced.
+func ReplacedToken(token risk.Token) risk.Token {
+	token[len(token)-1] ^= 0x33
+	return token
+}
+
 // SecondToken returns the token under which an import's advice is stored if a manual exception occupies the
 // identifier's token. The function is its own inverse. Its results are stored, so it must not change.
 func SecondToken(token risk.Token) risk.Token {
