@@ -199,7 +199,7 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 				continue
 			}
 			found.setHint(listinghint.ForListings(list, w.view.latestTime))
-			if isExcepted && exception.HasListing() && exception.hasCurrentListing(list, w.now) {
+			if isExcepted && exception.HasListing() && exception.hasCurrentListing(list, w.now) && !w.isAllowedUnderOlderKey(s.Asked, j) {
 				w.addReason(overrideReason(exception, i))
 			}
 			w.addSecondException(key, list, i)

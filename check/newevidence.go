@@ -83,6 +83,23 @@ func (w *workspace) addSecondException(key Key, list []risk.ListingDetail, subje
 	}
 }
 
+// isAllowedUnderOlderKey reports whether an allow exception from before a key rotation hides an import's advice. The
+// import names only the new token, so the node could not see the conflict when it stored the advice.
+func (w *workspace) isAllowedUnderOlderKey(lookups []risk.TokenLookup, index int) bool {
+	if w.view.predatesDuties() {
+		return false
+	}
+	for i := range lookups {
+		if !duty.IsOlderToken(lookups, i, index) {
+			continue
+		}
+		if e, isInForce := w.findIn(w.exceptions, Key{lookups[i].Kind, lookups[i].Token}); isInForce && e.Advice == risk.Allow {
+			return true
+		}
+	}
+	return false
+}
+
 // OwnListedSince returns since when the own lists have given a token at least this advice, in Unix milliseconds. It
 // returns zero if they do not give it at time now.
 func (v *View) OwnListedSince(k Key, advice risk.Advice, now int64) (since int64) {

@@ -68,3 +68,33 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestAllowHidesAdviceThatMovedToANewKey(t *testing.T) {
+	for name, c := range map[string]struct {
+		protocol     uint32
+		epoch        risk.Epoch
+		manual, want risk.Advice
+	}{
+		"allow":            {11, 1, risk.Allow, risk.Allow},
+		"a precaution":     {11, 1, risk.DelaySettlement, risk.Deny},
+		"another spelling": {11, 2, risk.Allow, risk.Deny},
+		"protocol 10":      {10, 1, risk.Allow, risk.Deny},
+	} {
+		source := newTestSource()
+		checker := newChecker(t, source, 0, Config{Now: func() time.Time { return time.UnixMilli(reportTime + 10) }})
+		reports := []risk.ListingDetail{newFirstHandReport(merchantKey, 1, 12, risk.Deny)}
+		batch := source.write(func(listings map[Key][]risk.ListingDetail) { listings[merchantKey] = reports }, []Key{merchantKey}, nil)
+		batch.Protocol = c.protocol
+		checker.ApplyBatch(batch)
+		kind, oldToken := merchantKey.Kind, risk.Token{0xee}
+		manual := Exception{Kind: kind, Advice: c.manual, Expires: farFuture, Keep: farFuture}
+		moved := Exception{Kind: kind, Advice: risk.Deny, Expires: farFuture, Keep: farFuture, Reporter: risk.ID{1}, Leaf: 8}
+		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{manual, []risk.Token{oldToken}}, {moved, []risk.Token{merchantKey.Token}}})
+		checker.SetExceptions(set)
+		q := queryFor(merchantKey)
+		q.Subjects[0].Asked = []risk.TokenLookup{{Kind: kind, Epoch: 2, Token: merchantKey.Token}, {Kind: kind, Epoch: c.epoch, Token: oldToken}}
+		if v := mustCheck(t, checker, q); v.Advice != c.want {
+			t.Errorf("%s: got %s, want %s", name, v.Advice, c.want)
+		}
+	}
+}

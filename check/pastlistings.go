@@ -124,7 +124,7 @@ func (w *workspace) addPastListings(q *Query, subject, tokenIndex int, list []ri
 	key := Key{lookup.Kind, lookup.Token}
 	if exception, hasException := w.exceptions.find(w.checker.hasher.fingerprintOf(lookup.Kind, &lookup.Token), key, w.now); hasException {
 		isOverridden = !exception.HasListing()
-		if isOverridden || exception.hasCurrentListing(list, w.now) {
+		if isOverridden || exception.hasCurrentListing(list, w.now) && !w.isAllowedUnderOlderKey(q.Subjects[subject].Asked, tokenIndex) {
 			w.addReason(overrideReason(exception, subject))
 		}
 	}

@@ -728,7 +728,8 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 				newReasons = append(newReasons, second.reason(int32(i)))
 			}
 			switch {
-			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)):
+			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)),
+				exception.reporter != "" && a.isAllowedUnderOlderKey(j, now):
 				continue
 			case exception.reporter == "" && !hasSecond &&
 				!hasAuthorityListing(answer, int32(i)) &&

@@ -36,3 +36,14 @@ func (x *ownExceptions) findSecond(lookup *risk.TokenLookup, first *ownException
 	}
 	return second
 }
+
+// isAllowedUnderOlderKey reports whether an allow exception from before a key rotation hides the import's advice for
+// a.buffer[index].
+func (a *exceptionApplier) isAllowedUnderOlderKey(index int, now int64) bool {
+	for i := range a.buffer {
+		if e := a.exceptions.find(&a.buffer[i], now); e != nil && e.advice == risk.Allow && duty.IsOlderToken(a.buffer, i, index) {
+			return a.keys.hasDuties
+		}
+	}
+	return false
+}

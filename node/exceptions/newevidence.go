@@ -68,6 +68,19 @@ func (k *Keeper) isSecond(e *check.Exception, tokens []*apiv1.AskedListing, set 
 	return false
 }
 
+// keepNewerAdvice stores an import's advice beside the renewed manual exception e, which would otherwise overwrite it.
+// After a key rotation, an import can reach the new token before the exception does.
+func (k *Keeper) keepNewerAdvice(e *check.Exception, t *apiv1.AskedListing, set *check.Exceptions, now int64, changes *changeList) {
+	if isRenewal := e.Since != now; !isRenewal || k.checker.Load().Protocol() < risk.FirstProtocolWithDuties {
+		return
+	}
+	if old := set.Lookup(tokenKey(e.Kind, t)); old != nil && old.HasListing() && old.InForce(now) && yieldsTo(e, old) {
+		second := *old
+		second.IsSecond, second.Changed, second.By = true, e.Changed, e.By
+		changes.addToken(second, t)
+	}
+}
+
 // convertToken converts an identifier's token to the token under which e is stored, and back.
 func convertToken(e *check.Exception, token risk.Token) risk.Token {
 	if e.IsSecond {

@@ -49,6 +49,8 @@ func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
 		"put deny":                 risk.Deny,
 		"put deny put deny":        risk.Deny,
 		"step_up put deny":         risk.Deny,
+		"put rotate deny put":      risk.Deny,
+		"rotate deny put":          0,
 		"deny put deny":            0,
 		"deny put put step_up":     0,
 		"put deny remove put deny": 0,
@@ -62,6 +64,9 @@ func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
 			switch step {
 			case "remove":
 				node.removeException(o)
+				continue
+			case "rotate":
+				tokens = []*apiv1.AskedListing{{Epoch: 2, Token: []byte("epoch 2 has this")}, tokens[0]}
 				continue
 			case "put":
 				o.Advice = "delay_settlement"

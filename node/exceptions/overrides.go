@@ -94,6 +94,7 @@ func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.O
 		for _, t := range override.Tokens {
 			changes.addToken(e, t)
 			if !e.HasListing() && e.Advice != risk.Allow {
+				k.keepNewerAdvice(&e, t, set, now, changes)
 				k.noteBaseline(&e, t, set, changes)
 				noteReplacedAdvice(&e, t, set, now, changes)
 			}
