@@ -85,6 +85,15 @@ func (node *testNode) runVerificationStep(step string) {
 	case "approved", "fraud":
 		named := namedPayment("member", p.subjects(), p.request(""))
 		node.identities.ApplyOutcomes(t.Context(), []verification.Outcome{{Payment: named, IsFraud: verb == "fraud", NeededVerification: true}})
+	case "waived", "unwaived":
+		named, isWaived := namedPayment("member", p.subjects(), p.request("")), false
+		_, err := node.identities.changeRecords(func(r verification.Records) []verification.Change {
+			_, isWaived = r.FindWaiver(&named, 0)
+			return nil
+		})
+		if err != nil || isWaived != (verb == "waived") {
+			t.Errorf("%q: got %t, %v", step, isWaived, err)
+		}
 	case "restart":
 		node.mustOpen()
 		node.prepareVerifications(risk.FirstProtocolWithDuties)
@@ -120,7 +129,10 @@ func TestIdentityCheckCoversItsPayment(t *testing.T) {
 		"a fraud with the card":    "passed, 1s, fraud id=9 device= shop=b, step_up",
 		"a fraud on the device":    "passed, 1s, fraud id=9 card=b, step_up",
 		"a stranger's fraud":       "passed, 1s, fraud id=9 card=b device=b, allow",
-		"a failure":                "passed, failed id=9, step_up, step_up id=2, passed, allow, allow id=2",
+		"a failure":                "passed, failed id=9, step_up, step_up id=2, passed, allow, step_up id=2, passed id=2, allow id=3",
+		"a failure, then a pass":   "failed, passed, allow, allow id=2, waived",
+		"repeats after a failure":  "passed, waived, failed, passed, passed, allow, step_up id=2, unwaived, passed id=2, waived",
+		"a fraudulent retry":       "passed, approved id=2, fraud id=2, passed, restart, passed, step_up id=3, unwaived",
 		"a failure without device": "passed, 1s, failed device=, step_up",
 		"a clock that is behind":   "passed, -1m, fraud id=9, step_up, -1m, passed, allow",
 		"only a transaction id":    "passed shop= currency= no-amount, allow, step_up id=2",

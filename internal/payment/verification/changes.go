@@ -32,7 +32,7 @@ type Passed struct {
 // Pass returns the changes that record a successful identity check.
 //
 // The request may be a repeat, or may arrive after the payment's outcome. It always clears its own payment, because
-// the payer may have been asked again. But it does not restore a retry or a waiver that an outcome has ended.
+// the payer may have been asked again. But it does not restore a retry or a waiver that has been ended.
 func (r Records) Pass(passed *Passed) []Change {
 	p := &passed.Payment
 	anyAmount := Record{Expires: passed.Expires, Leaf: passed.Leaf}
@@ -44,8 +44,9 @@ func (r Records) Pass(passed *Passed) []Change {
 	if passed.IsPartial && p.Amount == 0 {
 		changes[0].Record = anyAmount
 	}
-	if r.lastChange(p.keys(fraud)) != 0 {
-		return r.stamp(p, changes)
+	if r.lastChange(p.keys(distrust)) != 0 || r.wasRevoked(p, kind) {
+		// The new clearance hides the revocation from the next repeat, so the payment needs a mark.
+		return r.stamp(p, append(changes, r.mark(p.keys(distrust))))
 	}
 	changes = append(changes, Change{anyAmount, p.keys(waiver)})
 	if _, isRepeat := r.findUnrevoked(p, kind); !isRepeat && r.lastChange(p.keys(approval)) == 0 {
@@ -89,7 +90,7 @@ func (r Records) Apply(o *Outcome) []Change {
 	p := &o.Payment
 	if o.IsFraud {
 		keys := p.revocationKeys((*Subject).isPayerOrDevice)
-		return r.stamp(p, []Change{r.mark(append(keys, p.keys(fraud)...))})
+		return r.stamp(p, []Change{r.mark(append(keys, p.keys(distrust)...))})
 	}
 	retryKeys := p.keys(retry)
 	openedAt := r.lastChange(retryKeys)

@@ -55,10 +55,18 @@ func (r Records) FindWaiver(p *Payment, newestLeaf uint64) (Match, bool) {
 
 func (r Records) findUnrevoked(p *Payment, kind recordKind) (Match, bool) {
 	m, ok := r.find(p, kind)
-	if ok {
-		p.eachRevocationKey((*Subject).isPayerOrDevice, func(k Key) { ok = ok && r.Lookup(k.Token).Changed < m.changed })
-	}
-	return m, ok
+	return m, ok && !r.isRevoked(p, m)
+}
+
+// wasRevoked reports whether a revocation followed the payment's record, even if that record has expired.
+func (r Records) wasRevoked(p *Payment, kind recordKind) bool {
+	m, ok := Records{Lookup: r.Lookup}.find(p, kind)
+	return ok && r.isRevoked(p, m)
+}
+
+func (r Records) isRevoked(p *Payment, m Match) (isRevoked bool) {
+	p.eachRevocationKey((*Subject).isPayerOrDevice, func(k Key) { isRevoked = isRevoked || r.Lookup(k.Token).Changed >= m.changed })
+	return isRevoked
 }
 
 // find requires a record for every combination of subjects. Otherwise a stolen card would pass beside a verified phone.

@@ -75,8 +75,8 @@ const (
 	clearance             = 0x20 | byTransaction | byPayee | byCurrency
 	retry                 = 0x30 | byPayee | byCurrency
 	approval              = 0x40 | byTransaction
-	fraud                 = 0x50 | byTransaction
-	revocation recordKind = 0x60 // its key includes only one subject
+	distrust              = 0x50 | byTransaction // the payment was a fraud, or its identity check was revoked
+	revocation recordKind = 0x60                 // its key includes only one subject
 )
 
 // Key is the key of a record, with the epoch of the tokens from which it was derived.
