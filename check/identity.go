@@ -204,7 +204,7 @@ func (w *workspace) findIdentityCheck(q *Query, scope identityScope) (result ide
 			}
 			e := w.findIdentityCheckForPair(scope, &q.Subjects[i], &q.Subjects[j])
 			switch {
-			case e == nil && w.isPlaceholder(q, i):
+			case e == nil && (w.isPlaceholder(q, i) || !w.view.predatesDuties() && w.isPlaceholder(q, j)):
 				continue
 			case e == nil:
 				return identityCheck{}, false

@@ -14,7 +14,7 @@ func (w *workspace) findVerifiedPayment(q *Query, newestLeaf uint64) (reason ris
 	}
 	for i := range q.Subjects {
 		p.Subjects = append(p.Subjects, verification.Subject(q.Subjects[i]))
-		if q.Subjects[i].IsPayer() && w.isPlaceholder(q, i) {
+		if (q.Subjects[i].IsPayer() || q.Subjects[i].IsPayersDevice()) && w.isPlaceholder(q, i) {
 			p.Placeholders |= 1 << i
 		}
 	}

@@ -86,3 +86,28 @@ func TestVerifiedPaymentDoesNotAllocate(t *testing.T) {
 		t.Errorf("got %s with %v allocations, want allow with none", v.Advice, n)
 	}
 }
+
+func TestPlaceholderDeviceNeedsNoVerification(t *testing.T) {
+	const device, verified, stranger, placeholder = 2, 3, 8, 9
+	source := newTestSource()
+	c := newChecker(t, source, 0, Config{Nobody: func(_ *Query, _ int, lookup *risk.TokenLookup) (Note, bool) {
+		return Note{}, lookup.Token == keyNumber(placeholder<<8).Token
+	}})
+	batch := source.list()
+	batch.Protocol, batch.Rules = risk.FirstProtocolWithDuties, []RuleSet{{1, []byte(largeRule)}}
+	c.ApplyBatch(batch)
+	q := newPayerQuery(1, 2, verified, 4)
+	q.Payment = risk.Payment{TransactionID: "T-1", Amount: 600}
+	verifyPayment(c, q)
+	for devices, want := range map[[2]int]risk.Advice{
+		{verified, placeholder}:    risk.Allow,
+		{verified, stranger}:       risk.StepUp,
+		{stranger, placeholder}:    risk.StepUp,
+		{placeholder, placeholder}: risk.StepUp,
+	} {
+		q.Subjects = append(newPayerQuery(1, 2, devices[0], 4).Subjects, newPayerQuery(1, 2, devices[1], 4).Subjects[device])
+		if v := mustCheck(t, c, q); v.Advice != want {
+			t.Errorf("devices %v: got %s, want %s", devices, v.Advice, want)
+		}
+	}
+}

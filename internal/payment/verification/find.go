@@ -30,10 +30,11 @@ type Records struct {
 
 // Match combines the records of all subjects of a payment. It holds their lowest values.
 type Match struct {
-	Subject int // the index of a payer identifier
-	Expires int64
-	leaf    uint64
-	changed int64
+	Subject  int // the index of a payer identifier
+	Expires  int64
+	leaf     uint64
+	changed  int64
+	verified uint64 // bit i is set if subject i has a record
 }
 
 // FindClearance returns an identity check for this payment, or for an earlier try of it. newestLeaf is the ledger index
@@ -64,8 +65,16 @@ func (r Records) wasRevoked(p *Payment, kind recordKind) bool {
 	return ok && r.isRevoked(p, m)
 }
 
+// isRevoked ignores unverified placeholders. Otherwise one fraud would affect everyone who sends "unknown".
 func (r Records) isRevoked(p *Payment, m Match) (isRevoked bool) {
-	p.eachRevocationKey((*Subject).isPayerOrDevice, func(k Key) { isRevoked = isRevoked || r.Lookup(k.Token).Changed >= m.changed })
+	ignored := p.Placeholders &^ m.verified
+	for i := range p.Subjects {
+		if p.Subjects[i].isPayerOrDevice() && ignored>>i&1 == 0 {
+			p.eachToken(i, func(t *risk.TokenLookup) {
+				isRevoked = isRevoked || r.Lookup(p.key(revocation, t).Token).Changed >= m.changed
+			})
+		}
+	}
 	return isRevoked
 }
 
@@ -76,15 +85,15 @@ func (r Records) find(p *Payment, kind recordKind) (m Match, isFound bool) {
 		if isMissing {
 			return
 		}
-		record := r.findNewest(p, kind, of)
+		record, subjects := r.findNewest(p, kind, of), uint64(1)<<of.payer|uint64(1)<<of.device
 		if record.Expires <= r.Now || !record.coversAmount(p.Amount) {
-			isMissing = p.Placeholders>>of.payer&1 == 0
+			isMissing = p.Placeholders&subjects == 0
 			return
 		}
 		if !isFound {
-			m, isFound = Match{of.payer, record.Expires, record.Leaf, record.Changed}, true
+			m, isFound = Match{of.payer, record.Expires, record.Leaf, record.Changed, subjects}, true
 		}
-		m = Match{m.Subject, min(m.Expires, record.Expires), min(m.leaf, record.Leaf), min(m.changed, record.Changed)}
+		m = Match{m.Subject, min(m.Expires, record.Expires), min(m.leaf, record.Leaf), min(m.changed, record.Changed), m.verified | subjects}
 	})
 	return m, isFound && !isMissing
 }

@@ -169,15 +169,11 @@ func (p *Payment) keys(kind recordKind) (keys []Key) {
 
 func (s *Subject) isPayerOrDevice() bool { return s.isPayer() || s.isDevice() }
 
-func (p *Payment) eachRevocationKey(isWanted func(*Subject) bool, visit func(Key)) {
+func (p *Payment) revocationKeys(isWanted func(*Subject) bool) (keys []Key) {
 	for i := range p.Subjects {
 		if isWanted(&p.Subjects[i]) {
-			p.eachToken(i, func(t *risk.TokenLookup) { visit(p.key(revocation, t)) })
+			p.eachToken(i, func(t *risk.TokenLookup) { keys = append(keys, p.key(revocation, t)) })
 		}
 	}
-}
-
-func (p *Payment) revocationKeys(isWanted func(*Subject) bool) (keys []Key) {
-	p.eachRevocationKey(isWanted, func(k Key) { keys = append(keys, k) })
 	return keys
 }
