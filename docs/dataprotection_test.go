@@ -58,8 +58,8 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery
 		defaults.Decisions.Keep, defaults.Journal.Keep, // records of checks
-		millis(check.IdleMillis),            // payment counters
-		retention,                           // an institution's exceptions
+		millis(check.IdleMillis),       // payment counters
+		inbox.DoneRetention, retention, // an institution's exceptions: expired, and removed
 		links.OnboardedRetention, retention, // merchants' registration numbers; record of a withdrawn case
 		inbox.Retention, inbox.DoneRetention, // inbox
 		team.TaskRetention,                                   // notes on tasks
