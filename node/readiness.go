@@ -68,7 +68,11 @@ func (n *Node) decidesFromLastGoodCopy() bool {
 // no older than Stale.MaxAge.
 func (n *Node) ready() error {
 	// A clone comes first, because it explains why a node cannot join.
-	if err := cmp.Or(loadError(&n.recovery.cloneAlarm), n.foundingError(), n.dataFault(), n.ageError()); err != nil {
+	err := cmp.Or(loadError(&n.recovery.cloneAlarm), n.foundingError())
+	if err == nil {
+		err = cmp.Or(n.dataFault(), n.ageError())
+	}
+	if err != nil {
 		return fmt.Errorf("not ready: %w", err)
 	}
 	return nil
