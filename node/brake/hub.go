@@ -175,6 +175,8 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 	if err := k.records.Put(record); err != nil {
 		return err
 	}
+	k.hubEntryMu.Lock()
+	defer k.hubEntryMu.Unlock()
 	combined, institutionCount := &apiv1.NoteBrakedRequest{RulesVersion: report.RulesVersion, AtMs: report.AtMs}, 0
 	for r := range k.records.All() {
 		memberReport := &apiv1.NoteBrakedRequest{}

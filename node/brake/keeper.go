@@ -61,6 +61,9 @@ type Keeper struct {
 	wakeSignal   chan struct{}              // capacity 1; wakes Run
 	reportQueued chan struct{}              // capacity 1; wakes reportToHub
 
+	// hubEntryMu keeps an older count of reports from overwriting a newer one in the hub's inbox.
+	hubEntryMu sync.Mutex
+
 	mu      sync.Mutex
 	pending []brakeRequest     // queued by CountPayment
 	record  *apiv1.BrakeRecord // this node's braked rules; nil if none
