@@ -18,9 +18,18 @@ type checkedPayment struct {
 	hasPassed  bool // the payment was not stopped
 	makesPayer bool // see [fraudReporter.addPayer]
 
-	isReview bool // the fraud is known already, and knownAt is when its payee is due for review
-	order    int  // in the queue
+	step  queuedStep // after stepLearn, knownAt is when the step is due
+	order int        // in the queue
 }
+
+// queuedStep is what an institution does next about a queued payment.
+type queuedStep uint8
+
+const (
+	stepLearn  queuedStep = iota // record the outcome
+	stepReport                   // report the fraud
+	stepReview                   // judge the payee again, or extend its listing
+)
 
 // fraudQueue holds the frauds and stopped payments whose outcome their institutions do not know yet.
 type fraudQueue struct {

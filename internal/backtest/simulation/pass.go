@@ -110,13 +110,13 @@ func (s *pass) advanceTo(n *network, at int64) error {
 	return s.reporter.reportCleanPlaces(n)
 }
 
-// actOnOutcomesUntil records all outcomes of one moment before it reports any, as the nightly run does.
+// actOnOutcomesUntil records all outcomes of one moment before it reports any, as a real run does.
 func (s *pass) actOnOutcomesUntil(n *network, at int64) error {
 	for due := &s.reporter.due; due.nextTime() <= at; {
 		n.now = max(n.now, due.nextTime())
 		known := slices.Collect(due.knownBy(due.nextTime()))
 		for _, p := range known {
-			if m := n.members[s.institutionOf(p.Payment)]; !p.isReview {
+			if m := n.members[s.institutionOf(p.Payment)]; p.step == stepLearn {
 				n.recordOutcome(m, p)
 				s.learnFraud(n, m, p)
 			}
@@ -138,16 +138,18 @@ func (s *pass) learnFraud(n *network, m *member, p checkedPayment) {
 		n.countFraud(m, p)
 	}
 	s.reporter.learnFraud(m, p)
+	s.reporter.scheduleReport(p)
 }
 
 func (s *pass) report(n *network, p checkedPayment) error {
-	switch m := n.members[s.institutionOf(p.Payment)]; {
-	case p.isReview:
+	switch m := n.members[s.institutionOf(p.Payment)]; p.step {
+	case stepReview:
 		return s.reporter.reportFraud(n, m, p)
-	case p.IsFraud():
+	case stepReport:
 		return s.reportFraud(n, m, p)
+	default:
+		return nil
 	}
-	return nil
 }
 
 func (s *pass) noteLostCounts(n *network) {
@@ -176,12 +178,13 @@ func (s *pass) replayPayment(n *network, m *member, p *history.Payment) error {
 			return err
 		}
 	}
-	return s.awaitOutcome(n, m, p, last)
+	s.awaitOutcome(n, m, p, last)
+	return nil
 }
 
 // awaitOutcome keeps a fraud or a stopped payment until its institution learns the outcome. Only in simulated payments is the
 // outcome of some stopped payments known at once.
-func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.Verdict) error {
+func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.Verdict) {
 	checked := checkedPayment{
 		Payment: p, knownAt: p.KnownAt(s.options.Delay),
 		hasPassed: !payment.Stops(v.Advice), stop: stopReasons(m.checker, v),
@@ -204,11 +207,9 @@ func (s *pass) awaitOutcome(n *network, m *member, p *history.Payment, v *risk.V
 	case !p.IsFraud():
 	case isKnown:
 		s.learnFraud(n, m, checked)
-		return s.reportFraud(n, m, checked)
 	default:
 		s.reporter.due.add(checked)
 	}
-	return nil
 }
 
 // identifiesPayer reports whether the institution identifies the customer of a stopped payment at once. This is so for half

@@ -15,8 +15,8 @@ import (
 // ReportedPayee sums up the reports about one payee, and the payments that they stopped.
 type ReportedPayee struct {
 	Fraud        *history.Payment // the payee's newest known fraud
-	Tier         risk.Tier        // the highest that was reported
-	Reporters    int              // institutions that reported more than a suspicion
+	Tier         risk.Tier        // the highest that was reported; 0 if none was
+	Reporters    int              // institutions that reported the payee
 	Frauds, Good int              // stopped payments
 }
 

@@ -17,16 +17,40 @@ type customers struct {
 	frauds      map[*history.Payment]bool // the known ones
 	newestFraud int64
 	nextCountAt int64 // see largePayments
+	// urgentFrauds is the number of known frauds at which a tenth of the payers may be victims.
+	urgentFrauds int
 }
 
 // largePayments is the number of payments in a period above which a payee's payers are counted only once
-// a day, as by a nightly run. A count for each of its frauds would take quadratic time.
+// a day, unless new frauds could raise its tier. A count in each run would take too long.
 const largePayments = 1000
+
+// canDeferCount reports whether the next count can wait until c.nextCountAt.
+func (c *customers) canDeferCount(r *report, now int64) bool {
+	hasTopRow := r.reason == blame.ManyVictims && r.Until > c.nextCountAt
+	return now < c.nextCountAt && (hasTopRow || len(c.frauds) < c.urgentFrauds)
+}
+
+// indexAfter returns the index of the first payment after a time.
+func (c *customers) indexAfter(at int64) int {
+	return sort.Search(len(c.payments), func(i int) bool { return c.payments[i].At > at })
+}
+
+// reviewWhenPayerLeaves schedules a review for the run after the oldest payment has left the period. Without a new
+// fraud, no earlier run can find a larger share of victims.
+func (d *fraudReporter) reviewWhenPayerLeaves(payee reportedPlace, r *report, now int64) {
+	c := d.customers[payee]
+	from, to := blame.Period(c.newestFraud, now)
+	leavesAt := c.payments[c.indexAfter(from)].At + to - from
+	if leavesAt <= c.newestFraud+blame.Window {
+		d.scheduleReview(r, nextRun(leavesAt), now)
+	}
+}
 
 // countsPayers reports whether a report about a payee depends on its payers.
 func (d *fraudReporter) countsPayers(payee history.ID) bool {
 	hasFraud := payee != history.None && d.timetable[payee] != nil
-	return hasFraud && d.options.Code == 0 && blame.HasPayers(d.history.Identifiers[payee].Lookup.Kind)
+	return hasFraud && d.options.Code == 0
 }
 
 // addPayer keeps a checked payment if it makes a payer of its payee, and reports whether it does.
@@ -68,10 +92,7 @@ func (d *fraudReporter) countPayers(payee reportedPlace, now int64) blame.Payers
 		return blame.Payers{}
 	}
 	from, to := blame.Period(c.newestFraud, now)
-	after := func(at int64) int {
-		return sort.Search(len(c.payments), func(i int) bool { return c.payments[i].At > at })
-	}
-	inPeriod := c.payments[after(from):after(to)]
+	inPeriod := c.payments[c.indexAfter(from):c.indexAfter(to)]
 	sales := make([]payers.Sale, len(inPeriod))
 	identifiers := make(payment.Parties, 0, 2*len(inPeriod))
 	for i, p := range inPeriod {
@@ -79,10 +100,12 @@ func (d *fraudReporter) countPayers(payee reportedPlace, now int64) blame.Payers
 		identifiers = d.appendParties(identifiers, p)
 		sales[i] = payers.Sale{Parties: identifiers[start:], AtMs: p.At, IsFraud: p.IsFraud() && c.frauds[p]}
 	}
+	count := d.histories[payee.by].Count(sales, now)
 	if len(inPeriod) > largePayments {
 		c.nextCountAt = (now/day + 1) * day
+		c.urgentFrauds = len(c.frauds) + count.MissingVictims()
 	}
-	return d.histories[payee.by].Count(sales, now)
+	return count
 }
 
 // appendParties appends all identifiers of a payment.

@@ -44,6 +44,7 @@ type report struct {
 
 	fraudTimes  []int64 // sorted
 	newestFraud *history.Payment
+	confirmedAt int64 // when the last fraud became known
 	hasNewFraud bool  // a fraud has not been reported yet
 	reviewAt    int64 // when reportFraud is due again
 	// publishedUntil is the expiry in the ledger. Frauds that only extend a report are published together,
@@ -81,6 +82,7 @@ func (d *fraudReporter) learnFraud(m *member, p checkedPayment) {
 		r.newestFraud = p.Payment
 	}
 	r.fraudTimes, r.hasNewFraud = slices.Insert(r.fraudTimes, position, p.At), true
+	r.confirmedAt = max(r.confirmedAt, p.knownAt, p.At)
 }
 
 // reportFraud brings the report about a fraud's payee up to date.
@@ -90,7 +92,7 @@ func (d *fraudReporter) reportFraud(n *network, m *member, p checkedPayment) err
 	if r == nil {
 		return nil
 	}
-	if r.hasNewFraud {
+	if r.hasNewFraud && nextRun(r.confirmedAt) <= n.now {
 		d.revise(payee, r, n.now)
 	}
 	switch {
@@ -113,17 +115,26 @@ func (d *fraudReporter) reportFraud(n *network, m *member, p checkedPayment) err
 
 // revise judges a payee. If a stronger report is in force, it tries again when that expires.
 func (d *fraudReporter) revise(payee reportedPlace, r *report, now int64) {
-	if c := d.customers[payee]; c != nil && now < c.nextCountAt {
+	if c := d.customers[payee]; c != nil && c.canDeferCount(r, now) {
 		d.scheduleReview(r, c.nextCountAt, now)
 		return
 	}
 	reason := blame.Involved
 	if d.countsPayers(payee.terminal) {
+		isListed := r.Until > now
+		if !isListed && !d.countPayers(payee, r.confirmedAt).Judge().IsReportable() {
+			r.hasNewFraud = false
+			return
+		}
 		reason = d.countPayers(payee, now).Judge()
+		if !isListed && !reason.IsReportable() {
+			d.reviewWhenPayerLeaves(payee, r, now)
+			return
+		}
 	}
 	next := reason.Report(now, listingLife)
 	if next != r.Report && !next.Replaces(r.Report) {
-		d.scheduleReview(r, r.Until, now)
+		d.scheduleReview(r, nextRun(r.Until), now)
 		return
 	}
 	if r.Until <= now {
@@ -138,12 +149,4 @@ func (d *fraudReporter) revise(payee reportedPlace, r *report, now int64) {
 	}
 	r.from, r.to = blame.Dates(r.fraudTimes, caseLifetime)
 	r.Report, r.reason, r.hasNewFraud, r.highestTier = next, reason, false, max(r.highestTier, next.Tier)
-}
-
-// scheduleReview has reportFraud called again no later than at.
-func (d *fraudReporter) scheduleReview(r *report, at, now int64) {
-	if r.reviewAt <= now || at < r.reviewAt {
-		r.reviewAt = at
-		d.due.add(checkedPayment{Payment: r.newestFraud, knownAt: at, isReview: true})
-	}
 }

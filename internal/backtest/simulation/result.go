@@ -14,7 +14,7 @@ type Result struct {
 	Policies     map[string]*Tally
 	// Card is about the policy Default.
 	Card scorecard.Card
-	// Payees has all payees that were reported under that policy. Those that cost the most good payments come first.
+	// Payees has all payees with a known fraud. Those that cost the most good payments under that policy come first.
 	Payees []*ReportedPayee
 	// HasAmountRule is set if the rule [AmountRule] has run.
 	HasAmountRule bool

@@ -8,7 +8,7 @@ import (
 // Stolen cards are used at every large merchant. So the number of frauds says little about a merchant,
 // and the share of its payers who had a fraud says more.
 
-// Payers counts the payers of a terminal, store or merchant in a [Period].
+// Payers counts the payers of a payee in a [Period].
 type Payers struct {
 	Defrauded int
 	Elsewhere int  // the defrauded payers who also had a fraud at another payee within [Window]
@@ -28,7 +28,8 @@ const (
 // maxTinyAmount is in minor units: one yuan or one euro.
 const maxTinyAmount = 100
 
-// HasPayers reports whether the share of defrauded payers decides about payees of a kind.
+// HasPayers reports whether identifiers of a kind always name a business that takes payments. Other kinds have
+// payers only in the role of the payee.
 func HasPayers(kind risk.Kind) bool {
 	return kind == risk.KindTerminal || kind == risk.KindStore || kind == risk.KindMerchant
 }
@@ -46,6 +47,9 @@ func Period(newestFraud, now int64) (from, to int64) {
 
 // AreTooMany reports whether less than a tenth of the payers had a fraud. Further payers cannot change that.
 func (p Payers) AreTooMany() bool { return p.Defrauded*payersPerVictim < p.All }
+
+// MissingVictims returns how many more victims any report needs at least.
+func (p Payers) MissingVictims() int { return max(0, p.All/payersPerVictim-p.Defrauded) }
 
 // IsNewPayee reports whether all of a payee's payers came in the last week. Every payee looks new to an
 // institution without history, so its payments must be known from a week before the first payer.

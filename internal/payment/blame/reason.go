@@ -14,7 +14,7 @@ const (
 	NewPayee
 	SomeVictims
 	FewVictims
-	// Involved is for a subject that one fraud is enough to list, such as the account that got the money.
+	// Involved is for a subject that one fraud is enough to list, such as a payee that an analyst investigated.
 	Involved
 	// Withdrawn means that the subject has no confirmed fraud left.
 	Withdrawn
@@ -30,6 +30,12 @@ func (r Reason) Tier() risk.Tier {
 	}
 	return 0
 }
+
+// IsReportable reports whether the reason is enough for a new listing. A run creates no listing at tier 0.
+//
+// A payee must be reportable both at the time of the run and when its last fraud was confirmed. Otherwise a later
+// run would list an honest shop only because its satisfied payers have left the [Period].
+func (r Reason) IsReportable() bool { return r.Tier() > 0 }
 
 // Advice returns the advice that a report asks for, given the usual advice.
 func (r Reason) Advice(usual risk.Advice) risk.Advice {
