@@ -462,9 +462,11 @@ type Coverage struct {
 	LeftOut        uint64   `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Unreachable    []string `protobuf:"bytes,4,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// The time of the oldest answer.
-	OldestMs      int64 `protobuf:"varint,5,opt,name=oldest_ms,json=oldestMs,proto3" json:"oldest_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OldestMs int64 `protobuf:"varint,5,opt,name=oldest_ms,json=oldestMs,proto3" json:"oldest_ms,omitempty"`
+	// See ListDecisionsResponse.
+	OutcomesFromMs int64 `protobuf:"varint,6,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Coverage) Reset() {
@@ -528,6 +530,13 @@ func (x *Coverage) GetUnreachable() []string {
 func (x *Coverage) GetOldestMs() int64 {
 	if x != nil {
 		return x.OldestMs
+	}
+	return 0
+}
+
+func (x *Coverage) GetOutcomesFromMs() int64 {
+	if x != nil {
+		return x.OutcomesFromMs
 	}
 	return 0
 }
@@ -759,14 +768,15 @@ const file_risknet_v1_activity_proto_rawDesc = "" +
 	"\bpayments\x18\x02 \x01(\rR\bpayments\x12\x16\n" +
 	"\x06frauds\x18\x03 \x01(\rR\x06frauds\x12\x14\n" +
 	"\x05links\x18\x04 \x01(\rR\x05links\x12\x16\n" +
-	"\x06listed\x18\x05 \x01(\bR\x06listed\"\xb0\x01\n" +
+	"\x06listed\x18\x05 \x01(\bR\x06listed\"\xda\x01\n" +
 	"\bCoverage\x12 \n" +
 	"\fkept_from_ms\x18\x01 \x01(\x03R\n" +
 	"keptFromMs\x12(\n" +
 	"\x10searched_from_ms\x18\x02 \x01(\x03R\x0esearchedFromMs\x12\x19\n" +
 	"\bleft_out\x18\x03 \x01(\x04R\aleftOut\x12 \n" +
 	"\vunreachable\x18\x04 \x03(\tR\vunreachable\x12\x1b\n" +
-	"\toldest_ms\x18\x05 \x01(\x03R\boldestMs\"\xa1\x01\n" +
+	"\toldest_ms\x18\x05 \x01(\x03R\boldestMs\x12(\n" +
+	"\x10outcomes_from_ms\x18\x06 \x01(\x03R\x0eoutcomesFromMs\"\xa1\x01\n" +
 	"\x12FindAnswersRequest\x12/\n" +
 	"\bsubjects\x18\x01 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x16\n" +
 	"\x06limits\x18\x02 \x03(\rR\x06limits\x12\x1d\n" +

@@ -446,6 +446,11 @@ func (m *Coverage) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.OutcomesFromMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.OutcomesFromMs))
+		i--
+		dAtA[i] = 0x30
+	}
 	if m.OldestMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.OldestMs))
 		i--
@@ -859,6 +864,9 @@ func (m *Coverage) SizeVT() (n int) {
 	}
 	if m.OldestMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.OldestMs))
+	}
+	if m.OutcomesFromMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.OutcomesFromMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2124,6 +2132,25 @@ func (m *Coverage) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.OldestMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OutcomesFromMs", wireType)
+			}
+			m.OutcomesFromMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.OutcomesFromMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -59,9 +59,15 @@ type Decision struct {
 	// if payment.time_ms is more than a minute before at_ms. Nodes up to v0.5.0 never set it.
 	Past *bool `protobuf:"varint,16,opt,name=past,proto3,oneof" json:"past,omitempty"`
 	// The listings behind the facts. A trial needs them to cap each rule as a check would. From protocol 11 on.
-	Evidence      []*RuleEvidence `protobuf:"bytes,17,rep,name=evidence,proto3" json:"evidence,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Evidence []*RuleEvidence `protobuf:"bytes,17,rep,name=evidence,proto3" json:"evidence,omitempty"`
+	// No decision was stored when a finding arrived, so the node made this record from the finding. It has no
+	// advice, its amount is unknown, and its time is the middle of the period that the finding named.
+	OnlyFinding bool `protobuf:"varint,18,opt,name=only_finding,json=onlyFinding,proto3" json:"only_finding,omitempty"`
+	// The decision has no authorization result, and its node has deleted outcomes from that time. Without a
+	// finding, do not count the payment as good.
+	OutcomesDeleted bool `protobuf:"varint,19,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Decision) Reset() {
@@ -211,6 +217,20 @@ func (x *Decision) GetEvidence() []*RuleEvidence {
 		return x.Evidence
 	}
 	return nil
+}
+
+func (x *Decision) GetOnlyFinding() bool {
+	if x != nil {
+		return x.OnlyFinding
+	}
+	return false
+}
+
+func (x *Decision) GetOutcomesDeleted() bool {
+	if x != nil {
+		return x.OutcomesDeleted
+	}
+	return false
 }
 
 // RuleEvidence is one listing, as the rules saw it.
@@ -660,6 +680,8 @@ func (x *Facts) GetLists() []string {
 // PaymentOutcome is a fact about a payment: the end of its authorization, or a later finding. The two
 // never replace each other. Of several outcomes about the same one, the latest counts, except that
 // charged_back does not replace confirmed_fraud.
+//
+// A finding needs no stored decision if it has a transaction id, a payer, a payee and the payment's date.
 type PaymentOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The decision that it is about, or its transaction: one of both. If answers with this
@@ -844,6 +866,7 @@ func (x *GetDecisionRequest) GetInstitution() string {
 }
 
 // ListDecisionsRequest is a filter. A field that is left out lets every decision pass.
+// A decision with a finding outlasts the others, but then only a search by transaction id or by finding returns it.
 type ListDecisionsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TransactionId string                 `protobuf:"bytes,1,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
@@ -1026,6 +1049,9 @@ type ListDecisionsResponse struct {
 	// If it is not zero, a search by subject is complete only from this time on. Earlier answers were recorded
 	// under a token key for which the subject has no token. Take the highest value of all pages.
 	SearchedFromMs int64 `protobuf:"varint,8,opt,name=searched_from_ms,json=searchedFromMs,proto3" json:"searched_from_ms,omitempty"`
+	// If it is not zero, outcomes recorded before this time were deleted for lack of space. Findings are kept,
+	// unless a release up to v0.6.0 deleted them. Such a release does not set this field.
+	OutcomesFromMs int64 `protobuf:"varint,9,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1112,6 +1138,13 @@ func (x *ListDecisionsResponse) GetAdvisedFromMs() int64 {
 func (x *ListDecisionsResponse) GetSearchedFromMs() int64 {
 	if x != nil {
 		return x.SearchedFromMs
+	}
+	return 0
+}
+
+func (x *ListDecisionsResponse) GetOutcomesFromMs() int64 {
+	if x != nil {
+		return x.OutcomesFromMs
 	}
 	return 0
 }
@@ -1322,7 +1355,9 @@ type PaymentOutcomeResult struct {
 	Decisions uint32 `protobuf:"varint,1,opt,name=decisions,proto3" json:"decisions,omitempty"`
 	// Why it was not noted. With decisions above zero: why others may lack it, because a node
 	// of the institution did not answer. Say it again later.
-	Error         string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// The payment has no stored decision; see Decision.only_finding.
+	OnlyFinding   bool `protobuf:"varint,3,opt,name=only_finding,json=onlyFinding,proto3" json:"only_finding,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1371,12 +1406,21 @@ func (x *PaymentOutcomeResult) GetError() string {
 	return ""
 }
 
+func (x *PaymentOutcomeResult) GetOnlyFinding() bool {
+	if x != nil {
+		return x.OnlyFinding
+	}
+	return false
+}
+
 // FindPaymentsRequest has at most 1,000 transaction ids.
 type FindPaymentsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	TransactionIds []string               `protobuf:"bytes,1,rep,name=transaction_ids,json=transactionIds,proto3" json:"transaction_ids,omitempty"`
 	// See GetDecisionRequest.
-	Institution   string `protobuf:"bytes,2,opt,name=institution,proto3" json:"institution,omitempty"`
+	Institution string `protobuf:"bytes,2,opt,name=institution,proto3" json:"institution,omitempty"`
+	// Empty, or for each transaction id the time from which to search. Nodes up to v0.6.0 refuse the field.
+	FromMs        []int64 `protobuf:"varint,3,rep,packed,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1423,6 +1467,13 @@ func (x *FindPaymentsRequest) GetInstitution() string {
 		return x.Institution
 	}
 	return ""
+}
+
+func (x *FindPaymentsRequest) GetFromMs() []int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return nil
 }
 
 // FindPaymentsResponse has one entry for each transaction id, in order.
@@ -1530,7 +1581,7 @@ var File_risknet_v1_decisions_proto protoreflect.FileDescriptor
 const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"\x1arisknet/v1/decisions.proto\x12\n" +
-	"risknet.v1\x1a\x16risknet/v1/check.proto\"\xc1\x05\n" +
+	"risknet.v1\x1a\x16risknet/v1/check.proto\"\x8f\x06\n" +
 	"\bDecision\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12 \n" +
@@ -1549,7 +1600,9 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\btrace_id\x18\x0e \x01(\tR\atraceId\x12\x17\n" +
 	"\alook_up\x18\x0f \x01(\bR\x06lookUp\x12\x17\n" +
 	"\x04past\x18\x10 \x01(\bH\x00R\x04past\x88\x01\x01\x124\n" +
-	"\bevidence\x18\x11 \x03(\v2\x18.risknet.v1.RuleEvidenceR\bevidence\x1a;\n" +
+	"\bevidence\x18\x11 \x03(\v2\x18.risknet.v1.RuleEvidenceR\bevidence\x12!\n" +
+	"\fonly_finding\x18\x12 \x01(\bR\vonlyFinding\x12)\n" +
+	"\x10outcomes_deleted\x18\x13 \x01(\bR\x0foutcomesDeleted\x1a;\n" +
 	"\rOwnFactsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -1642,7 +1695,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\x05limit\x18\v \x01(\rR\x05limit\x12\x1b\n" +
 	"\tthis_node\x18\f \x01(\bR\bthisNode\x12 \n" +
 	"\vinstitution\x18\r \x01(\tR\vinstitution\x12!\n" +
-	"\fwith_refunds\x18\x0e \x01(\bR\vwithRefunds\"\xb8\x02\n" +
+	"\fwith_refunds\x18\x0e \x01(\bR\vwithRefunds\"\xe2\x02\n" +
 	"\x15ListDecisionsResponse\x122\n" +
 	"\tdecisions\x18\x01 \x03(\v2\x14.risknet.v1.DecisionR\tdecisions\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x19\n" +
@@ -1652,7 +1705,8 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"keptFromMs\x12&\n" +
 	"\x0fallowed_from_ms\x18\x06 \x01(\x03R\rallowedFromMs\x12&\n" +
 	"\x0fadvised_from_ms\x18\a \x01(\x03R\radvisedFromMs\x12(\n" +
-	"\x10searched_from_ms\x18\b \x01(\x03R\x0esearchedFromMs\"K\n" +
+	"\x10searched_from_ms\x18\b \x01(\x03R\x0esearchedFromMs\x12(\n" +
+	"\x10outcomes_from_ms\x18\t \x01(\x03R\x0eoutcomesFromMs\"K\n" +
 	"\x18FindEarlierTokensRequest\x12/\n" +
 	"\bsubjects\x18\x01 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\"L\n" +
 	"\x19FindEarlierTokensResponse\x12/\n" +
@@ -1662,13 +1716,15 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +
 	"\vinstitution\x18\x03 \x01(\tR\vinstitution\"T\n" +
 	"\x16ReportOutcomesResponse\x12:\n" +
-	"\aresults\x18\x01 \x03(\v2 .risknet.v1.PaymentOutcomeResultR\aresults\"J\n" +
+	"\aresults\x18\x01 \x03(\v2 .risknet.v1.PaymentOutcomeResultR\aresults\"m\n" +
 	"\x14PaymentOutcomeResult\x12\x1c\n" +
 	"\tdecisions\x18\x01 \x01(\rR\tdecisions\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"`\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12!\n" +
+	"\fonly_finding\x18\x03 \x01(\bR\vonlyFinding\"y\n" +
 	"\x13FindPaymentsRequest\x12'\n" +
 	"\x0ftransaction_ids\x18\x01 \x03(\tR\x0etransactionIds\x12 \n" +
-	"\vinstitution\x18\x02 \x01(\tR\vinstitution\"G\n" +
+	"\vinstitution\x18\x02 \x01(\tR\vinstitution\x12\x17\n" +
+	"\afrom_ms\x18\x03 \x03(\x03R\x06fromMs\"G\n" +
 	"\x14FindPaymentsResponse\x12/\n" +
 	"\x05found\x18\x01 \x03(\v2\x19.risknet.v1.FoundPaymentsR\x05found\"U\n" +
 	"\rFoundPayments\x12.\n" +

@@ -70,7 +70,8 @@ func (x *ReadFeedRequest) GetCursor() string {
 
 // ReadFeedResponse has only records that are safe on the node's disk. A node has three logs: allowed for the
 // answers that are allow, advised for the other answers, and outcomes. Each log comes oldest first, but the logs
-// advance separately. So an outcome may come before its decision.
+// advance separately. So an outcome may come before its decision. Findings come even if the outcomes around them
+// were deleted. At the edge of such a gap, an outcome may come twice, with the same id.
 type ReadFeedResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As ListDecisions gives them, with refunds. They lack their outcomes and the Chinese of built-in texts.

@@ -497,9 +497,11 @@ type Reach struct {
 	OutcomesCut bool `protobuf:"varint,9,opt,name=outcomes_cut,json=outcomesCut,proto3" json:"outcomes_cut,omitempty"`
 	// Only in the trial of a rule set: how many of the institutions that have answered know too few
 	// payers for the brake to work. Nodes of earlier releases do not say.
-	WithoutBrake  uint32 `protobuf:"varint,10,opt,name=without_brake,json=withoutBrake,proto3" json:"without_brake,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WithoutBrake uint32 `protobuf:"varint,10,opt,name=without_brake,json=withoutBrake,proto3" json:"without_brake,omitempty"`
+	// Some outcomes of the period were deleted for lack of space.
+	OutcomesDeleted bool `protobuf:"varint,11,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Reach) Reset() {
@@ -600,6 +602,13 @@ func (x *Reach) GetWithoutBrake() uint32 {
 		return x.WithoutBrake
 	}
 	return 0
+}
+
+func (x *Reach) GetOutcomesDeleted() bool {
+	if x != nil {
+		return x.OutcomesDeleted
+	}
+	return false
 }
 
 type Missing struct {
@@ -1729,7 +1738,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aby_rule\x18\x03 \x03(\v2\x11.risknet.v1.TallyR\x06byRule\x120\n" +
 	"\n" +
 	"by_channel\x18\x04 \x03(\v2\x11.risknet.v1.TallyR\tbyChannel\x12.\n" +
-	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xc2\x02\n" +
+	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xed\x02\n" +
 	"\x05Reach\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12-\n" +
@@ -1741,7 +1750,8 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x05quiet\x18\b \x01(\rR\x05quiet\x12!\n" +
 	"\foutcomes_cut\x18\t \x01(\bR\voutcomesCut\x12#\n" +
 	"\rwithout_brake\x18\n" +
-	" \x01(\rR\fwithoutBrake\"F\n" +
+	" \x01(\rR\fwithoutBrake\x12)\n" +
+	"\x10outcomes_deleted\x18\v \x01(\bR\x0foutcomesDeleted\"F\n" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +

@@ -478,6 +478,16 @@ func (m *Reach) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.OutcomesDeleted {
+		i--
+		if m.OutcomesDeleted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
+	}
 	if m.WithoutBrake != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WithoutBrake))
 		i--
@@ -1760,6 +1770,9 @@ func (m *Reach) SizeVT() (n int) {
 	}
 	if m.WithoutBrake != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.WithoutBrake))
+	}
+	if m.OutcomesDeleted {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3581,6 +3594,26 @@ func (m *Reach) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 11:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field OutcomesDeleted", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.OutcomesDeleted = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

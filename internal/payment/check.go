@@ -7,6 +7,7 @@ package payment
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/risknet/risknet/internal/payment/counted"
@@ -39,6 +40,9 @@ type Check[S any] struct {
 	Purpose  risk.Purpose
 	IsRefund bool
 	IsPast   bool // a row of a file of past payments
+
+	IsOnlyFinding   bool // made from a finding, so the amount is unknown and the time is only a date
+	HasLostOutcomes bool // its outcomes may have been deleted
 
 	Advice       risk.Advice
 	IsAboveLimit bool // the amount exceeds the limit of a matching rule
@@ -84,6 +88,14 @@ func (c *Check[S]) IsRowOf(earlier *Check[S]) bool {
 	}
 	return c.TransactionID == earlier.TransactionID && c.Amount == earlier.Amount && c.Currency == earlier.Currency &&
 		!c.Parties.Differ(earlier.Parties)
+}
+
+// groupingOrder puts a record that was made from a finding last, so that it can join any check of its payment.
+func (c *Check[S]) groupingOrder() int64 {
+	if c.IsOnlyFinding {
+		return math.MaxInt64
+	}
+	return c.AtMs
 }
 
 // eventMs returns the time with which the time of an outcome is compared.

@@ -16,9 +16,9 @@ func Group[S any](checks []*Check[S]) []*Payment[S] {
 }
 
 // GroupAll is like [Group], but also groups the checks that belong to no counted payment, such as a lone
-// check in phase post. Those can have outcomes too.
+// check in phase post. Those can have outcomes too. Payments that are known only from a finding come last.
 func GroupAll[S any](checks []*Check[S]) (payments []*Payment[S]) {
-	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	slices.SortStableFunc(checks, func(a, b *Check[S]) int { return cmp.Compare(a.groupingOrder(), b.groupingOrder()) })
 	orders := map[orderKey]*order[S]{}
 	for _, c := range checks {
 		key, hasKey := keyOf(c)
@@ -157,6 +157,7 @@ func (p *Payment[S]) fit(c *Check[S]) int {
 			return rank(hasAmount)
 		}
 	case c.Currency != "" && first.Currency != "" && c.Currency != first.Currency:
+	case c.IsOnlyFinding && !isNear:
 	case c.IsRefund:
 		isCovered := p.Amount-p.Refunded() >= c.Amount
 		return rank(p.hasRefund(c), p.IsPaid(), isCovered, p.Authorization() == outcome.Approved, hasAmount)

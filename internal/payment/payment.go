@@ -136,6 +136,11 @@ func (p *Payment[S]) Finding() (finding Outcome) {
 // IsFraud reports whether the finding is a confirmed fraud or a chargeback.
 func (p *Payment[S]) IsFraud() bool { return p.Finding().Result.IsFraud() }
 
+// HasLostOutcomes reports whether the payment has no outcome, perhaps because its outcomes were deleted.
+func (p *Payment[S]) HasLostOutcomes() bool {
+	return len(p.Outcomes) == 0 && slices.ContainsFunc(p.Checks, func(c *Check[S]) bool { return c.HasLostOutcomes })
+}
+
 // FraudSinceMs returns the time of the finding since which the payment has been a fraud, or zero.
 func (p *Payment[S]) FraudSinceMs() (since int64) {
 	for _, o := range p.Outcomes {

@@ -83,6 +83,9 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 		IsRefund:      p.GetRefund(),
 		Advice:        parse(d.Answer.GetAdvice(), risk.ParseAdvice),
 		IsUnenforced:  d.Answer.GetUnenforced(),
+
+		IsOnlyFinding:   d.OnlyFinding,
+		HasLostOutcomes: d.OutcomesDeleted,
 	}
 	if c.IsPast && c.TimeMs >= c.AtMs { // the row had no time, so the node has stored its own
 		c.TimeMs = 0
