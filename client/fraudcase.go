@@ -60,7 +60,7 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 		return nil, nil
 	}
 	if s.hasPayers() {
-		c.payee = j.evidence.search.NewPayee(searched, frauds, max(c.current.GetSourceDateMs(), c.current.GetOccurredToMs()))
+		c.payee = j.evidence.newPayee(c, searched, frauds, max(c.current.GetSourceDateMs(), c.current.GetOccurredToMs()))
 	}
 	return c, nil
 }

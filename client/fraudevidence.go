@@ -22,12 +22,20 @@ const earlierEvidenceDays = 30 + 28 + 14
 type fraudEvidence struct {
 	search  payers.Search
 	history payers.History
-	// byHash has the frauds, including withdrawn ones, by the hashes of their identifiers.
+	// file is the file that is being read. It is nil unless that has payer and time columns.
+	file *payers.File
+	// fileFromMs is the time from which the file is complete, or zero.
+	fileFromMs int64
+	// payments lists the frauds, including withdrawn ones.
+	payments []*stored.Payment
+	// isDated marks the payments whose time completeFindings has set, perhaps from an earlier file.
+	isDated map[*stored.Payment]bool
+	// byHash indexes payments by the hashes of their identifiers.
 	byHash map[uint64][]*stored.Payment
 }
 
 func newFraudEvidence(c *Client) *fraudEvidence {
-	return &fraudEvidence{search: payers.Search{Node: c}, byHash: map[uint64][]*stored.Payment{}}
+	return &fraudEvidence{search: payers.Search{Node: c}, isDated: map[*stored.Payment]bool{}, byHash: map[uint64][]*stored.Payment{}}
 }
 
 func (e *fraudEvidence) load(ctx context.Context, from, to time.Time) (frauds, withdrawn []*stored.Payment, err error) {
@@ -46,15 +54,36 @@ func (e *fraudEvidence) load(ctx context.Context, from, to time.Time) (frauds, w
 	}
 	frauds = payers.ConfirmedFrauds(payments)
 	withdrawn = slices.DeleteFunc(payments, isConfirmedFraud)
-	for _, p := range frauds {
-		e.history.AddFraud(payers.SaleOf(p))
-	}
-	for _, p := range slices.Concat(frauds, withdrawn) {
+	e.payments = slices.Concat(frauds, withdrawn)
+	e.index()
+	return frauds, withdrawn, nil
+}
+
+func (e *fraudEvidence) index() {
+	e.history = payers.History{}
+	clear(e.byHash)
+	for _, p := range e.payments {
+		if isConfirmedFraud(p) {
+			e.history.AddFraud(payers.SaleOf(p))
+		}
 		for _, id := range p.Parties {
 			e.byHash[id.Hash] = append(e.byHash[id.Hash], p)
 		}
 	}
-	return frauds, withdrawn, nil
+}
+
+// newPayee returns the payee of a case. checked lists the frauds whose checks name it. The frauds that only
+// the file links to it count if the file has payers too.
+func (e *fraudEvidence) newPayee(c *fraudCase, subject *apiv1.Subject, checked []*stored.Payment, judgedAtMs int64) *payers.Payee {
+	frauds := slices.Clone(checked)
+	if e.file != nil {
+		for _, line := range c.lines {
+			frauds = append(frauds, line.payment)
+		}
+	}
+	payee := e.search.NewPayee(subject, frauds, judgedAtMs)
+	payee.IsOnlyInFile = e.file != nil && len(checked) == 0
+	return payee
 }
 
 func isConfirmedFraud(p *stored.Payment) bool {
@@ -76,9 +105,9 @@ func (e *fraudEvidence) fraudsOf(subject *apiv1.Subject) (found []*stored.Paymen
 	return found
 }
 
-// readPayers reads the checks at the payees, and reports whether the stored history is too short.
+// readPayers counts the payers of the payees, and reports whether the known history is too short.
 // An unreachable node is not an error; see hasAllNodes.
-func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee) (isShort bool, err error) {
+func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee, counted func()) (isShort bool, err error) {
 	if len(payees) == 0 {
 		return false, nil
 	}
@@ -86,14 +115,23 @@ func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee) 
 	for _, p := range payees {
 		neededMs = min(neededMs, p.FromMs)
 	}
-	if err = e.search.ReadPayers(ctx, payees); err == nil {
+	if err = e.search.CountPayers(ctx, payees, &e.history, e.file, counted); err == nil {
 		e.history.FromMs, err = e.search.HistoryFrom(ctx, neededMs)
 	}
 	if errors.Is(err, payers.ErrUnreachable) {
 		return false, nil
 	}
-	// An old fraud can predate the node, and no setting changes that.
-	return e.history.FromMs > e.search.Now()-2*blame.Window || e.search.CompleteFromMs > neededMs, err
+	isYoung := e.search.CompleteFromMs == 0 && e.history.FromMs > e.search.Now()-2*blame.Window
+	if e.fileFromMs != 0 {
+		e.history.FromMs = min(e.history.FromMs, e.fileFromMs)
+		return false, err
+	}
+	return isYoung || slices.ContainsFunc(payees, (*payers.Payee).LacksHistory), err
+}
+
+// readPayerSpans returns a span for each watched payee. It must be called before [FraudFinder.Choose] returns.
+func (f *FraudFinder) readPayerSpans(ctx context.Context) ([]payers.Span, error) {
+	return f.evidence.search.ReadSpans(ctx, f.watched, f.evidence.file)
 }
 
 func (e *fraudEvidence) hasAllNodes() bool { return len(e.search.Unreachable) == 0 }

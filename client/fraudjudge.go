@@ -49,7 +49,7 @@ func (f *FraudFinder) judge(ctx context.Context, subjects []*fraudSubject) error
 			payees = append(payees, c.payee)
 		}
 	}
-	isShort, err := f.evidence.readPayers(ctx, payees)
+	isShort, err := f.evidence.readPayers(ctx, payees, f.startCounting(len(payees)))
 	if err != nil {
 		return err
 	}
@@ -207,10 +207,16 @@ func (j *fraudJudge) hasNews(c *fraudCase, v verdict) bool {
 // hasAllFrauds reports whether the frauds behind the current listing can all be seen.
 func (j *fraudJudge) hasAllFrauds(c *fraudCase) bool {
 	first, last := c.current.OccurredFromMs, c.current.OccurredToMs
-	return j.evidence.hasAllNodes() && j.evidence.search.CompleteFromMs <= first && c.isStored(first) && c.isStored(last)
+	// Before protocol 11, one of our nodes may run a release that deletes findings with their decisions.
+	hasAllFindings := j.keys.keepsRulings || j.evidence.search.CompleteFromMs <= first
+	return j.evidence.hasAllNodes() && hasAllFindings && c.isStored(first) && c.isStored(last)
 }
 
 func (j *fraudJudge) report(c *fraudCase, v verdict) {
+	if c.payee != nil && c.payee.LacksHistory() {
+		c.leaveOut(i18n.Textf("held back, because decisions in the 28 days were deleted or do not name this payee, and the file has no undisputed payment to it from that time; include all its payments with payer and time columns, or add --complete if none is missing"))
+		return
+	}
 	line := c.newestLine(true)
 	j.addRecord(c, line, j.recordOf(c, v.reason, v.Report))
 	if c.payee != nil {

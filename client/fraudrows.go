@@ -14,6 +14,7 @@ import (
 type fraudRow struct {
 	Row
 	number   string
+	subjects []*apiv1.Subject
 	parties  payment.Parties
 	reported payment.Parties // the identifiers in the columns of [FraudFinder.Subjects]
 }
@@ -26,7 +27,7 @@ func (f *FraudFinder) newFraudRow(columns []Column, row Row, number string) *fra
 			continue
 		}
 		subject, err := token.Normalise(field.kind, row.Cells[i])
-		if err != nil {
+		if err != nil || isPayerPlaceholder(column.Field, row.Cells[i]) {
 			continue
 		}
 		hashed := f.hashField(field, subject)
@@ -35,7 +36,7 @@ func (f *FraudFinder) newFraudRow(columns []Column, row Row, number string) *fra
 			reported = append(reported, hashed)
 		}
 	}
-	return &fraudRow{Row: row, number: number, parties: stored.PartiesOf(all), reported: stored.PartiesOf(reported)}
+	return &fraudRow{Row: row, number: number, subjects: all, parties: stored.PartiesOf(all), reported: stored.PartiesOf(reported)}
 }
 
 // hashField returns the tokens of an identifier under all open keys.

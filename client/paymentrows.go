@@ -39,7 +39,7 @@ func isRefundRow(columns []Column, row *Row) bool {
 		case text == "":
 		case cell.IsTypeField(c.Field) && cell.IsRefundType(text):
 			return true
-		case c.Field == "result" && refundResults.MatchString(risk.FoldWord(text)):
+		case (c.Field == "result" || c.Field == cell.PaymentStatus) && refundResults.MatchString(risk.FoldWord(text)):
 			return true
 		}
 	}

@@ -45,8 +45,9 @@ var tableReaders = func() map[string]tableReader {
 		return history.NewReader(history.Options{}).OpenPayments(in, o)
 	}, false, []string{"交易时间,订单号,商户号,交易金额(元),是否欺诈,店员", "2026-12-20 16:33:45,K-101,0102/7101,12.50,是,王", "2026-12-20 16:46:14,K-102,0102/7102,88.00,否,李"}}
 	return map[string]tableReader{
-		"risknet check": check, "risknet audit replay": check, "risknet decision report": check, "risknet inbox watch": watch, "risknet inbox tail": watch,
-		"risknet link list": watch, "risknet decision tokens": watch,
+		"risknet check": check, "risknet audit replay": check, "risknet inbox watch": watch, "risknet inbox tail": watch,
+		"risknet decision report": {decision.OpenPaymentRows, false, check.table},
+		"risknet link list":       watch, "risknet decision tokens": watch,
 		"risknet replay": past, "risknet rules suggest": past,
 		"risknet list import": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 			template := client.NewReport(0, time.Now())

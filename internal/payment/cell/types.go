@@ -25,3 +25,6 @@ func IsRefundType(text string) bool {
 	text = strings.ToLower(norm.NFKC.String(text))
 	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
 }
+
+// PaymentStatus is the field of a column that says whether a payment went through.
+const PaymentStatus = "payment_status"

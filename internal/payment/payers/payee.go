@@ -21,6 +21,8 @@ type decisionID = string
 type Payee struct {
 	// FromMs is the start of the period whose payers count now.
 	FromMs int64
+	// IsOnlyInFile means that the checks do not name the payee, so only a file can show its other payers.
+	IsOnlyInFile bool
 
 	search               *Search
 	subject              *apiv1.Subject
@@ -30,8 +32,8 @@ type Payee struct {
 	checks       []*payment.Check[decisionID]
 	isFraudCheck map[decisionID]bool
 	nextCount    int // the number of checks at which to count again
-	// certain replaces checks once further payers can change nothing.
-	certain *blame.Payers
+	// current and asReported are set once further payers can change nothing.
+	current, asReported *periodCount
 }
 
 // NewPayee returns a payee for [Search.ReadPayers]. frauds must hold its frauds, because a search misses a
@@ -47,7 +49,7 @@ func (s *Search) NewPayee(subject *apiv1.Subject, frauds []*stored.Payment, repo
 			}
 		}
 	}
-	sales := p.sales()
+	sales := p.newJoin().sales()
 	p.FromMs, p.readToMs = periodOf(sales, s.Now())
 	reportedFrom, _ := periodOf(sales, cmp.Or(reportedAtMs, s.Now()))
 	p.readFromMs = min(p.FromMs, reportedFrom)
@@ -55,20 +57,37 @@ func (s *Search) NewPayee(subject *apiv1.Subject, frauds []*stored.Payment, repo
 }
 
 // Count counts the payers now.
-func (p *Payee) Count(h *History) blame.Payers { return p.countAt(h, p.search.Now()) }
+func (p *Payee) Count(h *History) blame.Payers {
+	p.finishWithoutFile(h)
+	return p.current.asOf(h, p.search.Now())
+}
 
 // CountAsReported counts the payers at the time of an earlier report, but with today's findings. isComplete is
-// false if some checks of that period are no longer stored.
+// false if payers of that period may be missing.
 func (p *Payee) CountAsReported(h *History) (count blame.Payers, isComplete bool) {
-	return p.countAt(h, p.reportedAtMs), p.search.CompleteFromMs <= p.readFromMs
+	p.finishWithoutFile(h)
+	return p.asReported.asOf(h, p.reportedAtMs), !p.asReported.lacksHistory
 }
 
-func (p *Payee) countAt(h *History, atMs int64) blame.Payers {
-	if p.certain != nil {
-		return *p.certain
+// LacksHistory reports whether [Search.CountPayers] found decisions of the period missing, and no undisputed
+// payment from that time in the file. Findings outlast other decisions, so the share of victims is then too high.
+func (p *Payee) LacksHistory() bool { return p.current != nil && p.current.lacksHistory }
+
+func (p *Payee) finishWithoutFile(h *History) { _ = p.finish(h, nil) } // only a file can fail
+
+// finish counts the payers unless that is done, and frees the checks.
+func (p *Payee) finish(h *History, file *File) (err error) {
+	if p.current == nil {
+		if p.current, err = p.countPeriod(h, file, p.search.Now()); err != nil {
+			return err
+		}
+		p.asReported, err = p.countPeriod(h, file, p.reportedAtMs)
 	}
-	return h.Count(p.sales(), atMs)
+	p.checks = nil
+	return err
 }
+
+func (p *Payee) identifiers() payment.Parties { return stored.PartiesOf([]*apiv1.Subject{p.subject}) }
 
 func (p *Payee) add(c *payment.Check[decisionID]) {
 	isRepeat := p.isFraudCheck[c.Source] || len(p.checks) > 0 && p.checks[len(p.checks)-1] == c // found by two of its tokens
@@ -81,26 +100,13 @@ func (p *Payee) add(c *payment.Check[decisionID]) {
 func (p *Payee) isCertain() bool {
 	if len(p.checks) >= p.nextCount {
 		p.nextCount = len(p.checks) * 3 / 2 // a count after each page would take quadratic time
-		if count := p.Count(&History{FromMs: p.search.Now()}); count.All >= manyPayers && count.AreTooMany() {
+		if count := new(History).Count(p.newJoin().sales(), p.search.Now()); areEnough(count) {
 			count.AreMore = true
-			p.certain, p.checks = &count, nil
+			p.current = &periodCount{payers: count}
+			p.asReported = p.current
 		}
 	}
-	return p.certain != nil
-}
-
-// sales returns the payments that make a payer, in the order of time.
-func (p *Payee) sales() (sales []Sale) {
-	// The ids give the order within a millisecond.
-	slices.SortFunc(p.checks, func(a, b *payment.Check[decisionID]) int { return cmp.Compare(a.Source, b.Source) })
-	for _, paid := range payment.GroupAll(p.checks) {
-		// Stopped payments are kept longer than allowed ones, and would make the share look larger.
-		if paid.Last().AtMs >= p.search.allowedFromMs && makesPayer(paid) {
-			sales = append(sales, SaleOf(paid))
-		}
-	}
-	slices.SortStableFunc(sales, func(a, b Sale) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	return sales
+	return p.current != nil
 }
 
 func makesPayer(p *payment.Payment[decisionID]) bool {

@@ -17,6 +17,20 @@ const payeesPerScan = 128
 
 // ReadPayers reads the checks at the payees. It returns [ErrUnreachable] if a node does not respond.
 func (s *Search) ReadPayers(ctx context.Context, payees []*Payee) error {
+	return s.readInBatches(ctx, payees, func(*Payee) error { return nil })
+}
+
+// CountPayers is like [Search.ReadPayers], but adds the payers of a file, and keeps only the counts. h must hold
+// all frauds. counted is called after each payee.
+func (s *Search) CountPayers(ctx context.Context, payees []*Payee, h *History, file *File, counted func()) error {
+	return s.readInBatches(ctx, payees, func(p *Payee) error {
+		defer counted()
+		return p.finish(h, file)
+	})
+}
+
+// readInBatches calls finish for each payee whose checks are read, before it reads the next batch.
+func (s *Search) readInBatches(ctx context.Context, payees []*Payee, finish func(*Payee) error) error {
 	byField := map[[2]string][]*Payee{}
 	for _, p := range payees {
 		field := [2]string{p.subject.Role, p.subject.Kind}
@@ -25,8 +39,13 @@ func (s *Search) ReadPayers(ctx context.Context, payees []*Payee) error {
 	for _, group := range byField {
 		slices.SortStableFunc(group, func(a, b *Payee) int { return cmp.Compare(a.readFromMs, b.readFromMs) })
 		for batch := range slices.Chunk(group, payeesPerScan) {
-			if err := s.scan(ctx, batch); err != nil {
+			if err := s.scan(ctx, slices.Clone(batch), 0); err != nil {
 				return err
+			}
+			for _, p := range batch {
+				if err := finish(p); err != nil {
+					return err
+				}
 			}
 		}
 	}
@@ -34,8 +53,9 @@ func (s *Search) ReadPayers(ctx context.Context, payees []*Payee) error {
 }
 
 // scan reads the checks of payees with the same role and kind, newest first. It drops each payee from the search
-// once its result is certain.
-func (s *Search) scan(ctx context.Context, payees []*Payee) error {
+// once its result is certain. A count needs a toMs of zero, because a file of past payments can be checked at any
+// later time.
+func (s *Search) scan(ctx context.Context, payees []*Payee, toMs int64) error {
 	for cursor := ""; len(payees) > 0; payees = slices.DeleteFunc(payees, (*Payee).isCertain) {
 		wanted := &apiv1.Subject{Role: payees[0].subject.Role, Kind: payees[0].subject.Kind}
 		byToken := map[string][]*Payee{}
@@ -45,8 +65,7 @@ func (s *Search) scan(ctx context.Context, payees []*Payee) error {
 				byToken[string(t.Token)] = append(byToken[string(t.Token)], p)
 			}
 		}
-		// The search has no end, because a file of past payments can be checked at any later time.
-		page, err := s.readPage(ctx, &apiv1.ListDecisionsRequest{Subject: wanted, FromMs: payees[0].readFromMs - day, After: cursor})
+		page, err := s.readPage(ctx, &apiv1.ListDecisionsRequest{Subject: wanted, FromMs: payees[0].readFromMs - day, ToMs: toMs, After: cursor})
 		if err != nil {
 			return err
 		}

@@ -24,8 +24,8 @@ type Search struct {
 	// CompleteFromMs is the time before which checks were deleted, or cannot be found with our token keys.
 	CompleteFromMs int64
 
-	allowedFromMs               int64 // older allowed checks may have been deleted
-	oldestPaidMs, newestCheckMs int64 // in any result so far
+	disputes                    map[Order][]payment.Parties // the frauds and chargebacks that FraudChecks saw
+	oldestPaidMs, newestCheckMs int64                       // in any result so far
 }
 
 // Now returns the current time in Unix milliseconds, by the node's clock if that is known to be ahead.
@@ -39,9 +39,11 @@ func (s *Search) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 				s.Unreachable = append(s.Unreachable, name)
 			}
 		}
-		s.allowedFromMs = max(s.allowedFromMs, page.AllowedFromMs)
 		s.CompleteFromMs = max(s.CompleteFromMs, page.KeptFromMs, page.SearchedFromMs)
 		for _, d := range page.Decisions {
+			if d.OnlyFinding { // it proves no history
+				continue
+			}
 			s.oldestPaidMs = min(cmp.Or(s.oldestPaidMs, d.AtMs), d.AtMs, cmp.Or(d.Payment.GetTimeMs(), d.AtMs))
 			s.newestCheckMs = max(s.newestCheckMs, d.AtMs)
 		}
@@ -63,6 +65,7 @@ func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsReq
 		request.Outcome = result.String()
 		err := s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
 			for _, d := range page {
+				s.addDispute(d)
 				if d.HasOutcome(outcome.ConfirmedFraud.String()) {
 					byID[d.Id] = d
 				}
@@ -74,6 +77,19 @@ func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsReq
 		}
 	}
 	return slices.Collect(maps.Values(byID)), nil
+}
+
+func (s *Search) addDispute(d *apiv1.Decision) {
+	if s.disputes == nil {
+		s.disputes = map[Order][]payment.Parties{}
+	}
+	if order := OrderOf(stored.TransactionID(d)); order != 0 {
+		s.disputes[order] = append(s.disputes[order], stored.PartiesOf(d.Subjects))
+	}
+}
+
+func (s *Search) isDisputed(order Order, parties payment.Parties) bool {
+	return slices.ContainsFunc(s.disputes[order], func(disputed payment.Parties) bool { return !disputed.Differ(parties) })
 }
 
 // WithdrawnChecks returns the checks that match filter, were confirmed as fraud, and no longer are.

@@ -29,6 +29,7 @@ type fraudReportOptions struct {
 	subjects    []string
 	table       *cli.TableFlags
 	dryRun, yes bool
+	isComplete  bool
 }
 
 type fraudSubjectJSON struct {
@@ -96,6 +97,8 @@ as in "risknet list import".`,
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	f.StringVar(&o.since, "since", "180d",
 		"include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
+	f.BoolVar(&o.isComplete, "complete", false,
+		"declare that the file has every payment to its payees, so that deleted decisions hold no report back")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	for _, flag := range shared.ReportFlags {
@@ -131,6 +134,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 		}
 		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, Template: &template, UserFields: map[string]bool{}}
+		finder.IsFileComplete = o.isComplete
 		for _, f := range shared.ReportFlags {
 			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
 		}
@@ -173,7 +177,8 @@ func findFraudSubjects(
 	defer file.Close()
 	progress := cli.NewMeter(cmd, cli.Tr("{progress}payments"), size)
 	defer progress.Finish()
-	rows, err := o.table.Open(cmd, progress.CountBytes(file), (&shared.CheckOptions{}).OpenRows)
+	showFraudProgress(finder, progress)
+	rows, err := o.table.Open(cmd, progress.CountBytes(file), OpenPaymentRows)
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +209,7 @@ func findFraudSubjects(
 	}
 	if finder.HistoryFrom != 0 {
 		out.HistoryFrom = cli.TimeText(finder.HistoryFrom)
-		cli.Note(cmd, "warning: your stored decisions begin at %s and cover less than the 28 days, so payers and victims may be missing; if older decisions were deleted, raise decisions.bytes",
+		cli.Note(cmd, "warning: your stored decisions begin at %s and cover less than the 28 days, so payers and victims may be missing; include the earlier payments in the file, with payer and time columns",
 			cli.LocalTime(finder.HistoryFrom))
 	}
 	out.WithdrawnNotInFile = finder.MissingWithdrawn()

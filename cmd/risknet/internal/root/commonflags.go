@@ -14,7 +14,7 @@ var commonFlags = map[string]string{
 	"check":            "subject amount-decimal currency transaction-id phase fact file column explain",
 	"decision list":    "transaction subject advice since rule limit",
 	"decision outcome": "transaction decision file column time note",
-	"decision report":  "file subject since code column dry-run yes",
+	"decision report":  "file subject complete since code column dry-run yes",
 	"attest add":       "identity inspection subject transaction-id file note",
 	"report close":     "file column currency amounts dry-run correct",
 	"report earlier":   "file launched until column currency dry-run",

@@ -1,0 +1,173 @@
+package client
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// maxCachedPayees bounds the memory of [payeeColumn.keysByText].
+const maxCachedPayees = 200_000
+
+// payerCollector picks the payments to the payees of interest from a file, in one pass and in any order.
+type payerCollector struct {
+	finder    *FraudFinder
+	cells     *paymentCells
+	file      *payers.File // nil without payer and time columns
+	payees    []*payeeColumn
+	payers    []int // column indexes
+	isWatched map[uint64]bool
+	// firstMs is the time of the oldest row without a fraud. It is set only for a complete file.
+	firstMs int64
+}
+
+type payeeColumn struct {
+	subjectField
+	index      int
+	isReported bool
+	// keepsAll is set if only the file names the payee of some fraud. That row may come last.
+	keepsAll   bool
+	keysByText map[string][]uint64
+}
+
+func (f subjectField) partyRole() risk.Role {
+	role, _ := risk.ParseRole(f.role)
+	return payment.RoleOf(role, f.kind)
+}
+
+func (f *FraudFinder) newPayerCollector(rows *RowReader) (*payerCollector, error) {
+	c := &payerCollector{finder: f, cells: newPaymentCells(rows), isWatched: map[uint64]bool{}}
+	for _, id := range stored.PartiesOf(f.watched) {
+		c.isWatched[id.Hash] = true
+	}
+	for i, column := range rows.Columns {
+		field, isSubject := subjectFields[column.Field]
+		isReported := slices.Contains(f.Subjects, column.Field)
+		switch role := field.partyRole(); {
+		case !isSubject:
+		case role == risk.RolePayer:
+			if payment.IdentifiesPayer(field.kind) || field.kind == risk.KindDevice {
+				c.payers = append(c.payers, i)
+			}
+		case isReported || role == risk.RolePayee && len(f.watched) > 0:
+			c.payees = append(c.payees, &payeeColumn{
+				subjectField: field, index: i, isReported: isReported,
+				keepsAll: isReported && f.hasFraudWithout(field.kind), keysByText: map[string][]uint64{},
+			})
+		}
+	}
+	switch {
+	case len(c.payers) > 0 && slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "time" }):
+		c.file = &payers.File{IsComplete: f.IsFileComplete}
+	case f.IsFileComplete:
+		return nil, problem.Errorf("complete: the file needs a time column and a payer column, such as payer.card; specify them with --column NAME=FIELD")
+	}
+	return c, nil
+}
+
+// hasFraudWithout reports whether some fraud names no payee of a kind under an open token key.
+func (f *FraudFinder) hasFraudWithout(kind risk.Kind) bool {
+	epochs := f.keys.ring.Epochs()
+	isPayee := func(id payment.Identifier) bool {
+		return id.Kind == kind && id.Role != risk.RolePayer && slices.Contains(epochs, risk.Epoch(id.Epoch))
+	}
+	return slices.ContainsFunc(f.evidence.payments, func(p *stored.Payment) bool { return !slices.ContainsFunc(p.Parties, isPayee) })
+}
+
+func (c *payerCollector) add(row *Row, transactionID string, hasFraud bool) error {
+	c.cells.detectUnit(row)
+	if c.file == nil {
+		return nil
+	}
+	c.file.HasMajorUnits = c.cells.hasMajorUnits
+	if c.file.IsComplete && !hasFraud {
+		if atMs := c.cells.timeOf(row); atMs > 0 {
+			c.firstMs = min(cmp.Or(c.firstMs, atMs), atMs)
+		}
+	}
+	var keys []uint64
+	for _, column := range c.payees {
+		keys = append(keys, c.lookupKeys(column, row.Cells[column.index])...)
+	}
+	if len(keys) == 0 || !c.cells.isPaid(row) {
+		return nil
+	}
+	isTiny := c.cells.isTiny(row, c.cells.hasMajorUnits)
+	if isTiny && c.cells.isTiny(row, true) {
+		return nil
+	}
+	sale := payers.Row{AtMs: c.cells.timeOf(row), Payer: c.payerOf(row), IsTinyInMinorUnits: isTiny}
+	if !token.IsMissingNumber(transactionID) {
+		sale.Order = payers.OrderOf(transactionID)
+	}
+	if sale.AtMs == 0 {
+		c.finder.Unread++
+	}
+	for _, key := range keys {
+		if err := c.file.Add(key, sale); err != nil {
+			return problem.Errorf("write a temporary file: %w; free some disk space, or set TMPDIR", err)
+		}
+	}
+	return nil
+}
+
+func (c *payerCollector) lookupKeys(column *payeeColumn, text string) []uint64 {
+	keys, isCached := column.keysByText[text]
+	if !isCached {
+		if len(column.keysByText) == maxCachedPayees {
+			clear(column.keysByText)
+		}
+		keys = c.keysOf(column, text)
+		column.keysByText[strings.Clone(text)] = keys
+	}
+	return keys
+}
+
+// keysOf returns the hashes under which a payee's rows are kept, if any. A payee has one hash for each token key
+// and spelling. A count reads them all, but a watched payee may be known by only one.
+func (c *payerCollector) keysOf(column *payeeColumn, text string) (keys []uint64) {
+	ids := c.hash(column.subjectField, text)
+	for _, id := range ids {
+		if c.isWatched[id.Hash] {
+			keys = append(keys, id.Hash)
+		}
+	}
+	if len(keys) > 0 || len(ids) == 0 || !column.isReported {
+		return keys
+	}
+	for _, id := range ids {
+		if len(c.finder.evidence.byHash[id.Hash]) > 0 {
+			return []uint64{id.Hash}
+		}
+	}
+	if column.keepsAll {
+		return []uint64{ids[0].Hash}
+	}
+	return nil
+}
+
+func (c *payerCollector) payerOf(row *Row) (payer payment.Parties) {
+	for _, i := range c.payers {
+		if field, text := c.cells.columns[i].Field, row.Cells[i]; text != "" && !isPayerPlaceholder(field, text) {
+			payer = append(payer, c.hash(subjectFields[field], text)...)
+		}
+	}
+	return payer
+}
+
+// hash returns nothing for an invalid identifier.
+func (c *payerCollector) hash(field subjectField, text string) payment.Parties {
+	subject, err := normaliseListed(field.kind, text)
+	if err != nil {
+		return nil
+	}
+	return stored.PartiesOf([]*apiv1.Subject{c.finder.hashField(field, subject)})
+}

@@ -1,0 +1,105 @@
+package payers
+
+import (
+	"math"
+	"slices"
+
+	"github.com/risknet/risknet/internal/payment/blame"
+)
+
+// periodCount is the count of a payee's payers in one [blame.Period].
+type periodCount struct {
+	payers  blame.Payers
+	firstMs int64 // of the first payer
+	// lacksHistory means that decisions of the period are missing, and that the file does not replace them.
+	lacksHistory bool
+}
+
+func (c *periodCount) asOf(h *History, atMs int64) blame.Payers {
+	count := c.payers
+	count.AreMore = count.AreMore || c.lacksHistory
+	count.IsNew = count.All > 0 && !c.payers.AreMore && blame.IsNewPayee(c.firstMs, h.FromMs, atMs)
+	return count
+}
+
+// counter counts the stored payments and a file's rows in one period.
+type counter struct {
+	*join
+	history        *History
+	from, to       int64
+	missingUntilMs int64 // earlier decisions may be missing
+
+	added     []Sale         // the payers of rows that are not stored
+	byPayer   map[uint64]int // indexes into added
+	nextCount int            // the length of added at which to count again
+
+	isCertain        bool
+	coversGap        bool // an undisputed row lies before missingUntilMs
+	hasUndatedPayers bool
+}
+
+// countPeriod counts the payers as of a time. It can fail only if there is a file.
+func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, error) {
+	c := &counter{join: p.newJoin(), history: h, missingUntilMs: p.search.CompleteFromMs, byPayer: map[uint64]int{}, nextCount: manyPayers}
+	c.from, c.to = periodOf(c.sales(), atMs)
+	if p.IsOnlyInFile {
+		c.missingUntilMs = math.MaxInt64
+	}
+	err := file.visitRows(p.identifiers(), c.addRow)
+	count := c.count()
+	count.payers.AreMore = c.isCertain
+	isComplete := file != nil && file.IsComplete && !c.hasUndatedPayers
+	count.lacksHistory = c.missingUntilMs > c.from && !c.coversGap && !isComplete && !c.isCertain
+	return count, err
+}
+
+func (c *counter) isInPeriod(s Sale) bool { return c.from < s.AtMs && s.AtMs <= c.to }
+
+// addRow returns false once further rows can change nothing.
+func (c *counter) addRow(row *Row) bool {
+	sale, isStored := c.merge(row)
+	c.hasUndatedPayers = c.hasUndatedPayers || sale.AtMs == 0
+	if !sale.makesPayer || !c.isInPeriod(sale.Sale) {
+		return true
+	}
+	c.coversGap = c.coversGap || !sale.isDisputed && sale.AtMs < c.missingUntilMs
+	if isStored {
+		return true
+	}
+	key := row.payerKey()
+	if i, isKnown := c.byPayer[key]; isKnown && key != 0 {
+		c.added[i].AtMs = min(c.added[i].AtMs, row.AtMs)
+		return true
+	}
+	c.byPayer[key] = len(c.added)
+	c.added = append(c.added, Sale{Parties: slices.Clone(row.Payer), AtMs: row.AtMs})
+	if len(c.added) >= c.nextCount {
+		c.nextCount = len(c.added) * 3 / 2
+		c.isCertain = areEnough(c.count().payers)
+	}
+	return !c.isCertain
+}
+
+// payerKey is equal for rows with the same identifiers, and for copies of a row without any. Zero equals nothing.
+func (r *Row) payerKey() (key uint64) {
+	if len(r.Payer) == 0 && r.Order != 0 {
+		return uint64(r.Order) + uint64(r.AtMs/day)
+	}
+	for _, id := range r.Payer {
+		key += id.Hash
+	}
+	return key
+}
+
+func (c *counter) count() *periodCount {
+	sales := slices.DeleteFunc(c.sales(), func(s Sale) bool { return !c.isInPeriod(s) })
+	sales = append(sales, c.added...)
+	count := &periodCount{payers: c.history.tally(sales), firstMs: c.to}
+	for _, sale := range sales {
+		count.firstMs = min(count.firstMs, sale.AtMs)
+	}
+	return count
+}
+
+// areEnough reports whether a payee has so many payers that further ones change nothing.
+func areEnough(count blame.Payers) bool { return count.All >= manyPayers && count.AreTooMany() }

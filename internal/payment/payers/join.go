@@ -1,0 +1,76 @@
+package payers
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/risknet/risknet/internal/payment"
+)
+
+// storedSale is a payment that a node has stored.
+type storedSale struct {
+	Sale
+	makesPayer bool
+	isDisputed bool // it has or had a fraud or a chargeback
+}
+
+// join matches a file's rows with the stored payments at one payee. The node knows the advice and the outcomes,
+// so its payment decides whether a matching row counts.
+type join struct {
+	search  *Search
+	stored  []*storedSale // in the order of time
+	byOrder map[Order][]*storedSale
+}
+
+func (p *Payee) newJoin() *join {
+	j := &join{search: p.search, byOrder: map[Order][]*storedSale{}}
+	isDispute := func(o payment.Outcome) bool { return o.Result.IsFraud() }
+	// The ids give the order within a millisecond.
+	slices.SortFunc(p.checks, func(a, b *payment.Check[decisionID]) int { return cmp.Compare(a.Source, b.Source) })
+	for _, paid := range payment.GroupAll(p.checks) {
+		order := OrderOf(paid.First().TransactionID)
+		sale := &storedSale{Sale: SaleOf(paid), makesPayer: makesPayer(paid)}
+		sale.isDisputed = slices.ContainsFunc(paid.Outcomes, isDispute) || p.search.isDisputed(order, paid.Parties)
+		j.stored = append(j.stored, sale)
+		if order != 0 {
+			j.byOrder[order] = append(j.byOrder[order], sale)
+		}
+	}
+	slices.SortStableFunc(j.stored, func(a, b *storedSale) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	return j
+}
+
+// sales returns the stored payments that make a payer, in the order of time.
+func (j *join) sales() (sales []Sale) {
+	for _, sale := range j.stored {
+		if sale.makesPayer {
+			sales = append(sales, sale.Sale)
+		}
+	}
+	return sales
+}
+
+// merge returns the payment of a row. If that is stored, it gains the row's identifiers, so a payer counts once even
+// if the checks name a card and the file names a phone. Otherwise, the result shares the row's memory.
+func (j *join) merge(row *Row) (sale storedSale, isStored bool) {
+	for _, known := range j.byOrder[row.Order] {
+		if !known.matches(row) {
+			continue
+		}
+		for _, id := range row.Payer {
+			if !slices.Contains(known.Parties, id) {
+				known.Parties = append(slices.Clip(known.Parties), id)
+			}
+		}
+		return *known, true
+	}
+	isDisputed := j.search.isDisputed(row.Order, row.Payer)
+	return storedSale{Sale: Sale{Parties: row.Payer, AtMs: row.AtMs}, makesPayer: true, isDisputed: isDisputed}, false
+}
+
+// matches reports whether a row with the payment's transaction id is that payment. Terminals reuse their ids.
+func (s *storedSale) matches(row *Row) bool {
+	isShared := func(id payment.Identifier) bool { return slices.Contains(s.Parties, id) }
+	isNear := max(s.AtMs-row.AtMs, row.AtMs-s.AtMs) < payment.RepeatWindowMillis
+	return !s.Parties.Differ(row.Payer) && (isNear || s.isDisputed || slices.ContainsFunc(row.Payer, isShared))
+}
