@@ -54,6 +54,9 @@ type Importer struct {
 	// number of listings to process, or zero if unknown. The returned function is called periodically with the number
 	// processed so far.
 	Stage func(name string, total int) (done func(count int))
+	// BeforeWithdrawal, if set, receives the listings that the source has removed, before they are withdrawn. It
+	// is called in a dry run too.
+	BeforeWithdrawal func([]risk.ListingID)
 
 	// Standing supplies the current listings. Run uses it to lift the reporter's listings that the source has
 	// withdrawn. If Standing is nil, Run skips that step.

@@ -126,6 +126,9 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 		}
 		found.dropped, found.droppedFromCase = nil, nil
 	}
+	if run.BeforeWithdrawal != nil {
+		run.BeforeWithdrawal(slices.Concat(found.ended, found.dropped))
+	}
 	if err := run.liftWithReason(ctx, risk.LiftKeepingCase, found.droppedFromCase, "The source does not name it any more."); err != nil {
 		return err
 	}

@@ -44,8 +44,8 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 	if listings, err := member.Listings(t.Context(), risk.KindPhone, "13800138001", 0); err != nil || len(listings) != 1 || listings[0].Revisions != 0 {
 		t.Errorf("Listings = %v, %v; want 1 unrevised listing", listings, err)
 	}
-	wantTexts(t, web.get(200, id+"/lift?"+subject), "the weight of your reports falls from 100% to about 83.3%.")
-	wantTexts(t, web.post(200, id+"/lift?"+subject, "reason", "error", "note", "wrong number"), "lifted error", "wrong number", "Lifted as an error", "The weight of your reports is now 83.3%.")
+	wantTexts(t, web.get(200, id+"/lift?"+subject), "the weight of your reports falls from 100% to about 98%.")
+	wantTexts(t, web.post(200, id+"/lift?"+subject, "reason", "error", "note", "wrong number"), "lifted error", "wrong number", "Lifted as an error", "The weight of your reports is now 98%.")
 
 	if page := web.post(400, "exceptions", "kind", "domain", "value", "com", "advice", "deny", "until", until, "comment", "our case 4"); strings.Contains(page, "--anybody") || !strings.Contains(page, "domain: is a suffix") {
 		t.Errorf("want an error without command-line flags, got: %s", page)

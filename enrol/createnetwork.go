@@ -196,8 +196,8 @@ func (f *networkWriter) writeFirstNode() error {
 	})
 }
 
-// commands returns the first commands of the ledger. They create the network, add its first node
-// and activate its rules.
+// commands returns the first commands of the ledger. They create the network, set its policy, add its
+// first node and activate its rules.
 func (f *networkWriter) commands() ([]*risk.Signed, error) {
 	var hubKeys []risk.PublicKey
 	for _, key := range f.keys {
@@ -206,6 +206,7 @@ func (f *networkWriter) commands() ([]*risk.Signed, error) {
 	commandParams := []risk.Params{
 		&risk.FoundNetwork{Name: f.Name, Origin: f.ledgerName(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
 			HubCommitment: risk.CommitInstitution(f.salt, f.hubID, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
+		&risk.SetPolicy{Policy: *risk.InitialPolicy()},
 		&risk.NodeRecord{Node: f.firstNodeID, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.checkpointKey)},
 	}
 	if len(f.Rules) > 0 {

@@ -21,6 +21,11 @@ func explainHubEntry(e *apiv1.InboxEntry) []Text {
 		return []Text{i18n.Textf("still suspended and not in force: %[1]s; lift each one, or resume it with: risknet list resume %[2]s", listings, e.Listing)}
 	case e.What == "member_takes_back":
 		return []Text{i18n.Textf("%[1]s has undone %[2]d imports in %[3]d days; ask it why; if its reports are malicious, undo its imports with --abuse", e.Reporter, e.Count, risk.TakenBackImportDays)}
+	case e.What == "member_errors" && e.Count == 0:
+		return []Text{i18n.Textf("the errors of %[1]s no longer need a review", e.Reporter)}
+	case e.What == "member_errors":
+		return []Text{i18n.Textf("%[1]s has %[2]s, and the weight of its reports is %[3]s; review its listings, and suspend those that are wrong",
+			e.Reporter, i18n.Count(int(e.Count), "error"), formatShare(e.Share))}
 	case e.What == "member_silenced" && e.Count == 0:
 		return []Text{i18n.Textf("errors by %[1]s no longer prevent any of its listings from stopping payments", e.Reporter)}
 	case e.What == "member_silenced":

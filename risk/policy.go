@@ -91,6 +91,17 @@ func PolicyOf(protocol uint32) *Policy {
 	return p
 }
 
+// InitialPolicy returns policy 1 of a new network, which records it with [SetPolicy]. It needs protocol 3
+// or later.
+//
+// It raises [Policy.Trust], because under the built-in policy two conceded complaints keep all listings of
+// a new reporter from stopping payments. The built-in policy cannot change: past decisions depend on it.
+func InitialPolicy() *Policy {
+	p := PolicyOf(ProtocolVersion)
+	p.Version, p.Trust = 1, 200
+	return p
+}
+
 // SetPolicy puts a policy in force. Its version must be one higher than the current version. The
 // command's byte layout is:
 //

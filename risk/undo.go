@@ -502,12 +502,7 @@ func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uin
 	if err := s.authorize(); err != nil {
 		return nil, err
 	}
-	reputation := s.loadReputation(p.reporter)
-	if p.before == nil {
-		p.before = new(*reputation)
-	} else {
-		*reputation = *p.after
-	}
+	reputation := p.resumeReputation(s)
 	outcomes, err := p.applyUndo(s, *undo)
 	// The first command also charges the complaints that have lapsed. An undo that changes nothing sends none.
 	isChange := func(o Outcome) bool { return o.Status != Refused && o.Status != Unchanged }

@@ -59,6 +59,11 @@ func (s *Store) PreviewUndo(p *risk.UndoPreview, author risk.ID, undo *risk.Undo
 	return outcomes, err
 }
 
+// PreviewCorrection is like [Store.PreviewUndo], for lifts and complaint answers.
+func (s *Store) PreviewCorrection(p *risk.UndoPreview, correction *risk.Correction, now int64) error {
+	return s.preview(func(c *stateTxn, _ *meta) error { return p.ApplyCorrection(c, correction, now) })
+}
+
 // touchesNodes reports whether an entry can change node records. Bulky commands, such as those that
 // publish listings or rules, cannot.
 func touchesNodes(e *Entry) bool {

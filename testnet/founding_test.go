@@ -3,6 +3,7 @@
 package testnet
 
 import (
+	"encoding/binary"
 	"io"
 	"log/slog"
 	"os"
@@ -157,4 +158,35 @@ func TestFoundingWaitsForAllFoundingNodes(t *testing.T) {
 		n.must(n.AwaitReady(ctx, name))
 	}
 	n.awaitEqualRoots()
+}
+
+// The founder crashes after the command that creates the network, and before the one that sets its policy.
+func TestInterruptedFoundingRecordsThePolicy(t *testing.T) {
+	t.Parallel()
+	plan, err := NewPlan(Options{Nodes: 1, Tune: shortElections, Dir: quicktests.Dir(t), Now: time.Now()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &Local{Plan: plan, Log: slog.New(slog.DiscardHandler), running: map[string]*runningNode{}}
+	n := &network{Local: l, t: t, ctx: await.Context(t)}
+	defer func() { n.must(l.Stop()) }()
+	path := filepath.Join(n.dir("n1"), "founding.bin")
+	commands, err := os.ReadFile(path)
+	n.must(err)
+	n.must(os.WriteFile(path, commands[:4+binary.BigEndian.Uint32(commands)], 0o600))
+	n.must(n.Start("n1"))
+	n.waitUntil("the network exists", func() bool { return n.Node("n1").Head().Size == 1 })
+	n.must(n.Kill("n1"))
+	n.must(os.RemoveAll(filepath.Join(n.dir("n1"), foundedMarker)))
+	n.must(os.WriteFile(path, commands, 0o600))
+
+	n.startAndAwaitReady("n1")
+	hub, err := l.Client(hubName, "")
+	n.must(err)
+	defer hub.Close()
+	policy, err := hub.Policy(n.ctx)
+	n.must(err)
+	if policy.Version != 1 || policy.Trust != 200 {
+		t.Errorf("got policy %d with trust %d, want policy 1 with trust 200", policy.Version, policy.Trust)
+	}
 }

@@ -226,7 +226,7 @@ func (w *planWriter) writeFounding(o Options) error {
 	}
 	w.plan.ID = founding.ID()
 	commands := []*risk.Signed{founding}
-	for _, params := range w.setupCommands(o.Rules) {
+	for _, params := range w.setupCommands(first.Protocol, o.Rules) {
 		var document []byte
 		if params.Kind() == risk.KindPublishRules {
 			document = o.Rules
@@ -245,8 +245,14 @@ func (w *planWriter) writeFounding(o Options) error {
 		writePrivateFile(filepath.Join(w.plan.Nodes[0].Dir, "founding.bin"), node.FormatFounding(commands)))
 }
 
-func (w *planWriter) setupCommands(rules []byte) []risk.Params {
+// firstProtocolWithInitialPolicy is the first protocol that [risk.InitialPolicy] fits.
+const firstProtocolWithInitialPolicy = 3
+
+func (w *planWriter) setupCommands(protocol uint32, rules []byte) []risk.Params {
 	var list []risk.Params
+	if protocol >= firstProtocolWithInitialPolicy {
+		list = append(list, &risk.SetPolicy{Policy: *risk.InitialPolicy()})
+	}
 	for i := range w.plan.Nodes {
 		n := &w.plan.Nodes[i]
 		suffrage := risk.NonVoter

@@ -181,6 +181,7 @@ type InboxEntry struct {
 	// steps_conflict: two nodes of the institution have acknowledged steps that cannot both count.
 	// suspension_open: at the hub, count listings of one suspension are still suspended.
 	// member_takes_back: at the hub, a member has taken back count imports in 90 days, three or more.
+	// member_errors: at the hub, a member has count errors, which is many for its number of good reports.
 	// member_silenced: at the hub, count listings of a member stop no payment any more, because it has lost weight.
 	// data_lost: a node has started without its own data. data_restored: it has restored them from a backup of since_ms.
 	// To close one of these two entries is to acknowledge the loss.

@@ -2420,11 +2420,15 @@ type PreviewUndoRequest struct {
 	// The reporting id whose changes are undone.
 	Reporter string `protobuf:"bytes,1,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	// The hub would send the command, and not the reporter.
-	ByHub         bool     `protobuf:"varint,2,opt,name=by_hub,json=byHub,proto3" json:"by_hub,omitempty"`
-	From          uint64   `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
-	To            uint64   `protobuf:"varint,4,opt,name=to,proto3" json:"to,omitempty"`
-	Abuse         bool     `protobuf:"varint,5,opt,name=abuse,proto3" json:"abuse,omitempty"`
-	Listings      []string `protobuf:"bytes,6,rep,name=listings,proto3" json:"listings,omitempty"`
+	ByHub    bool     `protobuf:"varint,2,opt,name=by_hub,json=byHub,proto3" json:"by_hub,omitempty"`
+	From     uint64   `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
+	To       uint64   `protobuf:"varint,4,opt,name=to,proto3" json:"to,omitempty"`
+	Abuse    bool     `protobuf:"varint,5,opt,name=abuse,proto3" json:"abuse,omitempty"`
+	Listings []string `protobuf:"bytes,6,rep,name=listings,proto3" json:"listings,omitempty"`
+	// If set, the reporter lifts the listings with this reason instead. The response has no outcomes.
+	LiftReason string `protobuf:"bytes,7,opt,name=lift_reason,json=liftReason,proto3" json:"lift_reason,omitempty"`
+	// If set, the open complaints about the listings get this answer instead. The response has no outcomes.
+	ComplaintAct  string `protobuf:"bytes,8,opt,name=complaint_act,json=complaintAct,proto3" json:"complaint_act,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2499,6 +2503,20 @@ func (x *PreviewUndoRequest) GetListings() []string {
 		return x.Listings
 	}
 	return nil
+}
+
+func (x *PreviewUndoRequest) GetLiftReason() string {
+	if x != nil {
+		return x.LiftReason
+	}
+	return ""
+}
+
+func (x *PreviewUndoRequest) GetComplaintAct() string {
+	if x != nil {
+		return x.ComplaintAct
+	}
+	return ""
 }
 
 type PreviewUndoResponse struct {
@@ -6814,14 +6832,17 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\bended_by\x18\x06 \x01(\tR\aendedBy\x12\x17\n" +
 	"\acase_id\x18\a \x01(\tR\x06caseId\x12%\n" +
 	"\x0esuspended_from\x18\b \x01(\x04R\rsuspendedFrom\x12!\n" +
-	"\fsuspended_to\x18\t \x01(\x04R\vsuspendedTo\"\x9d\x01\n" +
+	"\fsuspended_to\x18\t \x01(\x04R\vsuspendedTo\"\xe3\x01\n" +
 	"\x12PreviewUndoRequest\x12\x1a\n" +
 	"\breporter\x18\x01 \x01(\tR\breporter\x12\x15\n" +
 	"\x06by_hub\x18\x02 \x01(\bR\x05byHub\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x04 \x01(\x04R\x02to\x12\x14\n" +
 	"\x05abuse\x18\x05 \x01(\bR\x05abuse\x12\x1a\n" +
-	"\blistings\x18\x06 \x03(\tR\blistings\"\xa9\x01\n" +
+	"\blistings\x18\x06 \x03(\tR\blistings\x12\x1f\n" +
+	"\vlift_reason\x18\a \x01(\tR\n" +
+	"liftReason\x12#\n" +
+	"\rcomplaint_act\x18\b \x01(\tR\fcomplaintAct\"\xa9\x01\n" +
 	"\x13PreviewUndoResponse\x12/\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x13.risknet.v1.OutcomeR\boutcomes\x12\x1c\n" +
 	"\tprecision\x18\x02 \x01(\rR\tprecision\x12'\n" +

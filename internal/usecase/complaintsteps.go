@@ -99,6 +99,7 @@ func (r ComplaintAnswer) Plan(ctx context.Context, node complaintAnswerer) (*Com
 		}
 	}
 	plan.Warnings = slices.Concat(complaintContentWarnings(sealer, r.Content), complaintReaderWarnings(sealer, plan.keyless))
+	plan.Warnings = append(plan.Warnings, silenceWarnings(ctx, node, plan.correction())...)
 	// One person may contest a complaint and deal with its papers. Ending it needs two.
 	plan.NeedsSecondPerson = !slices.Contains([]risk.ComplaintAct{risk.ConfirmListing, risk.AskPapers, risk.SendPapers}, r.Answer.Act)
 	return plan, nil

@@ -178,6 +178,9 @@ type ImportWatcher struct {
 	Progress func(read int)
 	Stage    func(name string, total int) (done func(count int))
 	HasRead  func()
+	// Warn receives the warnings about the listings that the source has removed, before they are withdrawn.
+	// If it is nil, they are added to the result.
+	Warn func(Warnings)
 }
 
 // ImportResult is valid after an error too.
@@ -209,7 +212,9 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	if err := p.prepare(ctx, importer); err != nil {
 		return ImportResult{}, err
 	}
+	silence := watcher.watchWithdrawals(ctx, p.node, importer)
 	result, err := p.runUrgently(ctx, importer, author)
+	result.Warnings = append(result.Warnings, *silence...)
 	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
 	p.recordComparison(ctx, &result)
 	return result, suggestOnlyHere(err)

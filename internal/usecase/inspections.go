@@ -60,8 +60,9 @@ func (p *InspectionsPlan) Apply(ctx context.Context, node InspectionNode, author
 	if err := node.PrepareInspections(ctx, importer, author.Reporter); err != nil {
 		return ImportResult{}, err
 	}
+	silence := watcher.watchWithdrawals(ctx, node, importer)
 	counts, err := importer.Run(ctx, p.Rows)
-	result := ImportResult{ImportResult: counts}
+	result := ImportResult{ImportResult: counts, Warnings: *silence}
 	result.Warnings.addRowsLeftOut(p.Rows)
 	result.Warnings.addUnlistedCodes(counts.Unlisted, importer.Keys)
 	if counts.Undated > 0 && p.request.File.Open != nil {

@@ -91,6 +91,9 @@ func (r Lift) Plan(ctx context.Context, node liftNode) (*LiftPlan, error) {
 		return nil, err
 	}
 	plan.addWarnings(ctx, node)
+	if !r.AreOwn {
+		plan.Warnings = append(plan.Warnings, silenceWarnings(ctx, node, risk.Correction{Listings: plan.IDs, Reason: plan.Reason})...)
+	}
 	plan.NeedsConfirmation = len(plan.IDs) > maxUnconfirmedLifts || areFromSeveralImports(plan.Listings)
 	plan.NeedsSecondPerson = true
 	plan.CanUndo = plan.canUndo(ctx, node)

@@ -68,3 +68,21 @@ func TestHubIsToldOfTheThirdImportTakenBack(t *testing.T) {
 		}
 	}
 }
+
+func TestHubIsToldOfErrorsBeforeTheySilenceAMember(t *testing.T) {
+	inbox := newTestInbox(t, hubID)
+	inbox.Apply(inbox.Hub, &risk.SetPolicy{Policy: *risk.InitialPolicy()}, nil, nil)
+	member := inbox.Members[0]
+	ids := inbox.reportMany(member, 0, 10)
+	for i, want := range [][]uint32{nil, nil, {3}, nil, nil, {6}, {7}} {
+		inbox.Change(inbox.Hub, risk.ItemLift, risk.LiftWrongReport, ids[i])
+		inbox.wantOpenAtHub(fmt.Sprint("error ", i+1), "member_errors", want...)
+		if i == 2 {
+			_, err := inbox.Handle("errors-"+member.ID.String(), StateDone, "Li", "")
+			requireNoError(t, err)
+		}
+	}
+	inbox.wantOpenAtHub("seven errors", "member_silenced")
+	inbox.Apply(inbox.Hub, &risk.StrikeErrors{Reporter: member.ID, Count: 5}, nil, nil)
+	inbox.wantOpenAtHub("five errors canceled", "member_errors")
+}

@@ -12,11 +12,14 @@ import (
 )
 
 // The hub decides whether a member's errors are abuse, or should be struck out. So its inbox says when a
-// member often takes back imports, and when a member's listings stop no payment any more.
+// member often takes back imports, when it has many errors, and when its listings stop no payment any more.
 
 const (
 	// minTakenBackImports is how many imports taken back in [risk.TakenBackImportDays] make an entry.
 	minTakenBackImports = 3
+	// minUnflaggedPrecision is the precision below which a member's errors make an entry. It is measured by
+	// the built-in policy, under which a member without good reports falls below it with three errors.
+	minUnflaggedPrecision = 700
 	// silenceNoticePeriod is how old a loss of weight may be when a node first sees it. Each loss costs a
 	// scan of all listings, so a node that starts does not repeat those of weeks.
 	silenceNoticePeriod = 3 * 24 * time.Hour
@@ -45,6 +48,7 @@ func (k *Keeper) updateMemberEntries(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		events = append(events, k.errorEvents(view, reputation, now)...)
 		if err := k.putEvents(append(events, k.takeBackEvents(view, reputation, now)...)...); err != nil {
 			return err
 		}
@@ -65,6 +69,32 @@ func (k *Keeper) takeBackEvents(view *check.View, reputation risk.Reputation, no
 		e.What, e.Reporter = "member_takes_back", reputation.Reporter.String()
 		e.Count, e.SinceMs = uint32(imports), lastAt
 		return true
+	})}
+}
+
+// errorEvents returns an event if a member has many errors. A policy with a high [risk.Policy.Trust] keeps
+// such a member's listings effective for long, so the hub must act first. If a person has closed the entry,
+// it is opened again when the errors double.
+func (k *Keeper) errorEvents(view *check.View, reputation risk.Reputation, now int64) []event {
+	id := "errors-" + reputation.Reporter.String()
+	count, builtIn := uint32(0), risk.DefaultPolicy()
+	if view.Policy().Trust > builtIn.Trust && builtIn.Precision(reputation) < minUnflaggedPrecision {
+		count = uint32(min(reputation.Errors, math.MaxInt32))
+	}
+	known := k.Get(id)
+	mustOpen := count > 0 && count >= 2*known.GetCount()
+	staysClosed := known.GetState() == StateDone && count > 0 && !mustOpen
+	mayBePurged := known == nil && now-reputation.WeightLoss.At >= DoneRetention.Milliseconds()
+	if count == known.GetCount() || staysClosed || mayBePurged {
+		return nil
+	}
+	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
+		e.What, e.Reporter, e.Count = "member_errors", reputation.Reporter.String(), count
+		e.Share = toHundredthsOfPercent(view.Policy().Precision(reputation))
+		if count == 0 {
+			e.State = StateDone
+		}
+		return mustOpen
 	})}
 }
 

@@ -48,6 +48,9 @@ func (s *Service) previewCommand(preview *risk.UndoPreview, req *apiv1.PreviewUn
 	if err != nil {
 		return nil, rpcerror.From(err, problem.Invalid)
 	}
+	if req.LiftReason != "" || req.ComplaintAct != "" {
+		return nil, s.previewCorrection(preview, req, &risk.Correction{Reporter: undo.Reporter, Listings: undo.Listings})
+	}
 	network, err := s.store.Network()
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -57,13 +60,29 @@ func (s *Service) previewCommand(preview *risk.UndoPreview, req *apiv1.PreviewUn
 		author = network.Hub
 	}
 	outcomes, err := s.store.PreviewUndo(preview, author, undo, s.networkTime())
-	if refusal, isRefusal := errors.AsType[*risk.Error](err); isRefusal {
-		return nil, rpcerror.From(refusal, problem.WrongState)
+	return outcomes, previewError(err)
+}
+
+func (s *Service) previewCorrection(preview *risk.UndoPreview, req *apiv1.PreviewUndoRequest, correction *risk.Correction) (err error) {
+	if req.LiftReason != "" {
+		correction.Reason, err = risk.ParseLiftReason(req.LiftReason)
+	} else {
+		correction.Act, err = risk.ParseComplaintAct(req.ComplaintAct)
 	}
 	if err != nil {
-		return nil, env.InternalError(err)
+		return rpcerror.From(err, problem.Invalid)
 	}
-	return outcomes, nil
+	return previewError(s.store.PreviewCorrection(preview, correction, s.networkTime()))
+}
+
+func previewError(err error) error {
+	if refusal, isRefusal := errors.AsType[*risk.Error](err); isRefusal {
+		return rpcerror.From(refusal, problem.WrongState)
+	}
+	if err != nil {
+		return env.InternalError(err)
+	}
+	return nil
 }
 
 func parseUndo(req *apiv1.PreviewUndoRequest) (undo *risk.Undo, err error) {

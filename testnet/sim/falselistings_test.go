@@ -39,8 +39,9 @@ func (w *longRunNetwork) checkPayment(node *machine, shop string) string {
 }
 
 // Three institutions falsely blacklist a competitor's merchants every Friday and retract these
-// entries (listings) overnight, each in a different way. The first time could be a mistake. After a
-// few weeks, their new listings must no longer stop payments.
+// entries (listings) overnight, each in a different way. The first time could be a mistake. On the
+// third Friday, the hub must be told of all three. It then restores the stricter built-in policy, under which
+// their new listings soon stop no payments.
 func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 	dir := t.TempDir()
 	attackers := []struct {
@@ -78,6 +79,18 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 			}
 			if got := w.countHubEntries("member_takes_back"); got != wantTold {
 				t.Errorf("Friday %d: the hub was told of %d members, want %d", week+1, got, wantTold)
+			}
+			wantFlagged := 0
+			if week >= 2 {
+				wantFlagged = len(attackers)
+			}
+			if got := w.countHubEntries("member_errors"); week <= 2 && got != wantFlagged {
+				t.Errorf("Friday %d: %d members were flagged for their errors, want %d", week+1, got, wantFlagged)
+			}
+			if week == 2 {
+				w.runAs("hub", func(ctx context.Context, _ *client.Client, a *client.Author) (*apiv1.Receipt, error) {
+					return a.Do(ctx, &risk.RollbackPolicy{From: 1}, nil, nil)
+				})
 			}
 		}
 	})

@@ -296,6 +296,12 @@ var entryKinds = []entryKind{
 		button:   viewButton, defaultDeadline: twelveHours,
 	},
 	{
+		name: "member_errors", topic: reportTopic,
+		singular: web.Phrase("A member has repeatedly reported in error"),
+		plural:   web.Phrase("%d members have repeatedly reported in error"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
 		name: "member_silenced", topic: reportTopic,
 		singular: web.Phrase("A member's listings no longer stop payments"),
 		plural:   web.Phrase("The listings of %d members no longer stop payments"),

@@ -251,7 +251,7 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return web.URL("escrows", url.Values{"subject": {web.EncodeSubject(&apiv1.Subject{Kind: e.Kind, Tokens: []*apiv1.AskedToken{e.Token}})}})
 	case strings.HasPrefix(e.What, "own_rules_"):
 		return "own-rules"
-	case e.What == "member_takes_back":
+	case e.What == "member_takes_back", e.What == "member_errors":
 		return web.URL("listings", url.Values{"view": {"uploads"}, "reporter": {e.Reporter}})
 	case e.What == "exceptions_unneeded", e.Ending.GetControl() == "exceptions":
 		return "exceptions"

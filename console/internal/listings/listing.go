@@ -233,7 +233,12 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 	} else {
 		texts = append(texts, pc.Translate("Lifting the listing ends it at all institutions. This cannot be undone, but the subject can be reported again."))
 	}
-	texts = append(texts, pc.WarningLines(mistake.Warnings)...) // they include those of a withdrawal
+	texts = append(texts, pc.WarningLines(mistake.Warnings)...)
+	for _, warning := range withdrawal.Warnings {
+		if warning.Kind == usecase.SilencesListings { // the other warnings are the same for both reasons
+			texts = append(texts, pc.WarningLines(usecase.Warnings{warning})...)
+		}
+	}
 	texts = append(texts, pc.Translate("If you choose “reported in error”, later imports cannot relist the subject without new evidence."),
 		pc.Translate("If you choose “case closed” and later import a file that still contains the subject, the subject is listed again."))
 	return pc.ShowConfirm(&web.ConfirmView{

@@ -197,6 +197,7 @@ var inboxWordsInChinese = map[string]string{
 	"link":                        "商户关联",
 	"suspension_open":             "已暂停的名单记录待处理",
 	"member_takes_back":           "机构多次撤回导入",
+	"member_errors":               "机构差错较多",
 	"member_silenced":             "机构的名单记录不再拦截交易",
 	"new":                         "新事项",
 	"taken":                       "处理中",

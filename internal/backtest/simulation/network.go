@@ -85,6 +85,9 @@ func newNetwork(p *plan, startMs int64, institutions []uint32) (n *network, err 
 	if err != nil {
 		return n, err
 	}
+	if err := n.send(&n.hub, &risk.SetPolicy{Policy: *risk.InitialPolicy()}, nil, nil); err != nil {
+		return n, err
+	}
 	joining := map[uint32]*member{}
 	for _, i := range institutions {
 		m := newMember("member", i, 1)
@@ -138,7 +141,7 @@ func (n *network) startCheckers(joining map[uint32]*member) error {
 			return err
 		}
 		first := check.Batch{Version: n.store.Version(), Head: n.store.Head(), Time: n.now, Protocol: risk.ProtocolVersion,
-			Rules: []check.RuleSet{{Version: 1, Text: n.networkRules}}, Policy: risk.PolicyOf(risk.ProtocolVersion)}
+			Rules: []check.RuleSet{{Version: 1, Text: n.networkRules}}, Policy: risk.InitialPolicy()}
 		checker.Begin(&n.cache, first)
 		if n.alarm != nil {
 			return n.alarm

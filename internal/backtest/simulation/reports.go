@@ -60,7 +60,7 @@ const (
 
 func newFraudReporter(p *plan) *fraudReporter {
 	return &fraudReporter{
-		plan: p, policy: risk.PolicyOf(risk.ProtocolVersion),
+		plan: p, policy: risk.InitialPolicy(),
 		reported: map[reportedPlace]*report{}, stopped: map[reportedPlace][]stoppedAtTerminal{},
 		histories: map[risk.ID]*payers.History{}, customers: map[reportedPlace]*customers{},
 	}

@@ -26,8 +26,9 @@ type stoppedAtTerminal struct {
 // setRestThreshold sets how many institutions must find a reported terminal free of fraud before
 // its listings stop blocking payments. Such listings are said to be "at rest".
 func (n *network) setRestThreshold(institutions uint16) error {
-	policy := *risk.PolicyOf(risk.ProtocolVersion)
-	policy.Version, policy.RestThreshold = 1, institutions
+	policy := *risk.InitialPolicy()
+	policy.Version++
+	policy.RestThreshold = institutions
 	return n.send(&n.hub, &risk.SetPolicy{Policy: policy}, nil, nil)
 }
 

@@ -17,7 +17,9 @@ import (
 
 // applyComplaintSteps applies a plan, and prints its warnings and the result for each complaint.
 func applyComplaintSteps(cmd *cobra.Command, signer *client.Author, plan *usecase.ComplaintStepsPlan) error {
-	shared.NoteWarnings(cmd, plan.Warnings)
+	if err := shared.NoteAndConfirmSilence(cmd, false, plan.Warnings); err != nil {
+		return err
+	}
 	result, err := plan.Apply(cmd.Context(), signer)
 	shared.NoteWarnings(cmd, result.Warnings)
 	if err != nil {

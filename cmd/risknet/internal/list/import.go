@@ -158,6 +158,7 @@ func runImport(cmd *cobra.Command, o *importOptions, paths []string) error {
 		start := time.Now()
 		result, err := plan.Apply(cmd.Context(), author, usecase.ImportWatcher{
 			Reject: rejects.Add, Progress: meter.Update, Stage: meter.StartStage,
+			Warn:    func(warnings usecase.Warnings) { shared.NoteWarnings(cmd, warnings) },
 			HasRead: func() { _ = file.Close() }, // an input left open after Ctrl-C would force an exit
 		})
 		meter.Finish()

@@ -42,8 +42,9 @@ func newListLiftCommand() *cobra.Command {
 lift your own listings of that identifier. Identifiers that were reported together, on one line of a
 file, form a case. Lifting one listing lifts its whole case, unless you add --alone.
 
-When run interactively, the command asks for confirmation in two situations: when it would lift more
-than 20 listings, and when your listings of the identifier come from several imports.
+When run interactively, the command asks for confirmation if it would lift more than 20 listings, if
+your listings of the identifier come from several imports, or if your other listings would then no
+longer stop payments.
 
 If you lift a listing with the default reason, "withdrawn", you can restore it within 7 days: the
 output shows the "risknet list undo" command to run. A listing that you lift with "--reason error"
@@ -97,7 +98,9 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		shared.NoteWarnings(cmd, plan.Warnings)
+		if err := shared.NoteAndConfirmSilence(cmd, o.yes, plan.Warnings); err != nil {
+			return err
+		}
 		if err := o.confirm(cmd, plan); err != nil {
 			return err
 		}

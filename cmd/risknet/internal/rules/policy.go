@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"time"
@@ -220,6 +221,8 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case previous == nil:
 		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set",
 			active.Version, active.Version)
+	case !hasFromFlag && bytes.Equal(active.Encode(), risk.InitialPolicy().Encode()):
+		return problem.Errorf("policy: policy 1 has the recommended settings for a new network; nothing was done. To restore the built-in policy 0, run: risknet policy rollback --from 1")
 	case previous.RolledBack && !hasFromFlag:
 		return problem.Errorf("policy: policy %d was already rolled back, and policy %d is now in force; nothing was done. To restore policy %d, run: risknet policy rollback --from %d",
 			previous.Policy.Version, active.Version, previous.Policy.Version, active.Version)

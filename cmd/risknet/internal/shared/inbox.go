@@ -50,6 +50,7 @@ var glossedEvents = cli.GlossedNames{
 	"word_lost_weight":            "本机构报送的权重已降低",
 	"suspension_open":             "已暂停的名单记录待处理",
 	"member_takes_back":           "机构多次撤回导入",
+	"member_errors":               "机构差错较多",
 	"member_silenced":             "机构的名单记录不再拦截交易",
 	"link_asked":                  "请确认商户是否属于已报送案件",
 	"link_requested":              "收单机构申请关联商户",

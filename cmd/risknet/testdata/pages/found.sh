@@ -9,6 +9,7 @@ for node in n2 n3; do
   [ $node != n2 ] || host_key=$(printed_log_key)
 done
 page hub/found#add-two-voters 3
+risknet policy show | grep -x 'trust: 200'
 report hub 203.0.113.7
 
 page operate/monitor#monitor-your-nodes 1
