@@ -55,6 +55,12 @@ var deskUnit string
 //go:embed files/risknet-export.service
 var exportUnit string
 
+//go:embed files/risknet-report.service
+var reportUnit string
+
+//go:embed files/risknet-report.timer
+var reportTimer string
+
 // collectSupportFiles runs the built program to obtain its version, example configuration, shell
 // completions and manual pages.
 func (r *release) collectSupportFiles() error {
@@ -91,6 +97,8 @@ func (r *release) collectSupportFiles() error {
 		{path: "/usr/lib/systemd/system/risknet.service", content: []byte(unitWithEtcConfig(systemdUnit))},
 		{path: "/usr/lib/systemd/system/risknet-desk.service", content: []byte(deskUnit)},
 		{path: "/usr/lib/systemd/system/risknet-export.service", content: []byte(exportUnit)},
+		{path: "/usr/lib/systemd/system/risknet-report.service", content: []byte(reportUnit)},
+		{path: "/usr/lib/systemd/system/risknet-report.timer", content: []byte(reportTimer)},
 		{path: "/usr/share/doc/risknet/README", content: []byte(readmeText)},
 		{path: "/usr/share/doc/risknet/copyright", content: licences},
 	}

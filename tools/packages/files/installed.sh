@@ -3,7 +3,7 @@
 set -e
 nologin=/usr/sbin/nologin
 [ -x "$nologin" ] || nologin=/sbin/nologin
-for user in risknet risknet-desk risknet-export; do
+for user in risknet risknet-desk risknet-export risknet-report; do
 	if ! getent group "$user" >/dev/null; then
 		groupadd --system "$user"
 	fi

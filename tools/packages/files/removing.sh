@@ -5,7 +5,7 @@ set -e
 case "$1" in
 remove | 0)
 	if [ -d /run/systemd/system ]; then
-		systemctl stop risknet.service 'risknet@*.service' risknet-desk.service risknet-export.service
+		systemctl stop risknet.service 'risknet@*.service' risknet-desk.service risknet-export.service risknet-report.timer risknet-report.service
 	fi
 	;;
 esac
