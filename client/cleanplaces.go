@@ -186,6 +186,8 @@ func outcomeOfStop(p *stored.Payment, now time.Time, undisputedAfter time.Durati
 	switch {
 	case p.IsFraud():
 		return blame.OutcomeFraud
+	case p.HasLostOutcomes():
+		return blame.OutcomeUnknown
 	case p.Finding().Result == paymentoutcome.ConfirmedGood, isUndisputed, slices.ContainsFunc(checksFromListing(p), usedIdentityCheck):
 		return blame.OutcomeGood
 	}

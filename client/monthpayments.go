@@ -106,7 +106,7 @@ func (m *monthCounter) search(ctx context.Context, filter *apiv1.ListDecisionsRe
 			for _, d := range page.Decisions {
 				found.decisions = append(found.decisions, activity.Brief(d))
 			}
-			found.isCut = found.isCut || page.KeptFromMs > m.from
+			found.isCut = found.isCut || page.KeptFromMs > m.from || filter.Outcome != "" && page.OutcomesFromMs > m.from
 			found.isNodeMissing = found.isNodeMissing || len(page.Unreachable) > 0
 			return nil
 		})

@@ -17,6 +17,16 @@ func pastDecisions(transaction string) *apiv1.ListDecisionsResponse {
 		Facts: []*apiv1.Facts{{About: "payee", Black: true, Level: 1, Codes: []uint32{12}, Count: []int64{0, 0, 3}}}}}}
 }
 
+func TestPaymentPageSaysWhatIsMissing(t *testing.T) {
+	page := pastDecisions("T-1")
+	page.OutcomesFromMs = 1 << 42
+	d := page.Decisions[0]
+	d.OnlyFinding, d.OutcomesDeleted, d.Answer = true, true, &apiv1.CheckResponse{DecisionId: d.Id}
+	web := openConsole(t, &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: page}}, "")
+	wantTexts(t, web.get(200, "decisions/"+decisionID), "known only from its finding", "may have been deleted")
+	wantTexts(t, web.get(200, "decisions?outcome=confirmed_fraud"), "were deleted for lack of space")
+}
+
 func TestDecisionSearchKeepsIdentifierOutOfURL(t *testing.T) {
 	token := bytes.Repeat([]byte{0xab}, 16)
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1"), subject: &apiv1.Subject{Kind: "phone", Role: "payer", Tokens: []*apiv1.AskedToken{{Epoch: 3, Token: token}}}}}

@@ -75,6 +75,9 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 	if r.GetOutcomesCut() {
 		gaps = append(gaps, i18n.Textf("time ran out before all payment outcomes were read; allow more time with --within"))
 	}
+	if r.GetOutcomesDeleted() {
+		gaps = append(gaps, i18n.Textf("some older payment outcomes were deleted for lack of space"))
+	}
 	for _, m := range r.GetMissing() {
 		gaps = append(gaps, i18n.Textf("missing: %s (%s)", missingName(m), missingReason(m)))
 	}

@@ -33,7 +33,9 @@ func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.NodeRecord,
 				answers[i] = append(answers[i], local[i].Answers...)
 			}
 		}
-		found = append(found, answers...)
+		for _, ofOrder := range answers {
+			found = append(found, slices.DeleteFunc(ofOrder, (*apiv1.Decision).GetOnlyFinding))
+		}
 	}
 	return found, nil
 }

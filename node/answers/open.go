@@ -9,6 +9,7 @@
 //	closedkeys.go    makes the tokens of closed token keys for a search
 //	merchants.go     finds the answers about given payments or a given subject
 //	lateranswers.go  finds payments that were checked again later
+//	peerpayments.go  finds the payments of outcomes at the other nodes
 //	outcomes.go      records outcomes at all nodes
 //
 // This package is kept working, but is not meant for new programs. They use ask, client and api/v1,

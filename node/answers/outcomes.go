@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
@@ -60,7 +59,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 			return nil, err
 		}
 	}
-	otherAnswers, unreachable, err := s.findPayments(ctx, siblings, req.Outcomes, caller.Institution)
+	otherAnswers, unreachable, err := s.findPaymentsOfOutcomes(ctx, siblings, req.Outcomes, caller.Institution)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +72,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	}
 	notFoundMessages := make([]string, len(req.Outcomes)) // why this node has no answer, per outcome
 	for i, local := range localResults {
-		response.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: local.Decisions}
+		response.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: local.Decisions, OnlyFinding: local.IsOnlyFinding}
 		if s.Archive == nil {
 			notFoundMessages[i] = status.Convert(ErrDecisionsOff).Message()
 		}
@@ -144,40 +143,6 @@ func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOu
 	return localResults, nil
 }
 
-// findPayments asks the other nodes for the answers that match the outcomes' transaction ids.
-func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
-	request := &apiv1.FindPaymentsRequest{Institution: institution}
-	var outcomeIndexes []int // index of the outcome for each transaction id
-	for i, o := range outcomes {
-		if o.TransactionId != "" {
-			request.TransactionIds, outcomeIndexes = append(request.TransactionIds, o.TransactionId), append(outcomeIndexes, i)
-		}
-	}
-	if len(siblings) == 0 || len(outcomeIndexes) == 0 {
-		return peerAnswers, nil, nil
-	}
-	responses, unreachable, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.FindPaymentsResponse, error) {
-		reply, err := c.FindPayments(ctx, request)
-		if status.Code(err) == codes.Unimplemented {
-			return findPaymentsOneByOne(ctx, c, request)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return reply, completeSummaries(ctx, c, reply, institution)
-	})
-	peerAnswers = decisions.PeerAnswers{Answers: make([][]*apiv1.Decision, len(outcomes)), Faults: map[int]string{}, IsIncomplete: len(unreachable) > 0}
-	for _, response := range responses {
-		for i, payment := range response.Found[:min(len(response.Found), len(outcomeIndexes))] {
-			peerAnswers.Answers[outcomeIndexes[i]] = append(peerAnswers.Answers[outcomeIndexes[i]], payment.Answers...)
-			if payment.Error != "" {
-				peerAnswers.Faults[outcomeIndexes[i]] = payment.Error
-			}
-		}
-	}
-	return peerAnswers, unreachable, err
-}
-
 // addAnswersOfFindings adds the other nodes' answers for each finding or decline that names an answer of this
 // node by its id. They show whether the payment was retried, or already has a finding. A node that cannot be
 // reached is left out, because the outcome can be recorded without it.
@@ -189,6 +154,9 @@ func (s *Service) addAnswersOfFindings(ctx context.Context, outcomes []*apiv1.Pa
 	byTransaction := make([]*apiv1.PaymentOutcome, len(outcomes))
 	for i, o := range outcomes {
 		byTransaction[i] = &apiv1.PaymentOutcome{TransactionId: s.Archive.TransactionOfFinding(ctx, o, institution)}
+		if id, err := decisions.ParseID(o.DecisionId); err == nil {
+			byTransaction[i].Result, byTransaction[i].PaidFromMs = o.Result, id.Time()
+		}
 		hasFinding = hasFinding || byTransaction[i].TransactionId != ""
 	}
 	if !hasFinding {
@@ -301,7 +269,7 @@ func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsReque
 	if s.Archive == nil {
 		return nil, ErrDecisionsOff
 	}
-	found, err := s.Archive.FindPayments(ctx, req.TransactionIds, caller.Institution)
+	found, err := s.Archive.FindPaymentsSince(ctx, req.TransactionIds, req.FromMs, caller.Institution)
 	if err != nil {
 		return nil, LookupError(err)
 	}

@@ -20,7 +20,7 @@ func (s *Service) register(keepsDecisions bool) {
 	if !keepsDecisions {
 		return
 	}
-	s.registerLogs("outcomes", "outcomes")
+	s.registerLogs("outcomes", "outcomes", "findings")
 	s.registerLogs("questions", "questions")
 	s.OwnData.Register(owndata.Kind{
 		Name: "noise-secret", Files: []string{"decisions/" + secretFile}, IsAuxiliary: true,
@@ -46,6 +46,7 @@ func (s *Service) path(name string) string { return filepath.Join(s.Config.Data,
 func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error) {
 	logs := map[string]*recordlog.Log{
 		"advised": s.logs.Advised, "allowed": s.logs.Allowed, "outcomes": s.logs.Outcomes, "questions": s.logs.Questions,
+		"findings": s.logs.Findings,
 	}
 	for _, name := range names {
 		segments, err := logs[name].SegmentFiles()
@@ -62,7 +63,9 @@ func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error
 			}
 			streamName := path.Join(name, filepath.Base(segment.Path))
 			snapshot.Streams = append(snapshot.Streams, owndata.GrowingFile(streamName, segment.Bytes, open))
-			snapshot.Count += segment.Records
+			if logs[name] != s.logs.Findings { // it holds copies
+				snapshot.Count += segment.Records
+			}
 		}
 	}
 	return snapshot, nil

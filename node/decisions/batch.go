@@ -12,11 +12,10 @@ import (
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/checklog"
 )
 
-// outcomeBatch records the outcomes of one request. The caller holds the archive's reportLock.
+// outcomeBatch records the outcomes of one request.
 type outcomeBatch struct {
 	archive     *Archive
 	institution string
@@ -32,19 +31,30 @@ func (b *outcomeBatch) record(ctx context.Context, o *apiv1.PaymentOutcome, peer
 	if b.lacksPeer && !identifiesPayment(o) {
 		return result
 	}
-	local, assignments, err := b.findPayment(ctx, o, b.withForwarded(peers))
+	var named *apiv1.Decision
+	order := truncate(o.TransactionId)
+	if o.DecisionId != "" {
+		if named, result.Err = b.archive.findNamedAnswer(ctx, b.gaps, o.DecisionId, b.institution); result.Err != nil {
+			return result
+		}
+		order = cmp.Or(stored.TransactionID(named), named.Id)
+	}
+	unlock := b.archive.orderLocks.lock(order)
+	defer unlock()
+	local, assignments, err := b.findPayment(ctx, o, named, b.withForwarded(peers))
 	if err != nil {
 		result.Err = err
 		return result
 	}
 	for _, to := range assignments {
+		result.IsOnlyFinding = to.Payment.First().IsOnlyFinding
 		switch {
 		case b.lacksPeer && suggestsOtherAttempt(o, to.Payment):
 		case to.IsStale:
 			result.Decisions += uint32(len(to.Checks))
 		default:
 			r := &outcomeReport{assignment: to, reported: o, result: outcome.Parse(o.Result), local: local}
-			result.Err = cmp.Or(result.Err, b.apply(r, &result))
+			result.Err = cmp.Or(result.Err, b.apply(ctx, r, &result))
 		}
 	}
 	return result
@@ -63,30 +73,35 @@ func (b *outcomeBatch) withForwarded(peers []*apiv1.Decision) []*apiv1.Decision 
 	return peers
 }
 
-// findPayment also returns this node's answers with the payment's transaction id.
-func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (local []*apiv1.Decision, to []assignment, err error) {
+// findPayment also returns this node's answers with the payment's transaction id. named is the decision that o
+// names by its id, or nil.
+func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome, named *apiv1.Decision, peers []*apiv1.Decision) (local []*apiv1.Decision, to []assignment, err error) {
 	a := b.archive
-	if o.DecisionId != "" {
-		d, err := a.findNamedAnswer(ctx, b.gaps, o.DecisionId, b.institution)
-		if err != nil {
+	if named != nil {
+		if err := a.addOutcomes(ctx, named); err != nil {
 			return nil, nil, err
 		}
-		local = append(a.findOtherAnswers(ctx, d), d)
-		return local, []assignment{assignToDecision(o, d, slices.Concat(local, peers))}, ctx.Err()
+		local = append(a.findOtherAnswers(ctx, o, named), named)
+		return local, []assignment{assignToDecision(o, named, slices.Concat(local, peers))}, ctx.Err()
 	}
-	if local, err = a.findWithOutcomes(ctx, o.TransactionId, b.institution, o.Subjects); err != nil {
+	local, from, err := a.findAnswersFor(ctx, o, b.institution, peers)
+	if err != nil {
 		return nil, nil, err
 	}
-	if len(local)+len(peers) == 0 {
-		return nil, nil, a.noPaymentError(ctx, b.gaps, o.TransactionId)
+	answers := slices.Concat(local, peers)
+	if a.lacksDecision(o, answers) {
+		return b.assignWithoutDecision(o)
 	}
-	to, err = assign(o, slices.Concat(local, peers))
+	if len(answers) == 0 {
+		return nil, nil, a.noPaymentError(ctx, b.gaps, o, from)
+	}
+	to, err = assign(o, answers)
 	return local, to, err
 }
 
 // apply stores an outcome with this node's answers, lists the other answers in result, and updates the
 // counters.
-func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) error {
+func (b *outcomeBatch) apply(ctx context.Context, r *outcomeReport, result *OutcomeResultWithPeers) error {
 	now := b.archive.now()
 	o := payment.Outcome{Result: r.result, AtMs: r.timeToStore(now)}
 	r.oldFinding, r.oldFraudSinceMs = r.Payment.Finding(), r.Payment.FraudSinceMs()
@@ -100,7 +115,7 @@ func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) e
 		if !r.isLocal(c) {
 			b.forwarded[c.Source.Id] = append(b.forwarded[c.Source.Id], record)
 		} else if !b.store(record, now) {
-			return problem.Errorf("result: this node cannot store the result right now; check that its disk has free space, and report the result again")
+			return errNotStored
 		}
 		r.Payment.AddOutcome(c, o)
 	}
@@ -117,7 +132,12 @@ func (b *outcomeBatch) apply(r *outcomeReport, result *OutcomeResultWithPeers) e
 		result.LastCheckAt = last.AtMs
 	}
 	b.archive.updateCounters(r)
-	return nil
+	// The outcome is stored, so its copy must not depend on whether the caller still waits.
+	err := b.archive.logs.keepPayment(context.WithoutCancel(ctx), r, now)
+	if err != nil {
+		result.Decisions = 0
+	}
+	return err
 }
 
 // store returns false if the outcome cannot be stored.

@@ -40,7 +40,7 @@ func (a *Archive) FindByTokens(ctx context.Context, req *apiv1.FindAnswersReques
 		}
 		found := &apiv1.FoundAnswers{Count: uint32(len(records))}
 		if !req.OnlyCount {
-			if found.Answers, err = a.decodeBriefly(records, outcomes); err != nil {
+			if found.Answers, err = a.decodeBriefly(ctx, records, outcomes); err != nil {
 				return nil, err
 			}
 		}
@@ -88,7 +88,7 @@ func (a *Archive) newestRecordsOf(ctx context.Context, subject *apiv1.Subject, l
 }
 
 // decodeBriefly keeps only what package activity reads.
-func (a *Archive) decodeBriefly(records []timedRecord, outcomes *recordlog.Finder) (answers []*apiv1.Decision, err error) {
+func (a *Archive) decodeBriefly(ctx context.Context, records []timedRecord, outcomes *recordlog.Finder) (answers []*apiv1.Decision, err error) {
 	for _, record := range records {
 		d := a.decodeDecision(record.data)
 		if d == nil {
@@ -101,6 +101,9 @@ func (a *Archive) decodeBriefly(records []timedRecord, outcomes *recordlog.Finde
 			}
 			return true
 		})
+		if err == nil && d.AtMs < a.OutcomesSince() {
+			err = a.addOutcomes(ctx, brief) // slower, but it reads the findings too
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -111,7 +114,7 @@ func (a *Archive) decodeBriefly(records []timedRecord, outcomes *recordlog.Finde
 }
 
 func (a *Archive) coverage(ctx context.Context, subject *apiv1.Subject, institution string) (c *apiv1.Coverage, err error) {
-	c = &apiv1.Coverage{KeptFromMs: a.CompleteSince()}
+	c = &apiv1.Coverage{KeptFromMs: a.CompleteSince(), OutcomesFromMs: a.OutcomesSince()}
 	if oldest := a.oldestAnswerTime(); oldest != math.MaxInt64 {
 		c.OldestMs = oldest
 	}

@@ -20,6 +20,8 @@ import (
 
 // updateCounters calls the archive's callbacks. If only other nodes store the outcome, they do that.
 func (a *Archive) updateCounters(r *outcomeReport) {
+	a.countersLock.Lock()
+	defer a.countersLock.Unlock()
 	switch {
 	case !slices.ContainsFunc(r.Checks, r.isLocal):
 	case r.result.IsAuthorization():

@@ -2,13 +2,14 @@
 // called a decision. An institution can look up decisions, report how the payments ended, and try
 // new rules on them.
 //
-// There are four logs on disk, in the format of package recordlog. Each log has a separate disk
+// There are five logs on disk, in the format of package recordlog. Each log has a separate disk
 // quota, so the many "allow" answers never displace other records:
 //
 //	allowed    "allow" answers, unless the payment was allowed only because the payer proved
 //	           their identity
 //	advised    all other answers
 //	outcomes   how payments ended
+//	findings   copies of the payments with a finding; it has no quota, and takes its space from allowed
 //	questions  the hub's queries about past answers; the hub operates the network
 //
 // A record consists of a one-byte kind followed by data. The first two logs also contain gap
@@ -25,6 +26,9 @@
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go, batch.go record how payments ended
 //	assignment.go         finds the payment of an outcome
+//	searchperiod.go       bounds the search for the payment of an authorization
+//	findings.go           keeps findings with their payments; findingsearch.go finds them
+//	onlyfinding.go        accepts a finding without a stored decision
 //	corrections.go        applies an outcome to the counters
 //	walk.go               reads all decisions in a time range, to try out rules
 //	refused.go            reads refused payments, to count their outcomes

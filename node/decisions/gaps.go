@@ -63,31 +63,31 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	return nil
 }
 
-// gapReader reads the gaps recorded since a given time. It caches the gaps, so each log is read
-// only once.
-type gapReader struct {
-	since int64
-	byLog map[*recordlog.Log][]RecordingGap
-}
+// gapReader caches the gaps of each log, as far back as they were needed.
+type gapReader map[*recordlog.Log]gapsSince
 
-func newGapReader(since int64) gapReader {
-	return gapReader{since, map[*recordlog.Log][]RecordingGap{}}
+type gapsSince struct {
+	since int64
+	gaps  []RecordingGap
 }
 
 // countMissing returns the number of answers missing from a log in the interval [from, to). A gap
-// that only partly overlaps the interval counts in full. The interval must not start before
-// r.since.
+// that only partly overlaps the interval counts in full.
 func (r gapReader) countMissing(ctx context.Context, log *recordlog.Log, from, to int64) (count uint64, err error) {
-	gaps, isCached := r.byLog[log]
+	cached, isCached := r[log]
 	if !isCached {
-		err = log.FindBetween(ctx, gapKey, r.since, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
+		cached.since = math.MaxInt64
+	}
+	gaps := cached.gaps
+	if from < cached.since {
+		err = log.FindBetween(ctx, gapKey, from, cached.since, func(_ recordlog.Position, _ int64, record []byte) bool {
 			if gap, isGap, err := ReadGap(record); isGap && err == nil {
 				gaps = append(gaps, gap)
 			}
 			return true
 		})
 		if err == nil {
-			r.byLog[log] = gaps
+			r[log] = gapsSince{from, gaps}
 		}
 	}
 	for _, gap := range gaps {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -34,17 +35,24 @@ type Options struct {
 	// Life changes with each rebuild of the node.
 	Life uint64
 	// Journal, if not nil, wants the institution's checks too. If Keep is zero then, only the journal reads
-	// the logs, and Outcomes and Questions are not opened.
+	// the logs, and Outcomes, Findings and Questions are not opened.
 	Journal *checklog.Log
 }
 
-// Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
+// Logs holds a node's five logs. Allowed stores the checks that were answered with "allow", and
 // Advised stores all stricter answers. There is one special case. If a payer proves their identity,
 // a stricter answer can become "allow". Such an answer is stored in Advised instead of Allowed.
 // Outcomes stores how payments ended. Questions stores the hub's queries about past payments, and
 // the replies.
 type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
+	// Findings stores copies of the decisions and outcomes of payments with a finding. Nothing displaces them.
+	Findings *recordlog.Log
+
+	logger              *slog.Logger
+	routineFindingBytes int64       // see hasSpaceForRoutineFindings
+	copyLocks           keyLocks    // by decision id
+	hasAllFrauds        atomic.Bool // Findings has every fraud and chargeback that Outcomes has
 
 	keep, keepAllowed time.Duration
 	journal           *checklog.Log // nil if the journal is off
@@ -53,6 +61,7 @@ type Logs struct {
 // Open opens the logs in a directory.
 func Open(dir string, o Options) (*Logs, error) {
 	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal}
+	l.logger, l.routineFindingBytes = cmp.Or(o.Logger, slog.Default()), o.Bytes/8
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
 		if name != "allowed" {
@@ -66,6 +75,7 @@ func Open(dir string, o Options) (*Logs, error) {
 	l.Advised = open("advised", o.LogOptions("advised"))
 	if l.keepsDecisions() {
 		l.Outcomes = open("outcomes", o.LogOptions("outcomes"))
+		l.Findings = open("findings", o.LogOptions("findings"))
 		l.Questions = open("questions", o.LogOptions("questions"))
 	}
 	allowed := o.LogOptions("allowed")
@@ -86,7 +96,7 @@ func (l *Logs) keepsDecisions() bool { return l.keep != 0 || l.journal == nil }
 
 func (l *Logs) allLogs() []*recordlog.Log {
 	var logs []*recordlog.Log
-	for _, log := range []*recordlog.Log{l.Allowed, l.Advised, l.Outcomes, l.Questions} {
+	for _, log := range []*recordlog.Log{l.Allowed, l.Advised, l.Outcomes, l.Findings, l.Questions} {
 		if log != nil {
 			logs = append(logs, log)
 		}
@@ -99,6 +109,9 @@ func (l *Logs) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, log := range l.allLogs() {
 		group.Go(func() error { return log.Run(ctx) })
+	}
+	if l.Findings != nil {
+		l.keepEarlierFindings(ctx)
 	}
 	return group.Wait()
 }

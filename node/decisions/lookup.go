@@ -12,7 +12,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/internal/checklog"
@@ -52,9 +51,10 @@ type Archive struct {
 	// marked as approved or as frauds. It does not block other batches.
 	OnNewOutcomes func(ctx context.Context, approved, frauds []*apiv1.Decision)
 
-	reportLock  sync.Mutex    // prevents recording an outcome twice
-	searchSlots chan struct{} // semaphore that limits concurrent searches
-	walkSlot    chan struct{} // semaphore that allows one Walk at a time
+	orderLocks   keyLocks      // by transaction id; they prevent recording an outcome twice
+	countersLock sync.Mutex    // serializes the callbacks that change counters
+	searchSlots  chan struct{} // semaphore that limits concurrent searches
+	walkSlot     chan struct{} // semaphore that allows one Walk at a time
 }
 
 // NewArchive returns an archive for the logs of a node. now returns the time in Unix milliseconds.
@@ -102,7 +102,7 @@ const (
 func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
 	d, err := a.findByID(ctx, id, institution)
 	if err == nil && d == nil {
-		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), i18n.Textf("id: no decision was found with this id"))
+		err = a.notFoundError(ctx, gapReader{}, id.Time(), i18n.Textf("id: no decision was found with this id"))
 	}
 	if err != nil {
 		return nil, err
@@ -110,11 +110,23 @@ func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.De
 	return d, a.addOutcomes(ctx, d)
 }
 
-func (a *Archive) findByID(ctx context.Context, id ID, institution string) (found *apiv1.Decision, err error) {
+func (a *Archive) findByID(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
+	d, err := a.findOfAnyInstitution(ctx, id)
+	if d.GetInstitution() != institution {
+		return nil, err
+	}
+	return d, err
+}
+
+func (a *Archive) findOfAnyInstitution(ctx context.Context, id ID) (found *apiv1.Decision, err error) {
 	idText := id.String()
-	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed} {
-		err := log.FindBetween(ctx, id.Key(), id.Time(), id.Time()+1, func(_ recordlog.Position, _ int64, record []byte) bool {
-			if d := a.decodeAnyCheck(record); d != nil && d.Id == idText && d.Institution == institution {
+	for _, log := range []*recordlog.Log{a.logs.Advised, a.logs.Allowed, a.logs.Findings} {
+		from, to := id.Time(), id.Time()+1
+		if log == a.logs.Findings { // a copy has the time of its finding
+			from, to = from-dayMillis, math.MaxInt64
+		}
+		err := log.FindBetween(ctx, id.Key(), from, to, func(_ recordlog.Position, _ int64, record []byte) bool {
+			if d := a.decodeAnyCheck(record); d != nil && d.Id == idText {
 				found = d
 			}
 			return found == nil
@@ -182,7 +194,7 @@ func (a *Archive) restoreFields(d *apiv1.Decision) *apiv1.Decision {
 }
 
 func (a *Archive) countMissing(ctx context.Context, log *recordlog.Log, from, to int64) (uint64, error) {
-	return newGapReader(from).countMissing(ctx, log, from, to)
+	return gapReader{}.countMissing(ctx, log, from, to)
 }
 
 // List returns a page of an institution's decisions.
@@ -197,20 +209,7 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 	if f.includesAllowed() {
 		s.logs = append(s.logs, a.logs.Allowed)
 	}
-	var isComplete bool
-	var err error
-	switch {
-	case f.transactionID != "":
-		isComplete, err = s.findByKey(ctx, TransactionKey(f.transactionID), s.from, s.to)
-		s.sort()
-	case f.req.Outcome != "" && f.req.Outcome != noOutcome:
-		isComplete, err = s.findByOutcome(ctx)
-	}
-	if !isComplete && err == nil {
-		s.found, s.next, s.budget = nil, "", maxWork
-		err = s.findNewestFirst(ctx)
-	}
-	if err != nil {
+	if err := s.findPage(ctx); err != nil {
 		return nil, err
 	}
 	response := &apiv1.ListDecisionsResponse{Decisions: s.found, Next: s.next, AdvisedFromMs: a.logs.Advised.CompleteSince()}
@@ -219,6 +218,7 @@ func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResp
 	}
 	response.KeptFromMs = max(response.AllowedFromMs, response.AdvisedFromMs)
 	response.SearchedFromMs = s.searchedFrom
+	response.OutcomesFromMs = a.OutcomesSince()
 	CutPage(response, f.limit)
 	for _, d := range response.Decisions {
 		if err := a.addOutcomes(ctx, d); err != nil {
@@ -246,6 +246,37 @@ type search struct {
 	err     error  // error from add
 
 	searchedFrom int64 // an answer just before this time was recorded under another token key
+	lastCopy     ID    // the decision that addCopiesOf has read last
+}
+
+// findPage sets s.found and s.next.
+func (s *search) findPage(ctx context.Context) (err error) {
+	isComplete, result := false, s.storedResult()
+	switch {
+	case s.transactionID != "":
+		isComplete, err = s.findByTransactionID(ctx)
+		s.sort()
+	case result.IsFraud() && s.archive.logs.hasAllFrauds.Load():
+		isComplete = true
+	case s.req.Outcome != "" && s.req.Outcome != noOutcome:
+		isComplete, err = s.findByOutcome(ctx)
+	}
+	if !isComplete && err == nil {
+		s.found, s.next, s.budget = nil, "", maxWork
+		err = s.findNewestFirst(ctx)
+	}
+	if err == nil && result.IsFinding() && (s.transactionID == "" || !isComplete) {
+		err = s.addFindings(ctx)
+	}
+	return err
+}
+
+func (s *search) findByTransactionID(ctx context.Context) (isComplete bool, err error) {
+	key := TransactionKey(s.transactionID)
+	if isComplete, err = s.findByKey(ctx, key, s.from, s.to); err != nil || !isComplete {
+		return false, err
+	}
+	return true, s.addCopies(ctx, key, s.from)
 }
 
 // add appends the record's decision to s.found if the decision matches the filter.
@@ -318,34 +349,16 @@ func (s *search) findByKey(ctx context.Context, key uint64, from, to int64) (isC
 // rare outcome such as fraud. If too many outcomes match, it returns false and the caller must scan
 // by time instead. With so many matches, a scan soon fills a page.
 func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error) {
-	result := s.req.Outcome
-	if result == stored.WithdrawnFraud {
-		result = outcome.ConfirmedFraud.String()
-	}
-	ids, recordCount := map[string]ID{}, 0
-	err = s.archive.logs.Outcomes.FindBetween(ctx, resultKey(result), s.from-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
-		recordCount++
-		if o := readOutcome(record); o != nil && (s.belowID == "" || o.DecisionId < s.belowID) {
-			if id, err := ParseID(o.DecisionId); err == nil && s.from <= id.Time() && id.Time() < s.to {
-				ids[o.DecisionId] = id
-			}
-		}
-		return recordCount < maxWindowWork
-	})
-	if err != nil || recordCount == maxWindowWork {
+	ids, isComplete, err := s.findIDs(ctx, s.archive.logs.Outcomes, resultKey(s.storedResult().String()), maxWindowWork)
+	if err != nil || !isComplete {
 		return false, err
 	}
-	newestIDs := make([]string, 0, len(ids))
-	for idText := range ids {
-		newestIDs = append(newestIDs, idText)
-	}
-	slices.SortFunc(newestIDs, func(a, b string) int { return strings.Compare(b, a) })
-	for i, idText := range newestIDs {
-		if _, err := s.findByKey(ctx, ids[idText].Key(), ids[idText].Time(), ids[idText].Time()+1); err != nil {
+	for i, id := range ids {
+		if _, err := s.findByKey(ctx, id.Key(), id.Time(), id.Time()+1); err != nil {
 			return false, err
 		}
-		if hasMore := i+1 < len(newestIDs); hasMore && (len(s.found) >= s.limit || s.budget <= 0) {
-			s.next = idText
+		if hasMore := i+1 < len(ids); hasMore && (len(s.found) >= s.limit || s.budget <= 0) {
+			s.next = id.String()
 			return true, nil
 		}
 		s.budget -= decodeCost * decodeCost // findByKey searches every file of the log

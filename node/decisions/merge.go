@@ -38,6 +38,7 @@ func MergePages(pages []*apiv1.ListDecisionsResponse, limit int) *apiv1.ListDeci
 		merged.AllowedFromMs = max(merged.AllowedFromMs, p.AllowedFromMs)
 		merged.AdvisedFromMs = max(merged.AdvisedFromMs, p.AdvisedFromMs)
 		merged.SearchedFromMs = max(merged.SearchedFromMs, p.SearchedFromMs)
+		merged.OutcomesFromMs = max(merged.OutcomesFromMs, p.OutcomesFromMs)
 		merged.Unreachable = append(merged.Unreachable, p.Unreachable...)
 	}
 	merged.Decisions = slices.DeleteFunc(merged.Decisions, func(d *apiv1.Decision) bool { return d.Id < merged.Next })

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/checklog"
-	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -60,17 +58,14 @@ func (a *Archive) addOutcomes(ctx context.Context, d *apiv1.Decision) error {
 	if err != nil {
 		return err
 	}
-	d.Outcomes = nil
-	err = a.logs.Outcomes.FindBetween(ctx, id.Key(), id.Time()-dayMillis, math.MaxInt64, func(_ recordlog.Position, _ int64, record []byte) bool {
-		if o := readOutcome(record); o != nil && o.DecisionId == d.Id {
-			d.Outcomes = append(d.Outcomes, o)
-		}
-		return true
-	})
-	slices.Reverse(d.Outcomes)
-	sortOutcomes(d.Outcomes)
+	records, err := a.logs.readRecords(ctx, id)
+	d.Outcomes = records.outcomes()
+	d.OutcomesDeleted = d.Authorization() == nil && !d.OnlyFinding && d.AtMs < a.OutcomesSince()
 	return err
 }
+
+// OutcomesSince returns the time before which outcomes were deleted for lack of space, or zero.
+func (a *Archive) OutcomesSince() int64 { return a.logs.Outcomes.DisplacedBefore() }
 
 func sortOutcomes(outcomes []*apiv1.PaymentOutcome) {
 	slices.SortStableFunc(outcomes, func(a, b *apiv1.PaymentOutcome) int { return cmp.Compare(a.AtMs, b.AtMs) })
@@ -91,6 +86,8 @@ type OutcomeResultWithPeers struct {
 	PeerAnswers []*apiv1.Decision
 	// LastCheckAt is the time of the last check before the outcome. The caller forwards it as PaidFromMs.
 	LastCheckAt int64
+	// IsOnlyFinding is set if the payment is known only from its findings.
+	IsOnlyFinding bool
 }
 
 // Report records the outcomes of an institution's payments. It returns a result for each outcome.
@@ -123,12 +120,10 @@ func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 // pick the right payment, because payments at different nodes can share a transaction id.
 func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]OutcomeResultWithPeers, error) {
 	batch := &outcomeBatch{
-		archive: a, institution: institution, gaps: newGapReader(0),
+		archive: a, institution: institution, gaps: gapReader{},
 		lacksPeer: peerAnswers.IsIncomplete, forwarded: map[string][]*apiv1.PaymentOutcome{},
 	}
 	defer a.reportNewOutcomes(ctx, &batch.added)
-	a.reportLock.Lock()
-	defer a.reportLock.Unlock()
 	results := make([]OutcomeResultWithPeers, len(outcomes))
 	for i, o := range outcomes {
 		switch err := a.validateOutcome(o); {

@@ -9,13 +9,14 @@ import (
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/node/internal/recordlog"
 	"github.com/risknet/risknet/token"
 )
 
 // This file reads the answers that an outcome may be about, for this node and for its siblings.
 
-// findNamedAnswer returns the answer that an outcome names by its decision id, with its outcomes.
+// findNamedAnswer returns the answer that an outcome names by its decision id.
 func (a *Archive) findNamedAnswer(ctx context.Context, gaps gapReader, decisionID, institution string) (*apiv1.Decision, error) {
 	id, err := ParseID(decisionID)
 	if err != nil {
@@ -32,7 +33,7 @@ func (a *Archive) findNamedAnswer(ctx context.Context, gaps gapReader, decisionI
 	case d.LookUp:
 		return nil, problem.Errorf("decision_id: this decision is for a look-up, not a payment; specify the payment's decision id or transaction id")
 	}
-	return d, a.addOutcomes(ctx, d)
+	return d, nil
 }
 
 // TransactionOfFinding returns the transaction id of the answer that a finding or a decline names by its
@@ -48,12 +49,13 @@ func (a *Archive) TransactionOfFinding(ctx context.Context, o *apiv1.PaymentOutc
 
 // findOtherAnswers returns this node's other answers with the transaction id of d.
 // It returns nil if the id identifies no payment, or if the answers cannot be read.
-func (a *Archive) findOtherAnswers(ctx context.Context, d *apiv1.Decision) []*apiv1.Decision {
+func (a *Archive) findOtherAnswers(ctx context.Context, o *apiv1.PaymentOutcome, d *apiv1.Decision) []*apiv1.Decision {
 	transactionID := stored.TransactionID(d)
 	if transactionID == "" {
 		return nil
 	}
-	answers, err := a.findWithOutcomes(ctx, transactionID, d.Institution, d.Subjects)
+	from := checklog.FirstSearchFrom(o, min(d.AtMs, cmp.Or(d.Payment.GetTimeMs(), d.AtMs)))
+	answers, err := a.findWithOutcomes(ctx, transactionID, d.Institution, d.Subjects, from)
 	if err != nil {
 		return nil
 	}
@@ -62,8 +64,8 @@ func (a *Archive) findOtherAnswers(ctx context.Context, d *apiv1.Decision) []*ap
 
 // findWithOutcomes is like findByTransaction, but also fills in the outcomes. Many terminals can use one id, so
 // it skips the outcomes at other payees than the one in subjects.
-func (a *Archive) findWithOutcomes(ctx context.Context, transactionID, institution string, subjects []*apiv1.Subject) ([]*apiv1.Decision, error) {
-	answers, err := a.findByTransaction(ctx, transactionID, institution)
+func (a *Archive) findWithOutcomes(ctx context.Context, transactionID, institution string, subjects []*apiv1.Subject, from int64) ([]*apiv1.Decision, error) {
+	answers, err := a.findByTransaction(ctx, transactionID, institution, from)
 	if err != nil {
 		return nil, err
 	}
@@ -80,33 +82,42 @@ func (a *Archive) findWithOutcomes(ctx context.Context, transactionID, instituti
 	return answers, nil
 }
 
-// findByTransaction returns the answers with a transaction id from the last maxPaymentAgeMillis.
-func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string) ([]*apiv1.Decision, error) {
+// findByTransaction returns the answers with a transaction id since from, within the last maxPaymentAgeMillis.
+func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string, from int64) ([]*apiv1.Decision, error) {
 	if token.IsMissingNumber(transactionID) {
 		return nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id instead", transactionID)
 	}
-	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: a.now() - maxPaymentAgeMillis}, institution)
+	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: max(from, a.now()-maxPaymentAgeMillis)}, institution)
 	if err != nil {
 		return nil, err
 	}
 	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
-	isComplete, err := s.findByKey(ctx, TransactionKey(f.transactionID), f.from, f.to)
+	isComplete, err := s.findByTransactionID(ctx)
 	if err == nil && !isComplete {
 		err = problem.Errorf("transaction_id: at least %d decisions have the transaction id %q, so it does not identify a payment; specify the decision_id instead", maxRecordsPerKey, transactionID)
 	}
 	return s.found, err
 }
 
-// noPaymentError returns the error for a transaction id without answers, with possible reasons.
-func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
-	since := a.now() - maxPaymentAgeMillis
-	clauses := []i18n.Text{i18n.Textf("transaction_id: no decision was found for %q", transactionID)}
-	if from := max(since, a.CompleteSince()); from > 0 {
-		clauses = append(clauses, i18n.Textf("stored decisions go back to %s", apiv1.FormatMillis(from)))
+func noDecisionText(o *apiv1.PaymentOutcome) i18n.Text {
+	return i18n.Textf("transaction_id: no decision was found for %q", o.TransactionId)
+}
+
+// noPaymentError returns the error for a transaction id without answers since searchedFrom, with possible reasons.
+func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, o *apiv1.PaymentOutcome, searchedFrom int64) error {
+	since := max(searchedFrom, a.now()-maxPaymentAgeMillis)
+	clauses := []i18n.Text{noDecisionText(o)}
+	if since == searchedFrom {
+		clauses = append(clauses, i18n.Textf("for a payment before %s, specify its date or its decision id", apiv1.FormatMillis(since)))
+	} else {
+		clauses = append(clauses, i18n.Textf("stored decisions go back to %s", apiv1.FormatMillis(max(since, a.CompleteSince()))))
 	}
 	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if skipped > 0 {
 		clauses = append(clauses, i18n.Textf("%d \"allow\" decisions were not stored, because this node was too busy", skipped))
+	}
+	if !apiv1.IsAuthorizationResult(o.Result) {
+		clauses = append(clauses, i18n.Textf("to record the finding anyway, specify the payer, the payee and a payment date in the last 180 days"))
 	}
 	return cmp.Or(err, newNotFoundError(clauses...))
 }
@@ -118,10 +129,18 @@ const maxFoundAnswers = 20_000
 // FindPayments returns this node's answers for the given transaction ids. Other nodes use them to
 // detect payments that share an id, and to find a payment's advice and outcomes.
 func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, institution string) ([]*apiv1.FoundPayments, error) {
+	return a.FindPaymentsSince(ctx, transactionIDs, nil, institution)
+}
+
+// FindPaymentsSince is like FindPayments. from has the time from which to search for each id, or is empty.
+func (a *Archive) FindPaymentsSince(ctx context.Context, transactionIDs []string, from []int64, institution string) ([]*apiv1.FoundPayments, error) {
+	if len(from) != len(transactionIDs) {
+		from = make([]int64, len(transactionIDs))
+	}
 	results, answerCount := make([]*apiv1.FoundPayments, len(transactionIDs)), 0
 	for i, transactionID := range transactionIDs {
 		results[i] = &apiv1.FoundPayments{}
-		answers, err := a.findWithOutcomes(ctx, transactionID, institution, nil)
+		answers, err := a.findWithOutcomes(ctx, transactionID, institution, nil, from[i])
 		switch answerCount += len(answers); {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
@@ -152,7 +171,7 @@ func summaryForPeer(d *apiv1.Decision) *apiv1.Decision {
 	}
 	summary := &apiv1.Decision{
 		Id: d.Id, AtMs: d.AtMs, Institution: d.Institution, Node: d.Node,
-		Payment: d.Payment, Subjects: d.Subjects, Answer: answer, Past: d.Past,
+		Payment: d.Payment, Subjects: d.Subjects, Answer: answer, Past: d.Past, OnlyFinding: d.OnlyFinding,
 	}
 	for _, o := range d.Outcomes {
 		summary.Outcomes = append(summary.Outcomes, &apiv1.PaymentOutcome{Result: o.Result, AtMs: o.AtMs, Note: o.Note, PaidFromMs: o.PaidFromMs, DayEndMs: o.DayEndMs})

@@ -29,6 +29,10 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 	case "outcomes":
 		options.MaxBytes = o.Bytes / 8
 		return options
+	case "findings":
+		options.NeverReplaces = true
+		options.MoreKeys = appendHourKey
+		return options
 	case "questions":
 		options.MaxBytes = max(o.Bytes/64, minQuestionsBytes)
 		options.FreeBytes = nil // see minQuestionsBytes
@@ -51,13 +55,16 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 }
 
 // unusedBytes returns the unused quota of the Outcomes and Advised logs. The much busier Allowed
-// log borrows this space until those two logs need it.
+// log borrows this space until those two logs need it. It also gives up the space of the findings.
 func (l *Logs) unusedBytes() (bytes int64) {
 	for _, log := range []*recordlog.Log{l.Advised, l.Outcomes} {
 		if log != nil {
 			stats := log.Stats()
 			bytes += max(0, stats.FullBytes-stats.Bytes) // FullBytes is the log's capacity
 		}
+	}
+	if l.Findings != nil {
+		bytes -= l.Findings.Stats().Bytes
 	}
 	return bytes
 }

@@ -39,7 +39,7 @@ func (r *Recorder) Stats(now time.Time) Stats {
 		return s
 	}
 	allowed, advised, outcomes := r.logs.Allowed.Stats(), r.logs.Advised.Stats(), r.logs.Outcomes.Stats()
-	s.Bytes = allowed.Bytes + advised.Bytes + outcomes.Bytes + r.logs.Questions.Stats().Bytes
+	s.Bytes = allowed.Bytes + advised.Bytes + outcomes.Bytes + r.logs.Questions.Stats().Bytes + r.logs.Findings.Stats().Bytes
 	s.Lost = advised.Lost + outcomes.Lost
 	s.LeftOut += allowed.Lost
 	s.Allowed, s.Advised = storedAge(&allowed, r.logs.keepAllowed, now), storedAge(&advised, r.logs.keep, now)

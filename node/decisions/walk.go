@@ -140,7 +140,7 @@ func (a *Archive) CountMissing(ctx context.Context, from, to int64) (uint64, err
 // isWanted function must accept only outcomes of payments that the walk visited.
 func (a *Archive) Outcomes(ctx context.Context, w *Walk, shouldContinue func() bool, isWanted func(*apiv1.PaymentOutcome) bool, visit func(*apiv1.PaymentOutcome)) error {
 	var lookupErr error
-	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, 0, func(_ recordlog.Position, _ int64, record []byte) bool {
+	read := func(_ recordlog.Position, _ int64, record []byte) bool {
 		if !shouldContinue() {
 			return false
 		}
@@ -160,6 +160,10 @@ func (a *Archive) Outcomes(ctx context.Context, w *Walk, shouldContinue func() b
 		}
 		visit(o)
 		return true
-	})
+	}
+	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, 0, read)
+	if err == nil && lookupErr == nil {
+		err = a.logs.Findings.Scan(ctx, w.From-dayMillis, a.OutcomesSince(), 0, read)
+	}
 	return cmp.Or(lookupErr, err)
 }

@@ -284,6 +284,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	counter.setPacer(&throttle)
 	result := counter.result()
 	reach.Payments = result.Reach.Payments
+	reach.OutcomesDeleted = archive.OutcomesSince() > reach.FromMs
 	result.Reach = reach
 	return result, nil
 }

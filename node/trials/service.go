@@ -152,6 +152,7 @@ func (s *Service) processAnswers(ctx context.Context, institution string, req ti
 	case retainedFrom > req.GetFromMs():
 		reach.FromMs, reach.Cut = max(retainedFrom, coveredFrom), "kept" // cut short because older answers were deleted
 	}
+	reach.OutcomesDeleted = archive.OutcomesSince() > reach.FromMs
 	reach.LeftOut, err = archive.CountMissing(ctx, reach.FromMs, reach.ToMs)
 	return err
 }

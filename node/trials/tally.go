@@ -131,6 +131,7 @@ func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	r.Institutions += src.Institutions
 	r.WithoutBrake += src.WithoutBrake
 	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut // time ran out before all outcomes were read
+	r.OutcomesDeleted = r.OutcomesDeleted || src.OutcomesDeleted
 	r.Missing = append(r.Missing, src.Missing...)
 }
 

@@ -95,3 +95,30 @@ func testOutcomesBeside(t *testing.T, release string) {
 	report("against-the-advice", "approved")
 	wantLeft("0")
 }
+
+func TestFindingsWorkBesideASiblingOfV060(t *testing.T) {
+	t.Parallel()
+	const upgraded, old = 1, 2
+	oldProgram, newProgram := releases.Named("v0.6.0").Program(t), releases.CurrentProgram(t)
+	n := startReleasedNetwork(t, oldProgram, "--institutions", "hub,member-1,member-1")
+	runAt := func(node int, command, want string) {
+		t.Helper()
+		await.Condition(t, command+" prints "+want, func() bool {
+			out, err := n.run(oldProgram, "member-1", append(strings.Fields(command), "--endpoint", n.nodes[node].API, "-o", "json")...)
+			return err == nil && strings.Contains(out, want)
+		})
+	}
+	const parties = " --subject payer.phone=13906030001 --subject payee.merchant=0102/7103"
+	runAt(upgraded, "check --transaction-id before"+parties, "")
+	runAt(old, "decision outcome confirmed_fraud --transaction before", "")
+	n.upgradeNode(upgraded, newProgram)
+
+	date := time.Now().AddDate(0, 0, -60).Format(time.DateOnly)
+	runAt(upgraded, "decision outcome confirmed_fraud --transaction late --transaction-date "+date+parties, "")
+	for _, id := range []string{"before", "late"} {
+		listed := fmt.Sprintf(`"transaction_id":%q`, id)
+		runAt(old, "decision list --since 90d --outcome confirmed_fraud", listed)
+		runAt(old, "decision outcome confirmed_good --transaction "+id, "")
+		runAt(upgraded, "decision list --since 90d --outcome confirmed_good", listed)
+	}
+}

@@ -33,6 +33,8 @@ type paymentView struct {
 	ID, Transaction  string
 	IsLookUp         bool // no payment, so it takes no outcome, hold or identity check
 	IsRefund         bool // likewise
+	IsOnlyFinding    bool
+	OutcomesDeleted  bool
 	AtMS             int64
 	Amount           string
 	Channel          string
@@ -99,6 +101,8 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		ID:               decision.Id,
 		Transaction:      p.GetTransactionId(),
 		IsLookUp:         decision.LookUp,
+		IsOnlyFinding:    decision.OnlyFinding,
+		OutcomesDeleted:  decision.OutcomesDeleted,
 		IsRefund:         p.GetRefund(),
 		AtMS:             decision.AtMs,
 		Channel:          p.GetChannel(),

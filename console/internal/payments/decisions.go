@@ -170,6 +170,9 @@ func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, 
 	if from := results.lastResponse.SearchedFromMs; from > 0 {
 		gaps = append(gaps, pc.OtherKeyCaveat(from))
 	}
+	if from := results.lastResponse.OutcomesFromMs; from > request.FromMs {
+		gaps = append(gaps, pc.Translate("Some payment outcomes from before %s were deleted for lack of space.", web.FormatTime(from)))
+	}
 	// Decisions that allowed a payment can have their own retention period.
 	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:

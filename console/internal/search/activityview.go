@@ -138,6 +138,9 @@ func periodOf(pc *web.Page, a *apiv1.SubjectActivity) (text string) {
 	if from := a.Coverage.GetKeptFromMs(); from > a.ReadFromMs {
 		text = pc.JoinSentences(text, pc.Translate("Some or all decisions before %s have been deleted. Those for payments that passed are deleted first.", dayAndTime(pc, from)))
 	}
+	if from := a.Coverage.GetOutcomesFromMs(); from > a.ReadFromMs {
+		text = pc.JoinSentences(text, pc.Translate("Some payment outcomes from before %s were deleted for lack of space.", dayAndTime(pc, from)))
+	}
 	if count := a.Coverage.GetLeftOut(); count > 0 {
 		text = pc.JoinSentences(text, pc.Translate("Decisions from this period that were not stored: %d. A node was too busy, or its disk was full.", count))
 	}

@@ -39,6 +39,7 @@ type benefit struct {
 	frauds                     payments.Total // excludes missedFrauds
 	missedFrauds               payments.Total // frauds that went through
 	from, to                   time.Time
+	outcomesFromMs             int64
 	unreachable                []string
 	err                        error
 }
@@ -89,6 +90,7 @@ func countBenefit(ctx context.Context, node web.Node, now time.Time) *benefit {
 	request := &apiv1.ListDecisionsRequest{FromMs: b.from.UnixMilli(), Advice: risk.StepUp.String(), Limit: maxBenefitAnswers}
 	next, err := node.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		keptFrom = max(keptFrom, page.KeptFromMs)
+		b.outcomesFromMs = max(b.outcomesFromMs, page.OutcomesFromMs)
 		b.unreachable = slices.Compact(append(b.unreachable, page.Unreachable...))
 		for _, d := range page.Decisions {
 			oldestRead = d.AtMs
@@ -245,6 +247,9 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 	}
 	if b.missedFrauds.Count > 0 {
 		view.Figures = append(view.Figures, b.missedFrauds.Stat(pc.Locale, pc.Translate("Fraud that went through")))
+	}
+	if from := time.UnixMilli(b.outcomesFromMs); b.outcomesFromMs != 0 && from.After(b.from) {
+		view.Period = pc.JoinSentences(view.Period, pc.Translate("Some payment outcomes from before %s were deleted for lack of space.", pc.FormatDayAndTime(from)))
 	}
 	if len(b.unreachable) > 0 {
 		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(b.unreachable, ", ")))

@@ -52,8 +52,9 @@ type Counts struct {
 	WithoutID          int `json:"without_transaction_id"`
 	WithoutOutcome     int `json:"without_outcome"`
 	WithoutOldDecision int `json:"without_old_decision"`
-	Young              int `json:"young"`    // good for lack of a finding, and younger than ChargebackDays
-	Enforced           int `json:"enforced"` // stopped by an answer that was binding, and without a finding
+	Young              int `json:"young"`                      // good for lack of a finding, and younger than ChargebackDays
+	Enforced           int `json:"enforced"`                   // stopped by an answer that was binding, and without a finding
+	OutcomesDeleted    int `json:"outcomes_deleted,omitempty"` // neither fraud nor good
 }
 
 // Gaps describes the answers that a [Result] lacks.

@@ -213,3 +213,17 @@ func TestAFailedSearchGivesNoResult(t *testing.T) {
 		t.Errorf("got %v and %v", result, err)
 	}
 }
+
+func TestPaymentWithDeletedOutcomesIsNotGood(t *testing.T) {
+	node := nodeWith("A allow", "B deny", "C allow confirmed_fraud", "D deny confirmed_good", "E allow")
+	for _, page := range node.pages[:4] {
+		page.Decisions[0].OutcomesDeleted = true
+	}
+	r := compare(t, node)
+	if r.All.Neither.Payments != 2 || r.All.Frauds.Payments != 1 || r.All.Good.Payments != 2 {
+		t.Errorf("got %+v, want 2 neither, 1 fraud and 2 good", r.All)
+	}
+	if r.OutcomesDeleted != 2 || r.WithoutOutcome != 1 || len(r.Warnings(nil)) != 1 {
+		t.Errorf("got %+v and the warnings %v", r.Counts, r.Warnings(nil))
+	}
+}

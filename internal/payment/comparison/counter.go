@@ -95,7 +95,9 @@ func (c *counter) count(p *payment.Payment[causes]) {
 	if p.Finding().Result != outcome.None {
 		return
 	}
-	if scored.Old == scorecard.NotKnown {
+	if p.HasLostOutcomes() {
+		c.result.OutcomesDeleted++
+	} else if scored.Old == scorecard.NotKnown {
 		c.result.WithoutOutcome++
 	}
 	if scored.Label == scorecard.Good && p.Last().AtMs >= c.youngFromMs {

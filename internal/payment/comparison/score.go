@@ -63,6 +63,9 @@ func score(p *payment.Payment[causes]) scorecard.Payment {
 }
 
 func labelOf(p *payment.Payment[causes]) scorecard.Label {
+	if p.HasLostOutcomes() {
+		return scorecard.Neither
+	}
 	return scorecard.LabelOf(cmp.Or(p.Finding().Result, p.Authorization()))
 }
 

@@ -25,6 +25,10 @@ func (r *Result) Warnings(formatTime func(int64) string) (texts []i18n.Text) {
 		texts = append(texts, i18n.Textf("Decisions from before %s were deleted. Nodes often delete allow decisions first, so the stop rates may be too high. Start the period after that time.",
 			formatTime(r.CompleteFromMs)))
 	}
+	if r.OutcomesDeleted > 0 {
+		texts = append(texts, i18n.Textf("Payments whose outcomes may have been deleted for lack of space: %s. They count as neither fraud nor legitimate, so the share of fraud may be too high.",
+			i18n.Number(r.OutcomesDeleted)))
+	}
 	if r.LeftOut > 0 {
 		texts = append(texts, i18n.Textf("Decisions not stored because a node was busy or its disk was full: %s. The stop rates may be too high.",
 			i18n.Number(r.LeftOut)))

@@ -1,9 +1,12 @@
 package checklog
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
 )
 
 // The record of an outcome is 'o', an encoded apiv1.PaymentOutcome, and the institution's name in a field that the
@@ -35,4 +38,17 @@ func ReadOutcome(record []byte) (o *apiv1.PaymentOutcome, institution string) {
 	}
 	o.ProtoReflect().SetUnknown(nil)
 	return o, institution
+}
+
+// AuthorizationMillis is how far back the checks of an authorization are sought first: a day for the result to
+// arrive, and a day in which checks can repeat a payment.
+const AuthorizationMillis = 2 * payment.RepeatWindowMillis
+
+// FirstSearchFrom returns the time from which the checks of an outcome's payment are sought first. It is zero for a
+// finding, which may be about any stored payment.
+func FirstSearchFrom(o *apiv1.PaymentOutcome, now int64) int64 {
+	if !apiv1.IsAuthorizationResult(o.Result) {
+		return 0
+	}
+	return min(now, cmp.Or(o.AtMs, now), cmp.Or(o.PaidFromMs, o.PaidToMs, now)) - AuthorizationMillis
 }

@@ -11,11 +11,18 @@ import (
 
 // cursor is a reader's place in each log. Readers store its text, so the form must stay readable: base64url of
 // the four fields of each recordlog.Cursor in 8 bytes each, and a CRC-32 of the node's name and those bytes. All
-// numbers are big-endian.
-type cursor [len(logNames)]recordlog.Cursor
+// numbers are big-endian. The fields of a backfill follow those of the logs only while it lasts, because releases up
+// to v0.6.0 refuse them.
+type cursor struct {
+	logs     [len(logNames)]recordlog.Cursor
+	backfill backfill
+}
 
 func (c *cursor) encode(node string) string {
-	data, _ := binary.Append(nil, binary.BigEndian, c) // it fails only for types without a fixed size
+	data, _ := binary.Append(nil, binary.BigEndian, c.logs) // it fails only for types without a fixed size
+	if c.backfill.isActive() {
+		data, _ = binary.Append(data, binary.BigEndian, c.backfill)
+	}
 	data = binary.BigEndian.AppendUint32(data, checksum(node, data))
 	return base64.RawURLEncoding.EncodeToString(data)
 }
@@ -25,7 +32,8 @@ func parseCursor(text, node string) (c cursor, err error) {
 		return c, nil
 	}
 	data, _ := base64.RawURLEncoding.DecodeString(text) // a wrong text fails the comparison below
-	_, _ = binary.Decode(data, binary.BigEndian, &c)
+	size, _ := binary.Decode(data, binary.BigEndian, &c.logs)
+	_, _ = binary.Decode(data[size:], binary.BigEndian, &c.backfill)
 	if c.encode(node) != text {
 		return cursor{}, problem.Errorf("cursor: not a complete cursor from node %s; send the cursor from this node's last response, or omit it to read from the oldest record", node)
 	}

@@ -24,18 +24,21 @@ const pageBytes = 384 << 10
 // logNames has the order of the logs in a cursor.
 var logNames = [...]string{"allowed", "advised", "outcomes"}
 
+const outcomesLog = 2 // in logNames
+
 // Service implements the API of the feed.
 type Service struct {
 	apiv1.UnimplementedFeedServer
-	env     *env.Env
-	logs    [len(logNames)]*recordlog.Log
-	archive *decisions.Archive
-	slot    chan struct{} // one page at a time, so that readers take at most one core
+	env      *env.Env
+	logs     [len(logNames)]*recordlog.Log
+	findings *recordlog.Log
+	archive  *decisions.Archive
+	slot     chan struct{} // one page at a time, so that readers take at most one core
 }
 
 // New returns the feed of a node that keeps decisions.
 func New(e *env.Env, logs *decisions.Logs, archive *decisions.Archive) *Service {
-	s := &Service{env: e, archive: archive, slot: make(chan struct{}, 1)}
+	s := &Service{env: e, findings: logs.Findings, archive: archive, slot: make(chan struct{}, 1)}
 	s.logs = [...]*recordlog.Log{logs.Allowed, logs.Advised, logs.Outcomes}
 	return s
 }
@@ -59,24 +62,45 @@ func (s *Service) ReadFeed(ctx context.Context, req *apiv1.ReadFeedRequest) (*ap
 	p := newPage(node, s.env.Caller(ctx).Institution, s.archive)
 	response := p.response
 	response.NowMs, response.CompleteUntilMs = s.env.Now().UnixMilli(), math.MaxInt64
-	for i, log := range s.logs {
-		p.logName = logNames[i]
-		read, err := log.Follow(place[i], pageBytes, func(timeMillis int64, record []byte) error {
-			return p.addRecord(ctx, timeMillis, record)
-		})
-		if err != nil {
-			return nil, env.InternalError(err)
-		}
-		p.addGaps(read.Gaps...)
-		place[i] = read.Cursor
-		response.More = response.More || read.HasMore
-		response.CompleteUntilMs = min(response.CompleteUntilMs, read.Cursor.Time)
+	if place.backfill.isActive() {
+		err = s.readBackfill(ctx, p, &place.backfill)
+	} else {
+		err = s.readLogs(ctx, p, &place)
+	}
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	for _, c := range place.logs {
+		response.CompleteUntilMs = min(response.CompleteUntilMs, c.Time)
+	}
+	if place.backfill.isActive() {
+		response.More = true
+		response.CompleteUntilMs = min(response.CompleteUntilMs, place.backfill.From)
 	}
 	if response.More {
 		cores.NoteWork()
 	}
 	response.Cursor = place.encode(node)
 	return p.finish(), nil
+}
+
+func (s *Service) readLogs(ctx context.Context, p *page, place *cursor) error {
+	for i, log := range s.logs {
+		p.logName = logNames[i]
+		read, err := log.Follow(place.logs[i], pageBytes, func(timeMillis int64, record []byte) error {
+			return p.addRecord(ctx, timeMillis, record)
+		})
+		if err != nil {
+			return err
+		}
+		p.addGaps(read.Gaps...)
+		if i == outcomesLog {
+			place.backfill = s.backfillAfter(place.logs[i], &read)
+		}
+		place.logs[i] = read.Cursor
+		p.response.More = p.response.More || read.HasMore
+	}
+	return nil
 }
 
 // Off is the feed of a node that keeps no decisions. It refuses every call with Err.

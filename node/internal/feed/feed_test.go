@@ -166,7 +166,7 @@ func TestFeedRefusesACursorThatIsCutOrOfAnotherNode(t *testing.T) {
 
 // Readers store cursors and the ids of outcomes.
 func TestCursorAndOutcomeIDDoNotChange(t *testing.T) {
-	c := cursor{{Run: 1, Next: 2, Time: 3, Lacking: 4}}
+	c := cursor{logs: [3]recordlog.Cursor{{Run: 1, Next: 2, Time: 3, Lacking: 4}}}
 	if got, want := c.encode("n1"), "AAAAAAAAAAEAAAAAAAAAAgAAAAAAAAADAAAAAAAAAAQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAa3n6xw"; got != want {
 		t.Errorf("got the cursor %s", got)
 	}

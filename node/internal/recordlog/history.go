@@ -62,6 +62,8 @@ type history struct {
 	Runs []run `json:"runs"`
 	// RemovedEnd is Log.removedEnd at the time of saving.
 	RemovedEnd Position `json:"removed_end,omitempty"`
+	// RemovedUntil is Log.removedUntil. Releases up to v0.6.0 drop it.
+	RemovedUntil int64 `json:"removed_until,omitempty"`
 }
 
 // run is the time from an Open to the next Close.
@@ -86,6 +88,12 @@ func loadHistory(dir string) (history, error) {
 		return history{}, nil
 	}
 	return h, nil
+}
+
+func (l *Log) historyWith(runs []run) history {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return history{runs, l.removedEnd, l.removedUntil}
 }
 
 func (h history) save(dir string) error {
@@ -184,7 +192,7 @@ func (l *Log) endRun() error {
 	if l.isDropping {
 		return nil // no record tells of these drops, so the next run must
 	}
-	ended := history{slices.Clone(l.history.Runs), l.lastRemovedEnd()} // a reader may still use l.history
+	ended := l.historyWith(slices.Clone(l.history.Runs)) // a reader may still use l.history
 	last := &ended.Runs[len(ended.Runs)-1]
 	last.End, last.EndedAt = l.end(), now
 	return ended.save(l.dir)

@@ -34,12 +34,9 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 		return nil
 	}
 	from = max(from, l.retentionCutoff())
+	newest := l.end().segment()
 	return l.eachSegment(ctx, from, to, func(s *segment) (bool, error) {
-		var starts []uint32
-		err := l.withIndex(s, func(x segmentIndex) (err error) {
-			starts, err = x.find(key)
-			return err
-		})
+		starts, err := l.findStarts(s, key, s.number+recentSegments >= newest)
 		if err != nil || len(starts) == 0 {
 			return true, err
 		}
@@ -140,7 +137,7 @@ func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segme
 		return err // other errors have already been logged
 	}
 	var visitErr error
-	for _, s := range slices.Backward(l.allSegments()) {
+	for _, s := range slices.Backward(l.segmentsSince(from)) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -162,8 +159,13 @@ func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segme
 func (l *Log) allSegments() []*segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.withOpenSegment(l.sealed)
+}
+
+// withOpenSegment requires l.mu.
+func (l *Log) withOpenSegment(sealed []*segment) []*segment {
 	openSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags, index: l.index.snapshot()}
-	return append(l.sealed[:len(l.sealed):len(l.sealed)], openSegment)
+	return append(slices.Clip(sealed), openSegment)
 }
 
 // withIndex calls fn with the index of a segment. It rebuilds a missing or damaged index first.

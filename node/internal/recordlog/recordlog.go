@@ -39,6 +39,8 @@ type Options struct {
 	// Donor, if not nil, returns a log on the same disk, or nil. While that log is the larger one, its records
 	// are replaced instead. It must have no donor itself.
 	Donor func() *Log
+	// NeverReplaces keeps the log's own records on a full disk. Only those of the donor make way.
+	NeverReplaces bool
 	// QueueBytes is the size of the write buffer. Zero means 16 MiB.
 	QueueBytes int
 	// CheckDiskSpace, if not nil, returns an error while disk space is low. During that time, records
@@ -113,7 +115,10 @@ type Log struct {
 	written int64 // see Stats.Written
 	synced  syncPoint
 	// removedEnd is the end of the segment that was removed last, or zero. A follower there has missed none of it.
-	removedEnd Position
+	removedEnd   Position
+	removedUntil int64 // time of the newest record that was removed; zero if unknown
+	// newestSoFar caches, for each sealed segment, the newest time in it or before it.
+	newestSoFar []int64
 	*segmentFlags
 }
 
@@ -166,6 +171,7 @@ func openFiles(dir string, o Options) (*Log, error) {
 		return nil, errors.Join(err, lock.Close())
 	}
 	l.debt = l.size
+	l.removedUntil = l.history.RemovedUntil
 	l.removedEnd, l.savedRemovedEnd = l.history.RemovedEnd, l.history.RemovedEnd
 	return l, nil
 }

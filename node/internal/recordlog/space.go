@@ -56,7 +56,11 @@ func (l *Log) replaceOldest(n int64) error {
 		return nil
 	}
 	for l.debt > 0 {
-		freed, err := l.payer().removeForDebt(l, slack)
+		payer := l.payer()
+		if payer == l && l.opts.NeverReplaces {
+			return nil
+		}
+		freed, err := payer.removeForDebt(l, slack)
 		if err != nil || freed == 0 {
 			return err
 		}
@@ -70,7 +74,11 @@ func (l *Log) payer() *Log {
 	if l.opts.Donor == nil {
 		return l
 	}
-	if donor := l.opts.Donor(); donor != nil && donor.bytesOnDisk() > max(minLogBytes, l.bytesOnDisk()) {
+	donorKeeps := int64(minLogBytes)
+	if !l.opts.NeverReplaces {
+		donorKeeps = max(donorKeeps, l.bytesOnDisk())
+	}
+	if donor := l.opts.Donor(); donor != nil && donor.bytesOnDisk() > donorKeeps {
 		return donor
 	}
 	return l
@@ -108,4 +116,25 @@ func (l *Log) removeUnwanted(s *segment) error {
 	}
 	l.debt = max(l.debt, 0) - s.bytesOnDisk()
 	return nil
+}
+
+// DisplacedBefore returns the time before which unexpired records were removed for lack of space, or zero.
+func (l *Log) DisplacedBefore() int64 {
+	cutoff := l.retentionCutoff()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	number, first := l.number, l.index.summary
+	if len(l.sealed) > 0 {
+		number, first = l.sealed[0].number, l.sealed[0].summary
+	}
+	until := l.removedUntil
+	// The history is out of date after a crash, a restore or an earlier release.
+	isKnown := until != 0 && l.removedEnd.segment()+1 >= number
+	if first.records > 0 && (!isKnown || first.oldest < until) {
+		until = first.oldest
+	}
+	if number == 1 || until == 0 || until < cutoff {
+		return 0
+	}
+	return until + 1
 }

@@ -112,3 +112,18 @@ func TestDonorMakesWayOnAFullDisk(t *testing.T) {
 	requireMebibytes(t, "both logs", donor.bytesOnDisk()+l.bytesOnDisk(), 20, 29)
 	requireMebibytes(t, "the donor", donor.bytesOnDisk(), 10, 19)
 }
+
+func TestLogThatNeverReplacesKeepsItsRecordsOnAFullDisk(t *testing.T) {
+	d := &testDisk{t: t, size: 2*testReserve + 8*mebibyte}
+	donor := d.open(nil)
+	l := d.open(donor)
+	l.opts.NeverReplaces = true
+	d.write(donor, 8)
+	d.write(l, 12)
+	if l.Stats().HasRemoved || l.DisplacedBefore() != 0 {
+		t.Errorf("the log has removed records: %+v", l.Stats())
+	}
+	if got := donor.DisplacedBefore(); got != donor.Stats().Oldest {
+		t.Errorf("the donor's records were displaced before %d, want %d", got, donor.Stats().Oldest)
+	}
+}

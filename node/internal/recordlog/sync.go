@@ -47,12 +47,12 @@ func (l *Log) Sync() error {
 	if err := l.syncWritten(now); err != nil {
 		return err
 	}
-	removedEnd := l.lastRemovedEnd()
-	if l.isHistorySaved && l.savedRemovedEnd == removedEnd {
+	current := l.historyWith(l.history.Runs)
+	if l.isHistorySaved && l.savedRemovedEnd == current.RemovedEnd {
 		return nil
 	}
-	err := history{l.history.Runs, removedEnd}.save(l.dir)
-	l.isHistorySaved, l.savedRemovedEnd = err == nil, removedEnd
+	err := current.save(l.dir)
+	l.isHistorySaved, l.savedRemovedEnd = err == nil, current.RemovedEnd
 	return err
 }
 

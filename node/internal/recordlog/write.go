@@ -303,6 +303,8 @@ func (l *Log) remove(s *segment) error {
 	defer l.mu.Unlock()
 	l.sealed = slices.DeleteFunc(slices.Clone(l.sealed), func(other *segment) bool { return other == s })
 	l.removedEnd = newPosition(s.number, s.size)
+	l.removedUntil = max(l.removedUntil, s.newest)
+	l.newestSoFar = nil
 	return nil
 }
 

@@ -165,6 +165,7 @@ func add(total, next *apiv1.FindAnswersResponse) {
 	c := total.Coverage
 	c.KeptFromMs = max(c.KeptFromMs, next.Coverage.GetKeptFromMs())
 	c.SearchedFromMs = max(c.SearchedFromMs, next.Coverage.GetSearchedFromMs())
+	c.OutcomesFromMs = max(c.OutcomesFromMs, next.Coverage.GetOutcomesFromMs())
 	c.LeftOut += next.Coverage.GetLeftOut()
 	if oldest := next.Coverage.GetOldestMs(); oldest != 0 {
 		c.OldestMs = min(oldest, cmp.Or(c.OldestMs, oldest))

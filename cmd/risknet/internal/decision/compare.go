@@ -42,6 +42,9 @@ A payment is a fraud if its latest finding is charged_back or confirmed_fraud. A
 without a finding is neither fraud nor legitimate. All other payments are legitimate. The outcomes
 approved and declined are the decisions of your old system, and a chargeback means approved.
 
+A payment whose outcomes may have been deleted is neither fraud nor legitimate. In JSON,
+"outcomes_deleted" counts these payments if there are any.
+
 The "listing" row covers the shared list, and the "local_override" row covers your own lists and
 exceptions.
 

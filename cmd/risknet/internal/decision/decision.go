@@ -46,6 +46,8 @@ type decisionJSON struct {
 	OwnFacts        map[string]string    `json:"own_facts,omitempty"` // empty if missing or unreadable
 	TraceID         string               `json:"trace_id,omitempty"`
 	IsLookUp        bool                 `json:"look_up,omitempty"`
+	IsOnlyFinding   bool                 `json:"only_finding,omitempty"`
+	OutcomesDeleted bool                 `json:"outcomes_deleted,omitempty"`
 	Outcomes        []outcomeJSON        `json:"outcomes"`
 	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
@@ -113,6 +115,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		TraceID:  d.TraceId,
 		Outcomes: []outcomeJSON{},
 	}
+	out.IsOnlyFinding, out.OutcomesDeleted = d.OnlyFinding, d.OutcomesDeleted
 	for _, s := range d.Subjects {
 		out.Subjects = append(out.Subjects, subjectRoleJSON{s.Kind, s.Role})
 	}
@@ -167,6 +170,11 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 	out := newDecisionJSON(d)
 	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs),
 		cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
+	if d.OnlyFinding {
+		fmt.Fprintln(w, cli.Tr("No decision is stored for this payment. It is known only from its finding."))
+		printDecisionOutcomes(w, d)
+		return
+	}
 	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
 	if out.IsLookUp {
 		fmt.Fprintln(w, cli.Tr("This is a look-up: it is not counted as a payment."))
@@ -198,6 +206,13 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 		if !slices.ContainsFunc(out.Facts[:i], func(earlier factsJSON) bool { return factsText(earlier.Facts) == text }) {
 			fmt.Fprintf(w, "  %s: %s\n", subjects, text)
 		}
+	}
+	printDecisionOutcomes(w, d)
+}
+
+func printDecisionOutcomes(w io.Writer, d *apiv1.Decision) {
+	if d.OutcomesDeleted {
+		fmt.Fprintln(w, cli.Tr("Outcomes of this payment may have been deleted for lack of space."))
 	}
 	for _, o := range d.Outcomes {
 		fmt.Fprintf(w, "%s: %s  %s  %s\n", cli.Tr("outcome"),

@@ -80,6 +80,7 @@ type decisionsJSON struct {
 	AdvisedFrom string         `json:"advised_from"` // start of retention for stricter answers
 
 	SearchedFrom string `json:"searched_from,omitempty"` // earlier answers have a token key that the node lacks
+	OutcomesFrom string `json:"outcomes_from,omitempty"` // earlier outcomes were deleted
 }
 
 func newDecisionListCommand() *cobra.Command {
@@ -130,6 +131,9 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 				return err
 			}
 			shared.NoteMissingDecisions(cmd, lastPage, req.FromMs < lastPage.KeptFromMs)
+			if req.FromMs < lastPage.OutcomesFromMs {
+				cli.Note(cmd, "some payment outcomes from before %s were deleted for lack of space", cli.LocalTime(lastPage.OutcomesFromMs))
+			}
 			return errors.Join(emitDecisions(cmd, decisions, next, lastPage), err) // after an error, print the decisions found so far
 		})
 	}
@@ -147,6 +151,7 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		AdvisedFrom: cli.TimeText(lastPage.AdvisedFromMs),
 
 		SearchedFrom: cli.TimeText(lastPage.SearchedFromMs),
+		OutcomesFrom: cli.TimeText(lastPage.OutcomesFromMs),
 	}
 	for _, d := range decisions {
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))

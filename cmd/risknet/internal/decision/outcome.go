@@ -32,13 +32,22 @@ type OutcomeOptions struct {
 }
 
 type outcomesJSON struct {
-	Read       int                      `json:"read"`
-	Recorded   int                      `json:"noted"`
-	LeftOut    int                      `json:"left_out,omitempty"` // skipped rows, which Read does not include
-	ByResult   map[string]int           `json:"by_result"`
-	LineErrors []shared.FailedCheckJSON `json:"faults"`
+	Read            int                      `json:"read"`
+	Recorded        int                      `json:"noted"`
+	LeftOut         int                      `json:"left_out,omitempty"` // skipped rows, which Read does not include
+	ByResult        map[string]int           `json:"by_result"`
+	LineErrors      []shared.FailedCheckJSON `json:"faults"`
+	WithoutDecision int                      `json:"without_decision,omitempty"` // recorded findings whose payment has no stored decision
 
 	causesByLine map[int]error // the errors of the lines that were not sent
+}
+
+func (out *outcomesJSON) countRecorded(result string, r *apiv1.PaymentOutcomeResult) {
+	out.Recorded++
+	out.ByResult[result]++
+	if r.OnlyFinding {
+		out.WithoutDecision++
+	}
 }
 
 func newDecisionOutcomeCommand() *cobra.Command {
@@ -57,6 +66,8 @@ Outcomes stay within your institution. Recording the same outcome twice changes 
 safe to run the command again after an interruption.
 
 If several payments share a transaction id, select one with --subject or --transaction-date.
+
+A finding needs no stored decision if you specify the payer, the payee and the transaction date.
 
 The file can be CSV, XLSX or NDJSON, with these columns:
 
@@ -101,23 +112,31 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			if o.file != "" {
 				return reportOutcomeFile(cmd, c, &o)
 			}
-			setDayEnd(&o.outcome, o.dayEnd)
-			results, err := c.ReportOutcomes(cmd.Context(), []*apiv1.PaymentOutcome{&o.outcome})
-			if err != nil {
-				return err
-			}
-			if results[0].Error != "" {
-				return cli.RewordRefusedTime(cli.OutcomeError(results[0].Error), "at_ms", o.outcome.AtMs)
-			}
-			out := outcomesJSON{Read: 1, Recorded: 1, ByResult: map[string]int{o.outcome.Result: 1}, LineErrors: []shared.FailedCheckJSON{}}
-			return cli.Emit(cmd, out, func(w io.Writer) {
-				answers := results[0].Decisions
-				cli.Printf(w, "%s recorded for %s\n",
-					cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
-			})
+			return reportOneOutcome(cmd, c, &o)
 		})
 	}
 	return cmd
+}
+
+func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) error {
+	setDayEnd(&o.outcome, o.dayEnd)
+	results, err := c.ReportOutcomes(cmd.Context(), []*apiv1.PaymentOutcome{&o.outcome})
+	if err != nil {
+		return err
+	}
+	if results[0].Error != "" {
+		return cli.RewordRefusedTime(cli.OutcomeError(results[0].Error), "at_ms", o.outcome.AtMs)
+	}
+	out := outcomesJSON{Read: 1, Recorded: 1, ByResult: map[string]int{o.outcome.Result: 1}, LineErrors: []shared.FailedCheckJSON{}}
+	if results[0].OnlyFinding {
+		out.WithoutDecision = 1
+		return cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) })
+	}
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		answers := results[0].Decisions
+		cli.Printf(w, "%s recorded for %s\n",
+			cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
+	})
 }
 
 // readPaymentDetails parses a payment's date and subjects from the flags. They distinguish payments
@@ -176,8 +195,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 			if r.Error != "" {
 				out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: lineNumbers[i], Error: r.Error})
 			} else {
-				out.Recorded++
-				out.ByResult[batch[i].Result]++
+				out.countRecorded(batch[i].Result, r)
 			}
 		}
 		batch, lineNumbers = nil, nil
@@ -334,6 +352,9 @@ func printOutcomes(w io.Writer, out *outcomesJSON) {
 		if count := out.ByResult[result]; count > 0 {
 			cli.Printf(w, "recorded as %s: %s\n", cli.TermFromTable(paymentOutcomeTerms, result), cli.FormatCount(count))
 		}
+	}
+	if out.WithoutDecision > 0 {
+		cli.Printf(w, "recorded without a stored decision: %s\n", cli.FormatCount(out.WithoutDecision))
 	}
 }
 

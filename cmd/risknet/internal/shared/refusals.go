@@ -117,6 +117,7 @@ type CoverageJSON struct {
 	Missing          []missingRespondentJSON `json:"missing"`
 	WhyShortened     string                  `json:"cut,omitempty"` // empty if the whole period was examined
 	OutcomesTimedOut bool                    `json:"outcomes_cut,omitempty"`
+	OutcomesDeleted  bool                    `json:"outcomes_deleted,omitempty"`
 	WithoutBrake     uint32                  `json:"without_brake,omitempty"` // institutions that know too few payers
 
 	reach *apiv1.Reach
@@ -149,6 +150,7 @@ func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
 		Missing:          []missingRespondentJSON{},
 		WhyShortened:     r.GetCut(),
 		OutcomesTimedOut: r.GetOutcomesCut(),
+		OutcomesDeleted:  r.GetOutcomesDeleted(),
 		WithoutBrake:     r.GetWithoutBrake(),
 		reach:            r,
 	}

@@ -1,0 +1,58 @@
+package decisions
+
+import (
+	"context"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/node/internal/checklog"
+)
+
+// Every payment has an authorization, so its cost must not grow with the stored history. Its payment is sought in
+// the two days before it. If no node has the payment there, the search goes on in the recent files, which cover
+// the default disk space. An older payment is found by its date or its decision id.
+
+// findAnswersFor returns this node's answers with the transaction id of o, and the time from which it has searched.
+func (a *Archive) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers []*apiv1.Decision) (local []*apiv1.Decision, from int64, err error) {
+	from = checklog.FirstSearchFrom(o, a.now())
+	local, err = a.findWithOutcomes(ctx, o.TransactionId, institution, o.Subjects, from)
+	if err != nil || from <= 0 || hasWholePayment(o, slices.Concat(local, peers), from) {
+		return local, from, err
+	}
+	from = a.secondSearchFrom(from)
+	local, err = a.findWithOutcomes(ctx, o.TransactionId, institution, o.Subjects, from)
+	return local, from, err
+}
+
+func (a *Archive) secondSearchFrom(first int64) int64 {
+	return min(first-payment.RepeatWindowMillis, max(a.logs.Allowed.RecentSince(), a.logs.Advised.RecentSince()))
+}
+
+// hasWholePayment reports whether the answers since from have a live check that fits o, and cannot be the rest of
+// an earlier payment.
+func hasWholePayment(o *apiv1.PaymentOutcome, answers []*apiv1.Decision, from int64) (isFound bool) {
+	for _, d := range answers {
+		if contradicts(o, d) {
+			continue
+		}
+		if d.AtMs < from+payment.RepeatWindowMillis {
+			return false
+		}
+		c := stored.CheckOf(d, d)
+		isFound = isFound || c.IsPayment() && !c.IsPast
+	}
+	return isFound
+}
+
+// NeedsOlderAnswers reports whether the payment of an authorization is missing from the last two days, both here
+// and in peers. The other nodes must then be searched again from the returned time.
+func (a *Archive) NeedsOlderAnswers(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers []*apiv1.Decision) (from int64, isNeeded bool) {
+	from = checklog.FirstSearchFrom(o, a.now())
+	if from <= 0 || o.TransactionId == "" {
+		return 0, false
+	}
+	local, err := a.findByTransaction(ctx, o.TransactionId, institution, from) // recording the outcome reports the error
+	return a.secondSearchFrom(from), err == nil && !hasWholePayment(o, append(local, peers...), from)
+}
