@@ -60,9 +60,20 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 		return nil, nil
 	}
 	if s.hasPayers() {
-		c.payee = j.evidence.newPayee(c, searched, frauds, max(c.current.GetSourceDateMs(), c.current.GetOccurredToMs()))
+		c.payee = j.evidence.newPayee(c, searched, frauds, c.judgedAt())
 	}
 	return c, nil
+}
+
+// isAccused reports whether the current listing is more than a suspicion.
+func (c *fraudCase) isAccused() bool { return c.current.GetTier() > 0 }
+
+// judgedAt returns when the subject was reported. If it is not accused, it returns when its last fraud became known.
+func (c *fraudCase) judgedAt() int64 {
+	if c.isAccused() || len(c.fraudTimes) == 0 {
+		return max(c.current.GetSourceDateMs(), c.current.GetOccurredToMs())
+	}
+	return max(c.confirmedAt, slices.Max(c.fraudTimes))
 }
 
 // isUnrelated reports whether a listing is another institution's, on another list, or only an account's card.
@@ -112,7 +123,7 @@ func (c *fraudCase) addFrauds(checked []*stored.Payment) {
 		c.fraudTimes = append(c.fraudTimes, sale.AtMs)
 		c.confirmedAt = max(c.confirmedAt, p.Finding().AtMs)
 		if sale.AtMs > newest {
-			newest, c.isPlace = sale.AtMs, c.hasPayers() && isCardPresent(p)
+			newest, c.isPlace = sale.AtMs, c.hasPayers() && blame.HasPayers(c.kind) && isCardPresent(p)
 		}
 	}
 	slices.Sort(c.fraudTimes)

@@ -124,13 +124,17 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 	case c.payee != nil:
 		v.count = c.payee.Count(&j.evidence.history)
 		v.reason = v.count.Judge()
-		if c.current != nil {
+		asReported = v.reason
+		if c.isAccused() || v.reason.IsReportable() {
 			history := j.evidence.history
-			if c.current.Tier >= uint32(blame.NewPayee.Tier()) && j.evidence.search.CompleteFromMs != 0 {
+			if c.current.GetTier() >= uint32(blame.NewPayee.Tier()) && j.evidence.search.CompleteFromMs != 0 {
 				history.FromMs = 0 // the week before a new payee's first payer may have been deleted since
 			}
 			earlier, isComplete := c.payee.CountAsReported(&history)
 			asReported, v.hasAllPayers = earlier.Judge(), isComplete
+			if !c.isAccused() && !asReported.IsReportable() {
+				v.reason, v.count = asReported, earlier
+			}
 		}
 	}
 	v.Report, v.asReported = j.reportFor(c, v.reason), j.reportFor(c, asReported)
@@ -144,11 +148,7 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 	}
 	v := j.weigh(c)
 	if c.current == nil {
-		if earlier := j.findAnalystReport(c, v.Tier); earlier != nil {
-			c.leaveOut(alreadyReported(earlier))
-		} else {
-			j.report(c, v)
-		}
+		j.reportUnlisted(c, v)
 		return
 	}
 	current := reportOfListing(c.current)
@@ -160,7 +160,7 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		c.leaveOut(staysUnderOldKey(c.current))
 	case isUnfounded && j.hasAllFrauds(c):
 		j.lower(c, v)
-	case hasNews && v.Replaces(current):
+	case hasNews && v.reason.IsReportable() && v.Replaces(current):
 		j.report(c, v)
 	case hasWithdrawnEvidence && j.hasAllFrauds(c):
 		j.correctDates(c, v)
@@ -173,11 +173,29 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s is unchanged because some decisions are missing; if it is wrong, remove it with risknet list lift", c.current.Id))
 	case c.hasUndoneRaise:
 		c.leaveOut(i18n.Textf("listing %s is unchanged, because a report of these frauds was undone", c.current.Id))
+	case hasNews && !c.isAccused():
+		c.leaveOutBelowThresholds(v)
 	case hasNews:
 		c.leaveOut(i18n.Textf("listing %s is unchanged, because a new report would be weaker or expire sooner: %s", c.current.Id, j.explain(c, v)))
 	default:
 		c.leaveOut(alreadyReported(c.current))
 	}
+}
+
+func (j *fraudJudge) reportUnlisted(c *fraudCase, v verdict) {
+	switch earlier := j.findAnalystReport(c, v.Tier); {
+	case earlier != nil:
+		c.leaveOut(alreadyReported(earlier))
+	case v.reason.IsReportable():
+		j.report(c, v)
+	default:
+		c.leaveOutBelowThresholds(v)
+	}
+}
+
+func (c *fraudCase) leaveOutBelowThresholds(v verdict) {
+	c.leaveOut(i18n.Textf("below the reporting thresholds"))
+	c.newestLine(true).setBlame(i18n.Textf("{fraud cause}%s; %s", v.reason.Text(), v.count.Text()))
 }
 
 // mayReviseUnderOldKey reports whether the run may send a record for a listing under an older token key. From

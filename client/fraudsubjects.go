@@ -7,18 +7,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
 
-// Reasons to skip a subject of a fraud.
-const (
-	skippedRepeated = "the subject also appears in another fraud in the file"
-	skippedVictim   = "the payer is the victim, because the card was misused; to report the payer anyway, add --role"
-)
+const skippedRepeated = "the subject also appears in another fraud in the file"
 
 // fraudLine is a line of the preview. That of a withdrawn fraud is shown only if it affects a report.
 type fraudLine struct {
@@ -34,11 +29,6 @@ type fraudSubject struct {
 	identifier token.Subject
 	value      string // as in the file
 	lines      []*fraudLine
-}
-
-// hasPayers reports whether the reporting thresholds apply.
-func (s *fraudSubject) hasPayers() bool {
-	return blame.HasPayers(s.kind) && s.role != risk.RolePayer.String()
 }
 
 // newestLine returns the line of the latest confirmed or withdrawn fraud, or else of the other sort.
@@ -100,9 +90,10 @@ func (c *fraudSubjects) addSubject(line *fraudLine, value string) {
 		line.leaveOut(i18n.Pair(err.Error(), problem.Chinese(err)))
 		return
 	}
+	protection := f.whyProtected(field, line.payment.Parties)
 	switch key := f.keys.ring.ListSubject(identifier).Token; {
-	case field.role == risk.RolePayer.String() && !f.UserFields["role"] && isCardPresent(line.payment):
-		line.leaveOut(i18n.Textf(skippedVictim))
+	case protection != "":
+		line.leaveOut(i18n.Textf(protection))
 	case f.reported[key]: // from an earlier file
 		line.leaveOut(i18n.Textf(skippedRepeated))
 	case f.differsFromCheck(field, identifier, line.payment):

@@ -164,13 +164,13 @@ func (sim *simulation) recordOutcomes(ctx context.Context, payments []checkedPay
 }
 
 // examineMerchant has the payer's institution report the merchant of a fraud by the thresholds of `risknet decision report`.
-// To keep the demo's ledger short, it sends no suspicions, and extends a report only from a higher row.
+// To keep the demo's ledger short, it extends a report only from a higher row.
 func (sim *simulation) examineMerchant(ctx context.Context, p checkedPayment) error {
 	c, now := sim.story.customersOf(p.Payment), sim.now()
 	template := client.NewReport(risk.KindMerchant, now)
 	reason := sim.story.histories[institutionOfPayer(p.Payer)].Count(c.sales, now.UnixMilli()).Judge()
 	report := reason.Report(now.UnixMilli(), template.Item.Expiry-now.UnixMilli())
-	if report.Tier == 0 || c.report.Until > report.MadeAt && !report.Outranks(c.report) {
+	if !reason.IsReportable() || c.report.Until > report.MadeAt && !report.Outranks(c.report) {
 		return nil
 	}
 	if report.Tier > 1 { // this code also delays the settlement

@@ -14,6 +14,8 @@ type Result struct {
 	Policies     map[string]*Tally
 	// Card is about the policy Default.
 	Card scorecard.Card
+	// Reviewed counts the good payments with the advice observe under that policy.
+	Reviewed int
 	// Payees has all payees with a known fraud. Those that cost the most good payments under that policy come first.
 	Payees []*ReportedPayee
 	// HasAmountRule is set if the rule [AmountRule] has run.

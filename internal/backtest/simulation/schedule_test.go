@@ -37,5 +37,16 @@ func TestHourlyRunsApplyTheThresholdsToEveryPayee(t *testing.T) {
 		if !slices.Equal(stopped, c.want) || result.Payees[0].Reporters != len(c.want) {
 			t.Errorf("%s: stopped %q with %d reporters, want %q", name, stopped, result.Payees[0].Reporters, c.want)
 		}
+		if result.Reviewed != 0 {
+			t.Errorf("%s: %d good payments were marked for review", name, result.Reviewed)
+		}
+	}
+}
+
+func TestOneWeakReportMarksGoodPaymentsForReview(t *testing.T) {
+	head := []string{"transaction_id,time,payer,payee.account,amount_decimal,fraud,reported"}
+	lines := slices.Concat(head, salesOn("10", 1, "11 10:00"), salesOn("12", 5, ""), salesOn("13", 1, "20 10:00"))
+	if result, stopped := mustRun(t, readHistory(t, lines...), oneInstitution()); result.Reviewed != 5 || len(stopped) != 0 {
+		t.Errorf("marked %d payments for review and stopped %q, want 5 and none", result.Reviewed, stopped)
 	}
 }

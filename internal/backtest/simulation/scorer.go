@@ -28,6 +28,7 @@ type scorer struct {
 	*plan
 	card           scorecard.Card
 	defaultedFacts map[string]int
+	reviewed       int // see [Result.Reviewed]
 	payees         payeeTable
 	answer         Answer
 }
@@ -61,6 +62,9 @@ func (s *scorer) add(p *history.Payment, q *check.Query, v *risk.Verdict) error 
 		Amount: p.Amount, Currency: s.history.Currency(p), Label: p.Label, Old: p.Old,
 		IsStopped: payment.Stops(v.Advice), Causes: s.answer.Causes,
 	})
+	if v.Advice == risk.Observe && p.Label == scorecard.Good {
+		s.reviewed++
+	}
 	s.payees.addVerdict(p, v)
 	if facts := q.ReadOwnFacts(); facts != nil {
 		for set := facts.Missing | facts.Unreadable; set != 0; set &= set - 1 {

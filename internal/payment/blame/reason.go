@@ -57,7 +57,7 @@ var reasons = [...]i18n.Text{
 	ManyVictims: i18n.Textf("row 1 (victims are at least a tenth of the payers plus two)"),
 	NewPayee:    i18n.Textf("row 2 (a new payee with two or more victims)"),
 	SomeVictims: i18n.Textf("row 3 (victims are at least a third of the payers; step_up needs a second institution)"),
-	FewVictims:  i18n.Textf("row 4 (too few victims; only a suspicion)"),
+	FewVictims:  i18n.Textf("row 4 (too few victims)"),
 	Involved:    i18n.Textf("involved in a confirmed fraud"),
 	Withdrawn:   i18n.Textf("no confirmed fraud is left"),
 }

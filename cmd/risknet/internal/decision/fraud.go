@@ -68,18 +68,17 @@ file of payments. Use the same format as for "risknet check --file", and include
 column. Only the fields that you select with --subject are reported, because the payer is often the
 victim.
 
-Stolen cards are also used at legitimate merchants, so the report on a terminal, store or merchant
-depends on how many of your payers there in the last 28 days were victims. The first matching row
-applies:
+Stolen cards are also used at legitimate merchants, so the report on any payee depends on how many
+of your payers there in the last 28 days were victims. The first matching row applies:
 
   row 1  10% of the payers plus two: tier 2 for 30 days
   row 2  10%, and at least two, at a payee that is new this week: tier 2 for 7 days
   row 3  one third: tier 1 for 7 days, which leads to step_up only with a second institution
-  row 4  fewer: tier 0, a suspicion that stops no payment
+  row 4  fewer: no report
 
-In rows 1 and 3, a victim who also had a fraud at another payee within 14 days counts half. Any
-other subject, such as the payee's account, is listed after one fraud. Card fraud at a terminal or
-in a shop gets risk type 44, and its payer is skipped unless you pass --role.
+In rows 1 and 3, a victim who also had a fraud at another payee within 14 days counts half. Card
+fraud at a terminal or in a shop gets risk type 44. The payer is skipped unless you pass --role, or
+a victim's risk type such as --code 1004. Include a complaint only if the victim is your customer.
 
 Run the command every night. It previews its reports, skips those already made, and downgrades its
 own reports after a confirmed_good outcome. With --code or --tier, it bypasses the table for every
@@ -87,6 +86,7 @@ fraud in the file, and no nightly run downgrades those reports. Other flags, suc
 as in "risknet list import".`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
 			"  risknet decision report --file investigated.csv --subject payee.merchant --code 12 --dry-run\n" +
+			"  risknet decision report --file stolen.csv --subject payer.card --code 1004\n" +
 			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes",
 		Args: cobra.NoArgs,
 	}

@@ -45,9 +45,10 @@ order. Identifiers may be any text. These additional fields are supported:
 A row with a negative amount, a refund type, or true in the column is_refund, is a refund. Rules can take
 earlier refunds into account, but the result tables count only payments.
 
-A label takes effect only once it is known. Then the payer's institution reports the payee, as
-"risknet decision report" does. The backtest assumes that a stopped fraud still gets its label. The
-first table compares these policies, whose JSON keys are in parentheses:
+A label takes effect only once it is known. Then the payer's institution reports the payee on the
+next full hour, as an hourly "risknet decision report" does. A plain blacklist is updated at once.
+The backtest assumes that a stopped fraud still gets its label. The first table compares these
+policies, whose JSON keys are in parentheses:
 
   risknet                  the default policy and the rules advise more than observe; the
                            result and the other tables are about this one (default)

@@ -13,18 +13,20 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// printConclusion prints the result in one sentence, and the next steps.
+// printConclusion prints the result and the review rate, and the next steps.
 func (out *replayJSON) printConclusion(w io.Writer) {
 	if !out.Input.HasLabels {
 		stopped := out.Card.Stopped.Payments()
 		cli.Printf(w, "risknet would have stopped %s of %s (%s).\n",
 			cli.FormatCount(stopped), i18n.Count(out.Payments, "payment"), scorecard.Share(stopped, out.Payments))
 		cli.Printf(w, "warning: no payment has a label, so none counts as fraud; add --column TITLE=fraud, or --outcomes with the same transaction ids\n")
+		out.printReviewRate(w)
 		return
 	}
 	cli.Printf(w, "risknet would have stopped %s of %s (%s), with %s (%s).\n",
 		cli.FormatCount(out.FraudsCaught), i18n.Count(out.Frauds, "fraud"), shareOrZero(out.FraudsCaught, out.Frauds),
 		i18n.Count(out.GenuineStopped, "false positive"), shareOrZero(out.GenuineStopped, out.Good))
+	out.printReviewRate(w)
 	if slices.ContainsFunc(out.Card.Rows, isMatchingOwnShadowRule) {
 		cli.Printf(w, "This excludes your rules in shadow mode; the table of rules shows what they would add.\n")
 	}
@@ -39,6 +41,10 @@ func (out *replayJSON) printConclusion(w io.Writer) {
 	default:
 		cli.Printf(w, "Next: to find rules that stop more, run risknet rules suggest on the same files.\n")
 	}
+}
+
+func (out *replayJSON) printReviewRate(w io.Writer) {
+	cli.Printf(w, "Legitimate payments marked for review (observe): %s (%s).\n", cli.FormatCount(out.Reviewed), shareOrZero(out.Reviewed, out.Good))
 }
 
 func shareOrZero(part, whole int) string { return scorecard.Share(part, max(1, whole)) }

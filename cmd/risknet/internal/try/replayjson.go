@@ -22,6 +22,7 @@ type replayJSON struct {
 	Seconds        float64                `json:"seconds"`
 
 	Good                  int                 `json:"good"`
+	Reviewed              int                 `json:"reviewed"` // good payments with the advice observe
 	Neither               int                 `json:"neither"`
 	From                  string              `json:"from"`
 	To                    string              `json:"to"`
@@ -69,7 +70,7 @@ func newReplayJSON(h *history.History, remarks history.Remarks, o *simulation.Op
 		IsSimulated: h.IsSimulated, Scenarios: countsByScenarioName(r.Frauds), ByPolicy: map[string]policyTally{},
 		FraudsCaught: r.Card.Stopped.Frauds.Payments, GenuineStopped: r.Card.Stopped.Good.Payments,
 		Input: remarks, Card: r.Card, CannotMatch: r.CannotMatch, DefaultedFacts: r.DefaultedFacts, HasLostCounts: r.HasLostCounts,
-		Payees: newReportedPayees(h, r.Payees),
+		Payees: newReportedPayees(h, r.Payees), Reviewed: r.Reviewed,
 	}
 	out.From, out.To = cli.TimeText(out.first), cli.TimeText(out.last)
 	for name, t := range r.Policies {

@@ -17,8 +17,8 @@ const maxShownPayees = 10
 
 // reportedPayees sums up the reports under the policy default.
 type reportedPayees struct {
-	Listed    int `json:"listed"` // at tier 1 or higher
-	Suspected int `json:"suspected"`
+	Listed    int `json:"listed"`    // at tier 1 or higher
+	Suspected int `json:"suspected"` // had a fraud, but were not reported
 	// Costliest has the listed payees with the most good payments stopped.
 	Costliest []listedPayee `json:"costliest"`
 }
@@ -64,7 +64,7 @@ func (r *reportedPayees) print(w io.Writer) {
 		return
 	}
 	fmt.Fprintln(w)
-	cli.Printf(w, "payees listed: %s; only suspected (tier 0): %s\n", cli.FormatCount(r.Listed), cli.FormatCount(r.Suspected))
+	cli.Printf(w, "payees listed: %s; below the reporting thresholds: %s\n", cli.FormatCount(r.Listed), cli.FormatCount(r.Suspected))
 	var lines []table.Row
 	for _, p := range r.Costliest {
 		if p.Good == 0 {
