@@ -80,9 +80,9 @@ In rows 1 and 3, a victim who also had a fraud at another payee within 14 days c
 fraud at a terminal or in a shop gets risk type 44. The payer is skipped unless you pass --role, or
 a victim's risk type such as --code 1004. Include a complaint only if the victim is your customer.
 
-Run the command every night. It previews its reports, skips those already made, and downgrades its
+Run the command every hour. It previews its reports, skips those already made, and downgrades its
 own reports after a confirmed_good outcome. With --code or --tier, it bypasses the table for every
-fraud in the file, and no nightly run downgrades those reports. Other flags, such as --level, work
+fraud in the file, and no automatic run downgrades those reports. Other flags, such as --level, work
 as in "risknet list import".`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
 			"  risknet decision report --file investigated.csv --subject payee.merchant --code 12 --dry-run\n" +
