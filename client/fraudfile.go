@@ -154,9 +154,12 @@ func (c *payerCollector) keysOf(column *payeeColumn, text string) (keys []uint64
 	return nil
 }
 
+// payerOf saves the time to hash a device that follows a card, because the card identifies the payer.
 func (c *payerCollector) payerOf(row *Row) (payer payment.Parties) {
 	for _, i := range c.payers {
-		if field, text := c.cells.columns[i].Field, row.Cells[i]; text != "" && !isPayerPlaceholder(field, text) {
+		field, text := c.cells.columns[i].Field, row.Cells[i]
+		isSpareDevice := subjectFields[field].kind == risk.KindDevice && payer.Payer().Kind == risk.KindCard
+		if text != "" && !isSpareDevice && !isPayerPlaceholder(field, text) {
 			payer = append(payer, c.hash(subjectFields[field], text)...)
 		}
 	}

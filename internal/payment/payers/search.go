@@ -62,7 +62,7 @@ func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsReq
 	byID := map[string]*apiv1.Decision{}
 	for _, result := range []outcome.Result{outcome.ConfirmedFraud, outcome.ChargedBack} {
 		request := proto.CloneOf(filter)
-		request.Outcome = result.String()
+		request.Outcome, request.Limit = result.String(), math.MaxUint32
 		err := s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
 			for _, d := range page {
 				s.addDispute(d)

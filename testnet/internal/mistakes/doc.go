@@ -38,4 +38,8 @@
 //
 // Each sequence ends with a repair. Both nodes must then become ready, apply all controls, and mark
 // no answer. No step puts back an old copy of the data, restores a backup, or sets off the brake.
+//
+// # Deleted decisions
+//
+// latefrauds_test.go compares the fraud reports of a node that keeps three days with those of one that keeps all.
 package mistakes
