@@ -42,7 +42,13 @@ func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInb
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)
 	inbox.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) {
-		checker.ApplyBatch(serving.BatchOf(cut))
+		batch := serving.BatchOf(cut)
+		if cut.PolicyChanged {
+			policy, err := inbox.Store.Policy()
+			requireNoError(t, err)
+			batch.Policy = policy
+		}
+		checker.ApplyBatch(batch)
 		inbox.HandleTransaction(&cut)
 	}})
 	requireNoError(t, err)
