@@ -27,7 +27,7 @@ func TestManualSelectsThePaymentsOfAffectedPayees(t *testing.T) {
 	}{
 		{"SCAM", "approved", 10, 6, 60, 0}, {"SCAM", "declined", 50, 0, 60, 0}, {"SCAM", "approved", 40, 0, 90, 0},
 		{"HONEST", "approved", 3, 3, 40, 1}, {"HONEST", "approved", 97, 0, 50, 0},
-		{"JUDGED", "approved", 5, 1, 40, 10}, {"CLEAN", "approved", 5, 0, 40, 0},
+		{"JUDGED", "approved", 5, 1, 40, 35}, {"CLEAN", "approved", 5, 0, 40, 0},
 	} {
 		for i := range group.payers {
 			id, paidAt := len(payments), daysAgo(group.paidAgo)

@@ -50,6 +50,8 @@ type fraudReportJSON struct {
 	NotInFile []string           `json:"not_in_file"` // transaction ids of frauds missing from the file
 	Import    *shared.ImportJSON `json:"import,omitempty"`
 
+	IsUnchanged bool `json:"unchanged,omitempty"` // the run was skipped, because it would repeat the last one
+
 	WithdrawnNotInFile []string `json:"withdrawn_not_in_file,omitempty"`
 	HistoryFrom        string   `json:"history_from,omitempty"` // set if the stored decisions cover less than 28 days
 }
@@ -128,7 +130,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 			return cli.Usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
 		}
 	}
-	return cli.WithNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) (err error) {
 		reporter, err := risk.ParseID(c.Profile().Reporter)
 		if err != nil {
 			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
@@ -138,10 +140,19 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		for _, f := range shared.ReportFlags {
 			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
 		}
+		run := describeRun(cmd, o, c)
+		if last := run.findRepeated(); last != nil {
+			return last.printUnchanged(cmd)
+		}
 		out, err := findFraudSubjects(cmd, o, finder, time.UnixMilli(from))
 		if err != nil {
 			return err
 		}
+		defer func() {
+			if err == nil {
+				run.save(cmd.Context(), finder, out)
+			}
+		}()
 		chosenCount := 0
 		for _, subject := range out.Subjects {
 			if subject.Report {
