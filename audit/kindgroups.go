@@ -12,7 +12,7 @@ var kindGroups = map[string][]risk.CommandKind{
 		risk.KindRestoreRules, risk.KindSwitchRule,
 	},
 	"reports": {
-		risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindUndo,
+		risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindTestimony, risk.KindUndo,
 		risk.KindProtect, risk.KindErase,
 	},
 	"complaints": {risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays},

@@ -27,7 +27,7 @@ func listingReason(found subjectListing, role risk.Role, advice risk.Advice, sta
 		Text: body.Note, TextZH: body.NoteZH, Subject: found.subject,
 		List: listing.Item.List, Part: body.Part, Reporter: listing.Reporter,
 		ReportedAt: listing.ReportedAt, Expires: listing.Item.Expiry, State: state, Taken: listing.Taken,
-		Kind: listing.Item.Kind, Role: role, Case: listing.Case,
+		Kind: listing.Item.Kind, Role: role, Case: listing.Case, Witnesses: uint16(found.support.Witnesses),
 	}
 	if r.Text == "" || r.TextZH == "" {
 		text := defaultTextOf(&listing.Item)

@@ -65,8 +65,7 @@ func TestConformanceCommandsAreTheFrozenOnes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const lastWithCommands = 9
-	for protocol := 3; protocol <= lastWithCommands; protocol++ {
+	for _, protocol := range []int{3, 4, 5, 6, 7, 8, 9, 11} { // protocol 10 has no command
 		set.Commands = append(set.Commands, vectorsOfProtocol(t, protocol).Commands...)
 	}
 	for i := range set.Commands {

@@ -157,7 +157,7 @@ func TestCommandsAllowedInEachStage(t *testing.T) {
 			}
 			res := network.signAndApply(network.command(who, 1, params, items...), bodies)
 			ownKey := kind == KindAddKey || kind == KindRetireKey
-			allowed := (kind == KindListings || kind == KindEndImport) && (stage == StageLive || stage == StageQuarantined) || stage == StageLive && slices.Contains([]CommandKind{KindFeedback, KindComplain, KindAnswerComplaints, KindSetSealingKey, KindFindings, KindCloseDays, KindExtend}, kind) ||
+			allowed := (kind == KindListings || kind == KindEndImport) && (stage == StageLive || stage == StageQuarantined) || stage == StageLive && slices.Contains([]CommandKind{KindFeedback, KindComplain, KindAnswerComplaints, KindSetSealingKey, KindFindings, KindCloseDays, KindExtend, KindTestimony}, kind) ||
 				ownKey && stage != StageSuspended && stage != StageExited
 			if allowed != (res.Refusal == nil) || !allowed && res.Refusal.Kind != NotPermitted {
 				t.Errorf("%s when %s: %v", kind, stage, res.Refusal)

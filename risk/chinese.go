@@ -31,6 +31,9 @@ func (w *Weight) Chinese() string {
 	if w.ReviewDue {
 		text = append(text, i18n.Chinese("{weight}, a case is due for review")...)
 	}
+	if w.Witnesses > 0 {
+		text = appendWithNumber(text, i18n.Chinese("{weight}, against %d witnesses with undisputed payers"), int64(w.Witnesses))
+	}
 	text = appendWithNumber(text, i18n.Chinese("{weight}: confidence %d of 1000"), int64(w.Confidence))
 	before, after, _ := strings.Cut(i18n.Chinese("{weight}, so the strictest advice is %s"), "%s")
 	text = append(text, before...)

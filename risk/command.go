@@ -239,6 +239,9 @@ const (
 	// From protocol 9 on:
 	KindEndImport    CommandKind = 40 // mark the end of an import
 	KindStrikeErrors CommandKind = 41 // strike out errors of a reporter
+
+	// From protocol 11 on:
+	KindTestimony CommandKind = 42 // become a witness for reported payees
 )
 
 const commandKindCount = CommandKind(len(commands))
@@ -323,6 +326,8 @@ var commands = [...]commandSpec{
 
 	KindEndImport:    {name: "end_import", purpose: "mark the end of an import", chinese: "标记导入结束", params: newParams[EndImport], protocol: 9, authors: hubAndMembers},
 	KindStrikeErrors: {name: "strike_errors", purpose: "strike out an institution's errors", chinese: "核销机构的误报记录", params: newParams[StrikeErrors], protocol: 9, authors: hubOnly, quorum: true},
+
+	KindTestimony: {name: "testimony", purpose: "testify for reported payees", chinese: "为被报送的收款方作证", params: newParams[Testimony], protocol: 11, authors: hubAndMembers},
 }
 
 // newParams returns a pointer to a new zero T.

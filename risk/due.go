@@ -37,6 +37,10 @@ func DueOf(key, value []byte) (int64, error) {
 			return 0, err
 		}
 		return f.Until, nil
+	case tableWitnesses:
+		w := &witnessRecord{}
+		err := readRecord(value, w.read)
+		return w.purgeAt(), err
 	case tableComplaint:
 		c, err := ReadComplaint(key, value)
 		if err != nil {

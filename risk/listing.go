@@ -61,6 +61,7 @@ func (s ListingState) Terminal() bool {
 //   - Clean; see [CleanCount].
 //   - DelayFrom, as u8 0x81 | i64 time.
 //   - SuspendedImport, as u8 0x82 | u64 from | u64 to.
+//   - u8 0x84, if a [Testimony] has named the listing.
 //   - Case, Cause, Dispute and VersionHistory; see [Case].
 type Listing struct {
 	ID       ListingID
@@ -90,6 +91,8 @@ type Listing struct {
 	// is the import's range of the ledger. An [Undo] ends such a suspension if it restores a version from
 	// before the import.
 	SuspendedImport LeafRange
+
+	hasWitnesses bool // see witnessesMarker
 }
 
 // StateAt returns the listing's state at time t. It checks the expiry, so a listing expires without
@@ -157,11 +160,15 @@ func (l *Listing) appendTo(dst []byte) []byte {
 	if l.State == Suspended {
 		suspendedImport = l.SuspendedImport
 	}
-	if !hasCase && l.Clean == (CleanCount{}) && l.DelayFrom == 0 && suspendedImport == (LeafRange{}) {
+	if !hasCase && !l.hasWitnesses && l.Clean == (CleanCount{}) && l.DelayFrom == 0 && suspendedImport == (LeafRange{}) {
 		return l.Taken.appendTo(dst)
 	}
 	dst = appendDelayStart(l.Clean.appendTo(l.Taken.appendAll(dst)), l.DelayFrom)
-	if dst = appendSuspendedImport(dst, suspendedImport); !hasCase {
+	dst = appendSuspendedImport(dst, suspendedImport)
+	if l.hasWitnesses {
+		dst = append(dst, witnessesMarker)
+	}
+	if !hasCase {
 		return dst
 	}
 	return l.Case.appendTo(dst, l.Cause, &l.Dispute, l.VersionHistory)
@@ -178,6 +185,7 @@ func (l *Listing) read(r *reader) {
 	l.Clean.read(r)
 	l.DelayFrom = readDelayStart(r)
 	l.SuspendedImport = readSuspendedImport(r)
+	l.hasWitnesses = r.skipMarker(witnessesMarker)
 	l.Case, l.Cause, l.Dispute, l.VersionHistory = readCase(r)
 }
 
@@ -242,6 +250,8 @@ type ListingDetail struct {
 	Reputation Reputation     // the reporter's reputation
 	ByHub      bool           // the hub is the reporter
 	Source     *ListingDetail // nil unless the listing is a link; see [ListingDetail.SetSource]
+
+	witnesses *[]Witness // shared by the token's listings; see [LoadWitnesses]
 }
 
 // ActiveAt reports whether the listing is in force at time t and has reached its effective date.

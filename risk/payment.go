@@ -86,6 +86,8 @@ type Reason struct {
 	IsOwnList                bool // with [ReasonOverride]: it comes from an own list, not from an exception
 	Limit                    AmountLimit
 	PublicText, PublicTextZH string // what a customer may be told about a rule; may be empty
+
+	Witnesses uint16 // of a listing's subject; see [Witness]
 }
 
 // SubjectWeight is the combined [Weight] of all listings about one subject.

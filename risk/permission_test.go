@@ -120,6 +120,8 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 		return &AnswerComplaints{Answers: []ComplaintAnswer{{Complaint: idNamed("none"), Act: Cancel}}}, emptyTexts(1), []Body{bodyOf(nil)}
 	case KindSetSealingKey:
 		return &SetSealingKey{Algorithm: HPKE1, Public: make([]byte, 32)}, nil, nil
+	case KindTestimony:
+		return &Testimony{Statements: []WitnessStatement{{Target: ListingID{Leaf: 1}}}}, nil, nil
 	case KindFindings:
 		return &Findings{List: []Finding{{Target: ListingID{Leaf: 1}, Result: FoundCorrect}}}, nil, nil
 	case KindUndo:
@@ -201,6 +203,7 @@ var resultsByAuthor = map[CommandKind][6]Refusal{
 
 	KindEndImport:    {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindStrikeErrors: {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+	KindTestimony:    {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
 
 	KindSetProducts: {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindPermits:     {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},

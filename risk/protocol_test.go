@@ -21,6 +21,7 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 		8: {"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"},
 		9: {"end_import", "strike_errors"},
 		// Protocol 10 has no command. It lets the hub's rules read declines, frauds and refunds.
+		11: {"testimony"},
 	}
 	got := map[uint32][]string{}
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {

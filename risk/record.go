@@ -55,6 +55,8 @@ const (
 
 	tableOlderErrors = 'U' // this group exists from protocol 9 on
 	tableOpenImports = 'I'
+
+	tableWitnesses = 'V' // from protocol 11 on
 )
 
 // The same table bytes, exported for packages that store the records.
@@ -98,6 +100,8 @@ const (
 	TableStagedRules     = tableStagedRules
 	TableFormerPolicy    = tableFormerPolicy
 	TableLinks           = tableLinks
+
+	TableWitnesses = tableWitnesses
 )
 
 // Network holds the settings of the network. The [FoundNetwork] command sets them, and later

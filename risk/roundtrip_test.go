@@ -191,6 +191,8 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 			p.Listings = append(p.Listings, drawTarget(t))
 		}
 		return p
+	case KindTestimony:
+		return &Testimony{Statements: []WitnessStatement{{drawTarget(t), rapid.Int64().Draw(t, "last payer")}}}
 	case KindFindings:
 		p := &Findings{List: []Finding{}}
 		for range rapid.IntRange(0, 3).Draw(t, "findings") {

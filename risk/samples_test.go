@@ -123,6 +123,7 @@ func sampleParams() []Params {
 		&Extend{Size: 0x0102, Time: foundingTime, Expiry: foundingTime + 30*day, SourceDate: foundingTime - day, Listings: []ListingID{{Leaf: 77}, {Leaf: 77, Item: 9}, {Leaf: 78, Item: 3}}},
 		&EndImport{Import: ID{0x0e, 15: 1}},
 		&StrikeErrors{Reporter: acquirer.id, Count: 0x0102, Comment: "决定 2027/3"},
+		&Testimony{Statements: []WitnessStatement{{ListingID{Leaf: 77, Item: 3}, foundingTime - day}, {ListingID{Leaf: 78}, foundingTime}}},
 		&ReplaceHubKeys{Until: foundingTime + day, Keys: []PublicKey{spare}, Ended: []ID{{1}, {2}}, Absent: []ID{{3}}, Consent: []Consent{{Node: ID{4}, Signature: [64]byte{5, 63: 6}}}},
 	}
 }

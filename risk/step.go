@@ -298,7 +298,10 @@ func (s *stateMachine) sweep(now int64) error {
 	if err := s.sweepFindings(now); err != nil || s.net.Protocol < firstProtocolWithEarlierVersions {
 		return err
 	}
-	return s.sweepEarlierVersions(now)
+	if err := s.sweepEarlierVersions(now); err != nil || s.net.Protocol < KindTestimony.Protocol() {
+		return err
+	}
+	return s.sweepWitnesses(now)
 }
 
 // sweepListings removes expired listings with their [MeasureRecord] records. Removing a listing

@@ -678,6 +678,7 @@ func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory, 
 		}
 		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
+		next.hasWitnesses = member.hasWitnesses
 		next.setExpiry(member.previous.reporterExpiry())
 		if u.net.Protocol >= firstProtocolWithImportMarks {
 			u.applyLatestSuspension(&next, olderListings)

@@ -39,6 +39,7 @@ func vectors() map[string]string {
 	}
 	records := sampleRecords()
 	maps.Copy(records, recordsOfProtocol9())
+	maps.Copy(records, recordsOfTestimony())
 	for name, rec := range records {
 		put("record/"+name+"/key", rec.key())
 		put("record/"+name+"/value", rec.appendTo(nil))

@@ -22,6 +22,7 @@ type Weight struct {
 	Precision  uint16 // lowest precision among the reporters, per mille; 1000 if there are none
 	AtMost     Advice // strictest advice that the listings can give together
 	Policy     uint32 // version of the policy
+	Witnesses  int    // number of institutions that testify for the subject; see [Witness]
 }
 
 // reportWeight is the contribution of one report.
@@ -56,6 +57,9 @@ const (
 // A report of tier 1 that asks only for step_up never contributes to stricter advice. Listings that do
 // not corroborate count only if there are no others, and then only the strongest does; see
 // [ListingDetail.Corroborates].
+//
+// Reports of tier 1 that ask only for step_up stop no payment while the subject's witnesses outnumber the
+// origins; see [IsOutnumbered]. Witnesses never affect other reports.
 //
 // One origin can advise step_up at most. Stricter advice needs a second, independent origin, or an
 // authority. An authority counts as such only if the hub reported the listing, because any member
@@ -101,6 +105,7 @@ func (p *Policy) WeighUnder(protocol uint32, now int64, all []*ListingDetail) We
 		weights = append(weights, v)
 	}
 	if protocol >= FirstProtocolWithDuties {
+		VisitWitnesses(now, all, func(Witness) { w.Witnesses++ })
 		w = p.combineBest(w, weights)
 	} else {
 		w = p.combineByStrength(w, weights)
@@ -132,6 +137,9 @@ func (p *Policy) combineByStrength(base Weight, weights []reportWeight) Weight {
 	if w.AtMost < StepUp && counts[tentative] > 0 {
 		w = combineFirst(counts[firm] + counts[tentative])
 		w.AtMost = min(w.AtMost, StepUp)
+		if IsOutnumbered(w.Origins, w.Witnesses) {
+			w.AtMost = Observe
+		}
 	}
 	return w
 }
@@ -354,6 +362,13 @@ func (w *Weight) String() string {
 	}
 	if w.ReviewDue {
 		text = append(text, ", a case is due for review"...)
+	}
+	if w.Witnesses > 0 {
+		text = appendWithNumber(text, ", against %d witness", int64(w.Witnesses))
+		if w.Witnesses > 1 {
+			text = append(text, "es"...)
+		}
+		text = append(text, " with undisputed payers"...)
 	}
 	text = strconv.AppendUint(append(text, ": confidence "...), uint64(w.Confidence), 10)
 	text = append(append(text, " of 1000, so the strictest advice is "...), w.AtMost.String()...)

@@ -79,7 +79,7 @@ func touchesNodes(e *Entry) bool {
 		return true
 	}
 	switch command.Params.Kind() {
-	case risk.KindListings, risk.KindPublishRules, risk.KindFeedback, risk.KindProtect, risk.KindUndo, risk.KindExtend, risk.KindEndImport:
+	case risk.KindListings, risk.KindPublishRules, risk.KindFeedback, risk.KindProtect, risk.KindUndo, risk.KindExtend, risk.KindEndImport, risk.KindTestimony:
 		return false
 	}
 	return true

@@ -460,7 +460,7 @@ func isWellFormedKey(key []byte) bool {
 	switch key[0] {
 	case prefixLink:
 		return len(key) == linkKeyBytes || len(key) == linkKeyBytes+risk.ItemIDBytes
-	case prefixBody, risk.TableListings, risk.TableProtections, risk.TableTextRecords, risk.TableLinks:
+	case prefixBody, risk.TableListings, risk.TableProtections, risk.TableTextRecords, risk.TableLinks, risk.TableWitnesses:
 		return len(key) == 1+risk.ItemIDBytes
 	case risk.TableEarlierVersions:
 		return len(key) == risk.EarlierVersionKeyBytes

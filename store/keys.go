@@ -44,13 +44,14 @@ const (
 )
 
 // tables lists the first key byte of each record table, in sorted order.
-var tables = []byte("ABCDEFGIKLMQRSTUWcdehijklnoprstuvwy")
+var tables = []byte("ABCDEFGIKLMQRSTUVWcdehijklnoprstuvwy")
 
 // isCachedTable reports whether a table is also kept in memory. Every command reads these tables, and
 // they do not grow with the number of listings.
 func isCachedTable(table byte) bool {
 	switch table {
-	case risk.TableListings, risk.TableCommandOutcomes, risk.TableActs, risk.TableTextRecords, risk.TableComplaints, risk.TableFindings, risk.TableDaysClosed, risk.TableEarlierVersions:
+	case risk.TableListings, risk.TableCommandOutcomes, risk.TableActs, risk.TableTextRecords, risk.TableComplaints, risk.TableFindings, risk.TableDaysClosed, risk.TableEarlierVersions,
+		risk.TableWitnesses:
 		return false
 	default:
 		return true

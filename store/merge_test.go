@@ -138,6 +138,7 @@ func TestKeyOfAWrongLengthIsRefused(t *testing.T) {
 		risk.TableProtections:         {1 + item},
 		risk.TableTextRecords:         {1 + item},
 		risk.TableLinks:               {1 + item},
+		risk.TableWitnesses:           {1 + item},
 		risk.TableEarlierVersions:     {risk.EarlierVersionKeyBytes},
 		risk.TableActs:                {risk.MeasureRecordKeyBytes},
 		risk.TableFindings:            {risk.MeasureRecordKeyBytes},

@@ -63,17 +63,21 @@ func (m *meta) cloneForTxn() *meta {
 //     refuse it. A store switches to it in the transaction that raises the protocol to 8. Until
 //     then, an operator can go back to an older program.
 //   - Format 7 does the same for protocol 9, whose new tables older programs would take for damage.
+//   - Format 8 does the same for protocol 11.
 const (
-	metaFormat          = 5                                   // up to protocol 7
-	metaFormatProtocol8 = 6                                   // protocol 8
-	metaFormatProtocol9 = 7                                   // from protocol 9 on
-	metaUint64Count     = 8                                   // number of u64 fields in an encoded meta
-	metaFixedBytes      = 1 + metaUint64Count*8 + lthash.Size // bytes before the variable-length fields
+	metaFormat           = 5                                   // up to protocol 7
+	metaFormatProtocol8  = 6                                   // protocol 8
+	metaFormatProtocol9  = 7                                   // protocols 9 and 10
+	metaFormatProtocol11 = 8                                   // from protocol 11 on
+	metaUint64Count      = 8                                   // number of u64 fields in an encoded meta
+	metaFixedBytes       = 1 + metaUint64Count*8 + lthash.Size // bytes before the variable-length fields
 )
 
 // formatOf returns the storage format for a version of the network protocol.
 func formatOf(protocol uint32) uint8 {
 	switch {
+	case protocol >= firstProtocolWithFormat8:
+		return metaFormatProtocol11
 	case protocol >= firstProtocolWithFormat7:
 		return metaFormatProtocol9
 	case protocol >= firstProtocolWithFormat6:
@@ -82,7 +86,7 @@ func formatOf(protocol uint32) uint8 {
 	return metaFormat
 }
 
-const firstProtocolWithFormat6, firstProtocolWithFormat7 = 8, 9
+const firstProtocolWithFormat6, firstProtocolWithFormat7, firstProtocolWithFormat8 = 8, 9, 11
 
 // encode returns the stored form of m. All integers are big-endian.
 //
@@ -113,8 +117,8 @@ func decodeMeta(b []byte) (*meta, error) {
 	if len(b) < metaFixedBytes {
 		return nil, errMeta
 	}
-	if b[0] < metaFormat || b[0] > metaFormatProtocol9 {
-		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d to %d; start the program that wrote it, or move the state and raft directories out of the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol9)
+	if b[0] < metaFormat || b[0] > metaFormatProtocol11 {
+		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d to %d; start the program that wrote it, or move the state and raft directories out of the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol11)
 	}
 	var numbers [metaUint64Count]uint64
 	for i := range numbers {

@@ -89,7 +89,8 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 	return one, err
 }
 
-// addReputations sets each listing's Reputation and ByHub fields.
+// addReputations sets each listing's Reputation and ByHub fields, and attaches the witnesses. The listings
+// must be those of one token.
 func addReputations(state risk.State, list []risk.ListingDetail) error {
 	net, err := risk.LoadNetwork(state)
 	if err != nil {
@@ -106,7 +107,7 @@ func addReputations(state risk.State, list []risk.ListingDetail) error {
 			return err
 		}
 	}
-	return nil
+	return risk.LoadWitnesses(state, list)
 }
 
 // uncachedReader reads the state of one version from disk, including the small tables.

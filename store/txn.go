@@ -89,12 +89,14 @@ func dueSlot(table byte) int {
 		return 4
 	case risk.TableEarlierVersions:
 		return 5
-	default:
+	case risk.TableWitnesses:
 		return 6
+	default:
+		return 7
 	}
 }
 
-const dueSlots = 7
+const dueSlots = 8
 
 func (s *Store) begin() *stateTxn {
 	m := s.committed.Load()

@@ -70,6 +70,8 @@ type AnswerReason struct {
 	IsOwn        bool   `json:"own,omitempty"` // it comes from the institution's own rule set
 	// IsSatisfied means that an identity check has changed the advice from step_up to allow.
 	IsSatisfied bool `json:"satisfied,omitempty"`
+	// Witnesses is the number of institutions that testify for the listing's subject.
+	Witnesses uint32 `json:"witnesses,omitempty"`
 }
 
 // AdviceBeforeVerification returns the advice that the reason would give without an identity check.
@@ -123,6 +125,7 @@ type AnswerWeight struct {
 	Text       string `json:"text"`
 	TextZH     string `json:"text_zh,omitempty"`
 	NameOnly   bool   `json:"name_only,omitempty"` // the subject is identified only by a name
+	Witnesses  uint32 `json:"witnesses,omitempty"` // institutions with undisputed payers there
 }
 
 // AnswerTrace is the result of evaluating one rule.
@@ -141,7 +144,7 @@ func AnswerOf(r *CheckResponse) Answer {
 		AnswerSettlement: SettlementOf(r), AnswerAdditions: AdditionsOf(r)}
 	for _, w := range r.Weights {
 		a.Weights = append(a.Weights, AnswerWeight{Subject: w.Subject, Confidence: w.Confidence, Origins: w.Origins, Authority: w.Authority,
-			AtMost: w.AtMost, ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.Text, TextZH: w.TextZh, NameOnly: w.NameOnly})
+			AtMost: w.AtMost, ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.Text, TextZH: w.TextZh, NameOnly: w.NameOnly, Witnesses: w.Witnesses})
 	}
 	for _, t := range r.Trace {
 		a.Trace = append(a.Trace, AnswerTrace{Rule: t.Rule, Value: t.Value, Error: t.Error, Cost: t.Cost})
@@ -171,6 +174,7 @@ func ReasonsOf(list []*Reason) []AnswerReason {
 			reason.Subject = &r.Subject
 		}
 		reason.CaseID, reason.IsOwn, reason.IsSatisfied = r.CaseId, r.Own, r.Satisfied
+		reason.Witnesses = r.Witnesses
 		reason.PublicText, reason.PublicTextZH = r.PublicText, r.PublicTextZh
 		for _, m := range r.Matched {
 			reason.Matched = append(reason.Matched, AnswerMatched{Kind: m.Kind, Role: m.Role, Subject: m.Subject, Listing: m.Listing})

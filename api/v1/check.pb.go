@@ -1322,8 +1322,11 @@ type Weight struct {
 	// set.
 	DelaysSettlement  bool  `protobuf:"varint,12,opt,name=delays_settlement,json=delaysSettlement,proto3" json:"delays_settlement,omitempty"`
 	SettlementUntilMs int64 `protobuf:"varint,13,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The number of institutions that have had undisputed payers at the subject, and do not accuse it.
+	// Two weak reports outweigh ten witnesses, and each further report ten more. From protocol 11 on.
+	Witnesses     uint32 `protobuf:"varint,14,opt,name=witnesses,proto3" json:"witnesses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Weight) Reset() {
@@ -1447,6 +1450,13 @@ func (x *Weight) GetSettlementUntilMs() int64 {
 	return 0
 }
 
+func (x *Weight) GetWitnesses() uint32 {
+	if x != nil {
+		return x.Witnesses
+	}
+	return 0
+}
+
 // Reason is one reason for a decision. A listing or rule that imposes two duties, such as holding the
 // funds and verifying the payer, gives a reason for each.
 type Reason struct {
@@ -1495,6 +1505,8 @@ type Reason struct {
 	// True if the reason would advise step_up, but an identity check has satisfied it. Its advice is
 	// then allow. From protocol 11 on.
 	Satisfied bool `protobuf:"varint,22,opt,name=satisfied,proto3" json:"satisfied,omitempty"`
+	// The number of witnesses for the listing's subject, as in its weight. From protocol 11 on.
+	Witnesses uint32 `protobuf:"varint,23,opt,name=witnesses,proto3" json:"witnesses,omitempty"`
 	// The id of the case, if the report covered several identifiers. All matching listings of a case
 	// are combined into one reason, with the strictest advice among them. Any further duty gets a
 	// reason of its own.
@@ -1687,6 +1699,13 @@ func (x *Reason) GetSatisfied() bool {
 		return x.Satisfied
 	}
 	return false
+}
+
+func (x *Reason) GetWitnesses() uint32 {
+	if x != nil {
+		return x.Witnesses
+	}
+	return 0
 }
 
 func (x *Reason) GetCaseId() string {
@@ -2348,7 +2367,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x05token\x18\x01 \x01(\fR\x05token\x12\x1a\n" +
 	"\breporter\x18\x02 \x01(\tR\breporter\x12$\n" +
 	"\x0ereported_at_ms\x18\x03 \x01(\x03R\freportedAtMs\x12(\n" +
-	"\x10reported_at_leaf\x18\x04 \x01(\x04R\x0ereportedAtLeaf\"\x92\x03\n" +
+	"\x10reported_at_leaf\x18\x04 \x01(\x04R\x0ereportedAtLeaf\"\xb0\x03\n" +
 	"\x06Weight\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\x05R\asubject\x12\x1e\n" +
 	"\n" +
@@ -2367,7 +2386,8 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\vwarns_payer\x18\v \x01(\bR\n" +
 	"warnsPayer\x12+\n" +
 	"\x11delays_settlement\x18\f \x01(\bR\x10delaysSettlement\x12.\n" +
-	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\"\xc5\x05\n" +
+	"\x13settlement_until_ms\x18\r \x01(\x03R\x11settlementUntilMs\x12\x1c\n" +
+	"\twitnesses\x18\x0e \x01(\rR\twitnesses\"\xe3\x05\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x18\n" +
 	"\alisting\x18\x02 \x01(\tR\alisting\x12\x12\n" +
@@ -2392,7 +2412,8 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\vpublic_text\x18\x14 \x01(\tR\n" +
 	"publicText\x12$\n" +
 	"\x0epublic_text_zh\x18\x15 \x01(\tR\fpublicTextZh\x12\x1c\n" +
-	"\tsatisfied\x18\x16 \x01(\bR\tsatisfied\x12\x17\n" +
+	"\tsatisfied\x18\x16 \x01(\bR\tsatisfied\x12\x1c\n" +
+	"\twitnesses\x18\x17 \x01(\rR\twitnesses\x12\x17\n" +
 	"\acase_id\x18< \x01(\tR\x06caseId\x12-\n" +
 	"\amatched\x18= \x03(\v2\x13.risknet.v1.MatchedR\amatchedB\x0f\n" +
 	"\r_limit_amount\"e\n" +

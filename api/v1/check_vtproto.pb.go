@@ -1154,6 +1154,11 @@ func (m *Weight) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Witnesses != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Witnesses))
+		i--
+		dAtA[i] = 0x70
+	}
 	if m.SettlementUntilMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SettlementUntilMs))
 		i--
@@ -1305,6 +1310,13 @@ func (m *Reason) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x3
 		i--
 		dAtA[i] = 0xe2
+	}
+	if m.Witnesses != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Witnesses))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb8
 	}
 	if m.Satisfied {
 		i--
@@ -2447,6 +2459,9 @@ func (m *Weight) SizeVT() (n int) {
 	if m.SettlementUntilMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.SettlementUntilMs))
 	}
+	if m.Witnesses != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Witnesses))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -2537,6 +2552,9 @@ func (m *Reason) SizeVT() (n int) {
 	}
 	if m.Satisfied {
 		n += 3
+	}
+	if m.Witnesses != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Witnesses))
 	}
 	l = len(m.CaseId)
 	if l > 0 {
@@ -6202,6 +6220,25 @@ func (m *Weight) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 14:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Witnesses", wireType)
+			}
+			m.Witnesses = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Witnesses |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -6850,6 +6887,25 @@ func (m *Reason) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Satisfied = bool(v != 0)
+		case 23:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Witnesses", wireType)
+			}
+			m.Witnesses = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Witnesses |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		case 60:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field CaseId", wireType)

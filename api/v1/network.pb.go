@@ -1127,7 +1127,10 @@ type Listing struct {
 	Findings []*Finding `protobuf:"bytes,90,rep,name=findings,proto3" json:"findings,omitempty"`
 	// From protocol 9 on: the token of the subject's plain spelling, such as a name without accents,
 	// if that differs. A check finds the listing by either token.
-	PlainToken    []byte `protobuf:"bytes,91,opt,name=plain_token,json=plainToken,proto3" json:"plain_token,omitempty"`
+	PlainToken []byte `protobuf:"bytes,91,opt,name=plain_token,json=plainToken,proto3" json:"plain_token,omitempty"`
+	// From protocol 11 on. Listings sets it if the subject has witnesses. A search for contestable
+	// listings sets it on the subject's first listing in each page.
+	Sides         *Sides `protobuf:"bytes,92,opt,name=sides,proto3" json:"sides,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1484,6 +1487,122 @@ func (x *Listing) GetPlainToken() []byte {
 	return nil
 }
 
+func (x *Listing) GetSides() *Sides {
+	if x != nil {
+		return x.Sides
+	}
+	return nil
+}
+
+// The institutions that accuse a payee, and those that testify for it.
+type Sides struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reporter ids of the listings in force that are more than a suspicion.
+	Accusers      []string        `protobuf:"bytes,1,rep,name=accusers,proto3" json:"accusers,omitempty"`
+	Witnesses     []*PayeeWitness `protobuf:"bytes,2,rep,name=witnesses,proto3" json:"witnesses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sides) Reset() {
+	*x = Sides{}
+	mi := &file_risknet_v1_network_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sides) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sides) ProtoMessage() {}
+
+func (x *Sides) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sides.ProtoReflect.Descriptor instead.
+func (*Sides) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Sides) GetAccusers() []string {
+	if x != nil {
+		return x.Accusers
+	}
+	return nil
+}
+
+func (x *Sides) GetWitnesses() []*PayeeWitness {
+	if x != nil {
+		return x.Witnesses
+	}
+	return nil
+}
+
+// An institution that has had undisputed payers at a payee, and does not accuse it.
+type PayeeWitness struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reporter id, a pseudonym.
+	Reporter string `protobuf:"bytes,1,opt,name=reporter,proto3" json:"reporter,omitempty"`
+	// When the testimony lapses.
+	UntilMs       int64 `protobuf:"varint,2,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PayeeWitness) Reset() {
+	*x = PayeeWitness{}
+	mi := &file_risknet_v1_network_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PayeeWitness) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PayeeWitness) ProtoMessage() {}
+
+func (x *PayeeWitness) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PayeeWitness.ProtoReflect.Descriptor instead.
+func (*PayeeWitness) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *PayeeWitness) GetReporter() string {
+	if x != nil {
+		return x.Reporter
+	}
+	return ""
+}
+
+func (x *PayeeWitness) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // Finding counts institutions that say the same about a listing.
 type Finding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1496,7 +1615,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_risknet_v1_network_proto_msgTypes[17]
+	mi := &file_risknet_v1_network_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1508,7 +1627,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[17]
+	mi := &file_risknet_v1_network_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1521,7 +1640,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{17}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Finding) GetResult() string {
@@ -1551,7 +1670,7 @@ type CaseListing struct {
 
 func (x *CaseListing) Reset() {
 	*x = CaseListing{}
-	mi := &file_risknet_v1_network_proto_msgTypes[18]
+	mi := &file_risknet_v1_network_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1682,7 @@ func (x *CaseListing) String() string {
 func (*CaseListing) ProtoMessage() {}
 
 func (x *CaseListing) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[18]
+	mi := &file_risknet_v1_network_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1695,7 @@ func (x *CaseListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseListing.ProtoReflect.Descriptor instead.
 func (*CaseListing) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{18}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CaseListing) GetListing() string {
@@ -1611,7 +1730,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_risknet_v1_network_proto_msgTypes[19]
+	mi := &file_risknet_v1_network_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1742,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[19]
+	mi := &file_risknet_v1_network_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1755,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{19}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Evidence) GetHash() []byte {
@@ -1672,7 +1791,7 @@ type ExportListingsRequest struct {
 
 func (x *ExportListingsRequest) Reset() {
 	*x = ExportListingsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[20]
+	mi := &file_risknet_v1_network_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1684,7 +1803,7 @@ func (x *ExportListingsRequest) String() string {
 func (*ExportListingsRequest) ProtoMessage() {}
 
 func (x *ExportListingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[20]
+	mi := &file_risknet_v1_network_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1697,7 +1816,7 @@ func (x *ExportListingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportListingsRequest.ProtoReflect.Descriptor instead.
 func (*ExportListingsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{20}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExportListingsRequest) GetEnded() bool {
@@ -1724,7 +1843,7 @@ type CompareReportsRequest struct {
 
 func (x *CompareReportsRequest) Reset() {
 	*x = CompareReportsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[21]
+	mi := &file_risknet_v1_network_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1855,7 @@ func (x *CompareReportsRequest) String() string {
 func (*CompareReportsRequest) ProtoMessage() {}
 
 func (x *CompareReportsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[21]
+	mi := &file_risknet_v1_network_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1868,7 @@ func (x *CompareReportsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareReportsRequest.ProtoReflect.Descriptor instead.
 func (*CompareReportsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{21}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CompareReportsRequest) GetComparison() []byte {
@@ -1772,7 +1891,7 @@ type CompareReportsResponse struct {
 
 func (x *CompareReportsResponse) Reset() {
 	*x = CompareReportsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[22]
+	mi := &file_risknet_v1_network_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1784,7 +1903,7 @@ func (x *CompareReportsResponse) String() string {
 func (*CompareReportsResponse) ProtoMessage() {}
 
 func (x *CompareReportsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[22]
+	mi := &file_risknet_v1_network_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1797,7 +1916,7 @@ func (x *CompareReportsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareReportsResponse.ProtoReflect.Descriptor instead.
 func (*CompareReportsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{22}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CompareReportsResponse) GetSize() uint64 {
@@ -1837,7 +1956,7 @@ type ReportMatch struct {
 
 func (x *ReportMatch) Reset() {
 	*x = ReportMatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[23]
+	mi := &file_risknet_v1_network_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1968,7 @@ func (x *ReportMatch) String() string {
 func (*ReportMatch) ProtoMessage() {}
 
 func (x *ReportMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[23]
+	mi := &file_risknet_v1_network_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1981,7 @@ func (x *ReportMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMatch.ProtoReflect.Descriptor instead.
 func (*ReportMatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{23}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReportMatch) GetIndex() uint32 {
@@ -1914,14 +2033,16 @@ type FindListingsRequest struct {
 	// At most so many listings; zero, and what is more than a node gives, mean 1,000.
 	Limit uint32 `protobuf:"varint,10,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Under the token key of this epoch; zero is any. Older nodes do not look at it.
-	Epoch         uint32 `protobuf:"varint,11,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Epoch uint32 `protobuf:"varint,11,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// Only listings that witnesses may affect: weak reports, and tier 2 reports of own cases with fraud dates.
+	Contestable   bool `protobuf:"varint,12,opt,name=contestable,proto3" json:"contestable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FindListingsRequest) Reset() {
 	*x = FindListingsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[24]
+	mi := &file_risknet_v1_network_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +2054,7 @@ func (x *FindListingsRequest) String() string {
 func (*FindListingsRequest) ProtoMessage() {}
 
 func (x *FindListingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[24]
+	mi := &file_risknet_v1_network_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +2067,7 @@ func (x *FindListingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindListingsRequest.ProtoReflect.Descriptor instead.
 func (*FindListingsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{24}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *FindListingsRequest) GetReporter() string {
@@ -2026,6 +2147,13 @@ func (x *FindListingsRequest) GetEpoch() uint32 {
 	return 0
 }
 
+func (x *FindListingsRequest) GetContestable() bool {
+	if x != nil {
+		return x.Contestable
+	}
+	return false
+}
+
 type FindListingsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// In an order that stays. The state is the one that Listings gives.
@@ -2041,7 +2169,7 @@ type FindListingsResponse struct {
 
 func (x *FindListingsResponse) Reset() {
 	*x = FindListingsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	mi := &file_risknet_v1_network_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2181,7 @@ func (x *FindListingsResponse) String() string {
 func (*FindListingsResponse) ProtoMessage() {}
 
 func (x *FindListingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	mi := &file_risknet_v1_network_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2194,7 @@ func (x *FindListingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindListingsResponse.ProtoReflect.Descriptor instead.
 func (*FindListingsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FindListingsResponse) GetListings() []*Listing {
@@ -2119,7 +2247,7 @@ type ListChangesRequest struct {
 
 func (x *ListChangesRequest) Reset() {
 	*x = ListChangesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[26]
+	mi := &file_risknet_v1_network_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2259,7 @@ func (x *ListChangesRequest) String() string {
 func (*ListChangesRequest) ProtoMessage() {}
 
 func (x *ListChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[26]
+	mi := &file_risknet_v1_network_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2272,7 @@ func (x *ListChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChangesRequest.ProtoReflect.Descriptor instead.
 func (*ListChangesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{26}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListChangesRequest) GetReporter() string {
@@ -2213,7 +2341,7 @@ type ListChangesResponse struct {
 
 func (x *ListChangesResponse) Reset() {
 	*x = ListChangesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[27]
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2353,7 @@ func (x *ListChangesResponse) String() string {
 func (*ListChangesResponse) ProtoMessage() {}
 
 func (x *ListChangesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[27]
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2366,7 @@ func (x *ListChangesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChangesResponse.ProtoReflect.Descriptor instead.
 func (*ListChangesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{27}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListChangesResponse) GetLeaf() uint64 {
@@ -2323,7 +2451,7 @@ type ListingChange struct {
 
 func (x *ListingChange) Reset() {
 	*x = ListingChange{}
-	mi := &file_risknet_v1_network_proto_msgTypes[28]
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2463,7 @@ func (x *ListingChange) String() string {
 func (*ListingChange) ProtoMessage() {}
 
 func (x *ListingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[28]
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2476,7 @@ func (x *ListingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListingChange.ProtoReflect.Descriptor instead.
 func (*ListingChange) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{28}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListingChange) GetListing() string {
@@ -2435,7 +2563,7 @@ type PreviewUndoRequest struct {
 
 func (x *PreviewUndoRequest) Reset() {
 	*x = PreviewUndoRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2447,7 +2575,7 @@ func (x *PreviewUndoRequest) String() string {
 func (*PreviewUndoRequest) ProtoMessage() {}
 
 func (x *PreviewUndoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2460,7 +2588,7 @@ func (x *PreviewUndoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewUndoRequest.ProtoReflect.Descriptor instead.
 func (*PreviewUndoRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PreviewUndoRequest) GetReporter() string {
@@ -2535,7 +2663,7 @@ type PreviewUndoResponse struct {
 
 func (x *PreviewUndoResponse) Reset() {
 	*x = PreviewUndoResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2675,7 @@ func (x *PreviewUndoResponse) String() string {
 func (*PreviewUndoResponse) ProtoMessage() {}
 
 func (x *PreviewUndoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2688,7 @@ func (x *PreviewUndoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewUndoResponse.ProtoReflect.Descriptor instead.
 func (*PreviewUndoResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PreviewUndoResponse) GetOutcomes() []*Outcome {
@@ -2599,7 +2727,7 @@ type RuleSetsRequest struct {
 
 func (x *RuleSetsRequest) Reset() {
 	*x = RuleSetsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2739,7 @@ func (x *RuleSetsRequest) String() string {
 func (*RuleSetsRequest) ProtoMessage() {}
 
 func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2752,7 @@ func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsRequest.ProtoReflect.Descriptor instead.
 func (*RuleSetsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
 }
 
 type RuleSetsResponse struct {
@@ -2650,7 +2778,7 @@ type RuleSetsResponse struct {
 
 func (x *RuleSetsResponse) Reset() {
 	*x = RuleSetsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2790,7 @@ func (x *RuleSetsResponse) String() string {
 func (*RuleSetsResponse) ProtoMessage() {}
 
 func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2803,7 @@ func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsResponse.ProtoReflect.Descriptor instead.
 func (*RuleSetsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RuleSetsResponse) GetRuleSets() []*RuleSet {
@@ -2751,7 +2879,7 @@ type StagedRules struct {
 
 func (x *StagedRules) Reset() {
 	*x = StagedRules{}
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2763,7 +2891,7 @@ func (x *StagedRules) String() string {
 func (*StagedRules) ProtoMessage() {}
 
 func (x *StagedRules) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2776,7 +2904,7 @@ func (x *StagedRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedRules.ProtoReflect.Descriptor instead.
 func (*StagedRules) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StagedRules) GetVersion() uint32 {
@@ -2825,7 +2953,7 @@ type RuleOff struct {
 
 func (x *RuleOff) Reset() {
 	*x = RuleOff{}
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2965,7 @@ func (x *RuleOff) String() string {
 func (*RuleOff) ProtoMessage() {}
 
 func (x *RuleOff) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2978,7 @@ func (x *RuleOff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleOff.ProtoReflect.Descriptor instead.
 func (*RuleOff) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RuleOff) GetRule() string {
@@ -2880,7 +3008,7 @@ type RuleSet struct {
 
 func (x *RuleSet) Reset() {
 	*x = RuleSet{}
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2892,7 +3020,7 @@ func (x *RuleSet) String() string {
 func (*RuleSet) ProtoMessage() {}
 
 func (x *RuleSet) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2905,7 +3033,7 @@ func (x *RuleSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSet.ProtoReflect.Descriptor instead.
 func (*RuleSet) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RuleSet) GetVersion() uint32 {
@@ -2952,7 +3080,7 @@ type RuleSourceRequest struct {
 
 func (x *RuleSourceRequest) Reset() {
 	*x = RuleSourceRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3092,7 @@ func (x *RuleSourceRequest) String() string {
 func (*RuleSourceRequest) ProtoMessage() {}
 
 func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2977,7 +3105,7 @@ func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceRequest.ProtoReflect.Descriptor instead.
 func (*RuleSourceRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RuleSourceRequest) GetVersion() uint32 {
@@ -2997,7 +3125,7 @@ type RuleSourceResponse struct {
 
 func (x *RuleSourceResponse) Reset() {
 	*x = RuleSourceResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3009,7 +3137,7 @@ func (x *RuleSourceResponse) String() string {
 func (*RuleSourceResponse) ProtoMessage() {}
 
 func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3150,7 @@ func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceResponse.ProtoReflect.Descriptor instead.
 func (*RuleSourceResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RuleSourceResponse) GetSource() []byte {
@@ -3047,7 +3175,7 @@ type InstitutionsRequest struct {
 
 func (x *InstitutionsRequest) Reset() {
 	*x = InstitutionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3059,7 +3187,7 @@ func (x *InstitutionsRequest) String() string {
 func (*InstitutionsRequest) ProtoMessage() {}
 
 func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3072,7 +3200,7 @@ func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
 }
 
 type InstitutionsResponse struct {
@@ -3084,7 +3212,7 @@ type InstitutionsResponse struct {
 
 func (x *InstitutionsResponse) Reset() {
 	*x = InstitutionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3224,7 @@ func (x *InstitutionsResponse) String() string {
 func (*InstitutionsResponse) ProtoMessage() {}
 
 func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3237,7 @@ func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *InstitutionsResponse) GetInstitutions() []*Institution {
@@ -3147,7 +3275,7 @@ type Institution struct {
 
 func (x *Institution) Reset() {
 	*x = Institution{}
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3287,7 @@ func (x *Institution) String() string {
 func (*Institution) ProtoMessage() {}
 
 func (x *Institution) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3300,7 @@ func (x *Institution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Institution.ProtoReflect.Descriptor instead.
 func (*Institution) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Institution) GetReporter() string {
@@ -3273,7 +3401,7 @@ type AuthorKey struct {
 
 func (x *AuthorKey) Reset() {
 	*x = AuthorKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3285,7 +3413,7 @@ func (x *AuthorKey) String() string {
 func (*AuthorKey) ProtoMessage() {}
 
 func (x *AuthorKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3298,7 +3426,7 @@ func (x *AuthorKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorKey.ProtoReflect.Descriptor instead.
 func (*AuthorKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AuthorKey) GetId() string {
@@ -3337,7 +3465,7 @@ type PolicyRequest struct {
 
 func (x *PolicyRequest) Reset() {
 	*x = PolicyRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3349,7 +3477,7 @@ func (x *PolicyRequest) String() string {
 func (*PolicyRequest) ProtoMessage() {}
 
 func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3362,7 +3490,7 @@ func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRequest.ProtoReflect.Descriptor instead.
 func (*PolicyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
 }
 
 type PolicyResponse struct {
@@ -3379,7 +3507,7 @@ type PolicyResponse struct {
 
 func (x *PolicyResponse) Reset() {
 	*x = PolicyResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3519,7 @@ func (x *PolicyResponse) String() string {
 func (*PolicyResponse) ProtoMessage() {}
 
 func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3532,7 @@ func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyResponse.ProtoReflect.Descriptor instead.
 func (*PolicyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PolicyResponse) GetPolicy() []byte {
@@ -3436,7 +3564,7 @@ type LivesRequest struct {
 
 func (x *LivesRequest) Reset() {
 	*x = LivesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3576,7 @@ func (x *LivesRequest) String() string {
 func (*LivesRequest) ProtoMessage() {}
 
 func (x *LivesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +3589,7 @@ func (x *LivesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesRequest.ProtoReflect.Descriptor instead.
 func (*LivesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
 }
 
 type LivesResponse struct {
@@ -3475,7 +3603,7 @@ type LivesResponse struct {
 
 func (x *LivesResponse) Reset() {
 	*x = LivesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3615,7 @@ func (x *LivesResponse) String() string {
 func (*LivesResponse) ProtoMessage() {}
 
 func (x *LivesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +3628,7 @@ func (x *LivesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesResponse.ProtoReflect.Descriptor instead.
 func (*LivesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LivesResponse) GetLives() []*Life {
@@ -3528,7 +3656,7 @@ type Life struct {
 
 func (x *Life) Reset() {
 	*x = Life{}
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3668,7 @@ func (x *Life) String() string {
 func (*Life) ProtoMessage() {}
 
 func (x *Life) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3681,7 @@ func (x *Life) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Life.ProtoReflect.Descriptor instead.
 func (*Life) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Life) GetCode() uint32 {
@@ -3578,7 +3706,7 @@ type InstitutionCodesRequest struct {
 
 func (x *InstitutionCodesRequest) Reset() {
 	*x = InstitutionCodesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3590,7 +3718,7 @@ func (x *InstitutionCodesRequest) String() string {
 func (*InstitutionCodesRequest) ProtoMessage() {}
 
 func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3603,7 +3731,7 @@ func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
 }
 
 type InstitutionCodesResponse struct {
@@ -3615,7 +3743,7 @@ type InstitutionCodesResponse struct {
 
 func (x *InstitutionCodesResponse) Reset() {
 	*x = InstitutionCodesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3627,7 +3755,7 @@ func (x *InstitutionCodesResponse) String() string {
 func (*InstitutionCodesResponse) ProtoMessage() {}
 
 func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3640,7 +3768,7 @@ func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *InstitutionCodesResponse) GetCodes() *InstitutionCodes {
@@ -3665,7 +3793,7 @@ type InstitutionCodes struct {
 
 func (x *InstitutionCodes) Reset() {
 	*x = InstitutionCodes{}
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3677,7 +3805,7 @@ func (x *InstitutionCodes) String() string {
 func (*InstitutionCodes) ProtoMessage() {}
 
 func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3690,7 +3818,7 @@ func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodes.ProtoReflect.Descriptor instead.
 func (*InstitutionCodes) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *InstitutionCodes) GetVersion() uint32 {
@@ -3726,7 +3854,7 @@ type InstitutionCode struct {
 
 func (x *InstitutionCode) Reset() {
 	*x = InstitutionCode{}
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3866,7 @@ func (x *InstitutionCode) String() string {
 func (*InstitutionCode) ProtoMessage() {}
 
 func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3751,7 +3879,7 @@ func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCode.ProtoReflect.Descriptor instead.
 func (*InstitutionCode) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *InstitutionCode) GetKinds() []string {
@@ -3780,7 +3908,7 @@ type InstitutionName struct {
 
 func (x *InstitutionName) Reset() {
 	*x = InstitutionName{}
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +3920,7 @@ func (x *InstitutionName) String() string {
 func (*InstitutionName) ProtoMessage() {}
 
 func (x *InstitutionName) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +3933,7 @@ func (x *InstitutionName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionName.ProtoReflect.Descriptor instead.
 func (*InstitutionName) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *InstitutionName) GetName() string {
@@ -3830,7 +3958,7 @@ type ProtectionsRequest struct {
 
 func (x *ProtectionsRequest) Reset() {
 	*x = ProtectionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +3970,7 @@ func (x *ProtectionsRequest) String() string {
 func (*ProtectionsRequest) ProtoMessage() {}
 
 func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +3983,7 @@ func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsRequest.ProtoReflect.Descriptor instead.
 func (*ProtectionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
 }
 
 type ProtectionsResponse struct {
@@ -3868,7 +3996,7 @@ type ProtectionsResponse struct {
 
 func (x *ProtectionsResponse) Reset() {
 	*x = ProtectionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3880,7 +4008,7 @@ func (x *ProtectionsResponse) String() string {
 func (*ProtectionsResponse) ProtoMessage() {}
 
 func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3893,7 +4021,7 @@ func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsResponse.ProtoReflect.Descriptor instead.
 func (*ProtectionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ProtectionsResponse) GetHead() *Head {
@@ -3931,7 +4059,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3943,7 +4071,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3956,7 +4084,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Protection) GetId() string {
@@ -4044,7 +4172,7 @@ type KeyringRequest struct {
 
 func (x *KeyringRequest) Reset() {
 	*x = KeyringRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4056,7 +4184,7 @@ func (x *KeyringRequest) String() string {
 func (*KeyringRequest) ProtoMessage() {}
 
 func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4069,7 +4197,7 @@ func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringRequest.ProtoReflect.Descriptor instead.
 func (*KeyringRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
 }
 
 type KeyringResponse struct {
@@ -4089,7 +4217,7 @@ type KeyringResponse struct {
 
 func (x *KeyringResponse) Reset() {
 	*x = KeyringResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4101,7 +4229,7 @@ func (x *KeyringResponse) String() string {
 func (*KeyringResponse) ProtoMessage() {}
 
 func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4114,7 +4242,7 @@ func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringResponse.ProtoReflect.Descriptor instead.
 func (*KeyringResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *KeyringResponse) GetKeys() []*TokenKey {
@@ -4162,7 +4290,7 @@ type TokenKey struct {
 
 func (x *TokenKey) Reset() {
 	*x = TokenKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4302,7 @@ func (x *TokenKey) String() string {
 func (*TokenKey) ProtoMessage() {}
 
 func (x *TokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4315,7 @@ func (x *TokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenKey.ProtoReflect.Descriptor instead.
 func (*TokenKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *TokenKey) GetEpoch() uint32 {
@@ -4230,7 +4358,7 @@ type Override struct {
 
 func (x *Override) Reset() {
 	*x = Override{}
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4242,7 +4370,7 @@ func (x *Override) String() string {
 func (*Override) ProtoMessage() {}
 
 func (x *Override) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4255,7 +4383,7 @@ func (x *Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Override.ProtoReflect.Descriptor instead.
 func (*Override) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Override) GetKind() string {
@@ -4337,7 +4465,7 @@ type OverrideOrigin struct {
 
 func (x *OverrideOrigin) Reset() {
 	*x = OverrideOrigin{}
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4477,7 @@ func (x *OverrideOrigin) String() string {
 func (*OverrideOrigin) ProtoMessage() {}
 
 func (x *OverrideOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4490,7 @@ func (x *OverrideOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideOrigin.ProtoReflect.Descriptor instead.
 func (*OverrideOrigin) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *OverrideOrigin) GetAtMs() int64 {
@@ -4395,7 +4523,7 @@ type OverrideBatch struct {
 
 func (x *OverrideBatch) Reset() {
 	*x = OverrideBatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4407,7 +4535,7 @@ func (x *OverrideBatch) String() string {
 func (*OverrideBatch) ProtoMessage() {}
 
 func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4548,7 @@ func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatch.ProtoReflect.Descriptor instead.
 func (*OverrideBatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OverrideBatch) GetOverrides() []*Override {
@@ -4442,7 +4570,7 @@ type OverrideBatchResponse struct {
 
 func (x *OverrideBatchResponse) Reset() {
 	*x = OverrideBatchResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4454,7 +4582,7 @@ func (x *OverrideBatchResponse) String() string {
 func (*OverrideBatchResponse) ProtoMessage() {}
 
 func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4467,7 +4595,7 @@ func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatchResponse.ProtoReflect.Descriptor instead.
 func (*OverrideBatchResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OverrideBatchResponse) GetChanged() uint32 {
@@ -4492,7 +4620,7 @@ type OverridesRequest struct {
 
 func (x *OverridesRequest) Reset() {
 	*x = OverridesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4504,7 +4632,7 @@ func (x *OverridesRequest) String() string {
 func (*OverridesRequest) ProtoMessage() {}
 
 func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4517,7 +4645,7 @@ func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesRequest.ProtoReflect.Descriptor instead.
 func (*OverridesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
 }
 
 type OverridesResponse struct {
@@ -4529,7 +4657,7 @@ type OverridesResponse struct {
 
 func (x *OverridesResponse) Reset() {
 	*x = OverridesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4541,7 +4669,7 @@ func (x *OverridesResponse) String() string {
 func (*OverridesResponse) ProtoMessage() {}
 
 func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4554,7 +4682,7 @@ func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesResponse.ProtoReflect.Descriptor instead.
 func (*OverridesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *OverridesResponse) GetOverrides() []*Override {
@@ -4579,7 +4707,7 @@ type NodeStatusRequest struct {
 
 func (x *NodeStatusRequest) Reset() {
 	*x = NodeStatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4591,7 +4719,7 @@ func (x *NodeStatusRequest) String() string {
 func (*NodeStatusRequest) ProtoMessage() {}
 
 func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4604,7 +4732,7 @@ func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*NodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *NodeStatusRequest) GetNode() string {
@@ -4700,7 +4828,7 @@ type NodeStatusResponse struct {
 
 func (x *NodeStatusResponse) Reset() {
 	*x = NodeStatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4712,7 +4840,7 @@ func (x *NodeStatusResponse) String() string {
 func (*NodeStatusResponse) ProtoMessage() {}
 
 func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4725,7 +4853,7 @@ func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*NodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *NodeStatusResponse) GetName() string {
@@ -4986,7 +5114,7 @@ type PaymentStatus struct {
 
 func (x *PaymentStatus) Reset() {
 	*x = PaymentStatus{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5126,7 @@ func (x *PaymentStatus) String() string {
 func (*PaymentStatus) ProtoMessage() {}
 
 func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5139,7 @@ func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentStatus.ProtoReflect.Descriptor instead.
 func (*PaymentStatus) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PaymentStatus) GetMode() string {
@@ -5069,7 +5197,7 @@ type OwnControls struct {
 
 func (x *OwnControls) Reset() {
 	*x = OwnControls{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5081,7 +5209,7 @@ func (x *OwnControls) String() string {
 func (*OwnControls) ProtoMessage() {}
 
 func (x *OwnControls) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5094,7 +5222,7 @@ func (x *OwnControls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnControls.ProtoReflect.Descriptor instead.
 func (*OwnControls) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *OwnControls) GetMissing() bool {
@@ -5147,7 +5275,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5159,7 +5287,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5172,7 +5300,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 type StatusResponse struct {
@@ -5186,7 +5314,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5198,7 +5326,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5211,7 +5339,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -5274,7 +5402,7 @@ type StatusRow struct {
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5286,7 +5414,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5299,7 +5427,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StatusRow) GetName() string {
@@ -5484,7 +5612,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5496,7 +5624,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5509,7 +5637,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -5540,7 +5668,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5552,7 +5680,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5565,7 +5693,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5597,7 +5725,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5609,7 +5737,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5622,7 +5750,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 type BackupPart struct {
@@ -5634,7 +5762,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +5774,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +5787,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5680,7 +5808,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5692,7 +5820,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5705,7 +5833,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -5732,7 +5860,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5744,7 +5872,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5757,7 +5885,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5777,7 +5905,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5789,7 +5917,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5802,7 +5930,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5835,7 +5963,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5847,7 +5975,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5860,7 +5988,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -5929,7 +6057,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5941,7 +6069,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5954,7 +6082,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -5974,7 +6102,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5986,7 +6114,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5999,7 +6127,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -6020,7 +6148,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6032,7 +6160,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6045,7 +6173,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -6068,7 +6196,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6080,7 +6208,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6093,7 +6221,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -6124,7 +6252,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6136,7 +6264,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6149,7 +6277,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -6209,7 +6337,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6221,7 +6349,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6234,7 +6362,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -6359,7 +6487,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6371,7 +6499,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6384,7 +6512,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -6408,7 +6536,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6420,7 +6548,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6433,7 +6561,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6469,7 +6597,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6481,7 +6609,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6494,7 +6622,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Recording) GetHoldsMs() int64 {
@@ -6553,7 +6681,7 @@ type CounterMemory struct {
 
 func (x *CounterMemory) Reset() {
 	*x = CounterMemory{}
-	mi := &file_risknet_v1_network_proto_msgTypes[88]
+	mi := &file_risknet_v1_network_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6565,7 +6693,7 @@ func (x *CounterMemory) String() string {
 func (*CounterMemory) ProtoMessage() {}
 
 func (x *CounterMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[88]
+	mi := &file_risknet_v1_network_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6578,7 +6706,7 @@ func (x *CounterMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterMemory.ProtoReflect.Descriptor instead.
 func (*CounterMemory) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CounterMemory) GetBytes() int64 {
@@ -6705,8 +6833,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05token\x18\x02 \x01(\fR\x05token\"i\n" +
 	"\x10ListingsResponse\x12/\n" +
 	"\blistings\x18\x01 \x03(\v2\x13.risknet.v1.ListingR\blistings\x12$\n" +
-	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\xf1\n" +
-	"\n" +
+	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\x9a\v\n" +
 	"\aListing\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12'\n" +
@@ -6757,7 +6884,14 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06ruling\x18R \x01(\tR\x06ruling\x12/\n" +
 	"\bfindings\x18Z \x03(\v2\x13.risknet.v1.FindingR\bfindings\x12\x1f\n" +
 	"\vplain_token\x18[ \x01(\fR\n" +
-	"plainToken\"E\n" +
+	"plainToken\x12'\n" +
+	"\x05sides\x18\\ \x01(\v2\x11.risknet.v1.SidesR\x05sides\"[\n" +
+	"\x05Sides\x12\x1a\n" +
+	"\baccusers\x18\x01 \x03(\tR\baccusers\x126\n" +
+	"\twitnesses\x18\x02 \x03(\v2\x18.risknet.v1.PayeeWitnessR\twitnesses\"E\n" +
+	"\fPayeeWitness\x12\x1a\n" +
+	"\breporter\x18\x01 \x01(\tR\breporter\x12\x19\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"E\n" +
 	"\aFinding\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12\"\n" +
 	"\finstitutions\x18\x02 \x01(\rR\finstitutions\"Z\n" +
@@ -6785,7 +6919,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
 	"\x04leaf\x18\x02 \x01(\x04R\x04leaf\x12\x12\n" +
 	"\x04item\x18\x03 \x01(\rR\x04item\x12\x18\n" +
-	"\aextends\x18\x04 \x01(\bR\aextends\"\xbb\x02\n" +
+	"\aextends\x18\x04 \x01(\bR\aextends\"\xdd\x02\n" +
 	"\x13FindListingsRequest\x12\x1a\n" +
 	"\breporter\x18\x01 \x01(\tR\breporter\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x17\n" +
@@ -6798,7 +6932,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05after\x18\t \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\n" +
 	" \x01(\rR\x05limit\x12\x14\n" +
-	"\x05epoch\x18\v \x01(\rR\x05epochB\a\n" +
+	"\x05epoch\x18\v \x01(\rR\x05epoch\x12 \n" +
+	"\vcontestable\x18\f \x01(\bR\vcontestableB\a\n" +
 	"\x05_code\"\x95\x01\n" +
 	"\x14FindListingsResponse\x12/\n" +
 	"\blistings\x18\x01 \x03(\v2\x13.risknet.v1.ListingR\blistings\x12\x12\n" +
@@ -7214,7 +7349,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -7233,218 +7368,222 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*AskedListing)(nil),             // 14: risknet.v1.AskedListing
 	(*ListingsResponse)(nil),         // 15: risknet.v1.ListingsResponse
 	(*Listing)(nil),                  // 16: risknet.v1.Listing
-	(*Finding)(nil),                  // 17: risknet.v1.Finding
-	(*CaseListing)(nil),              // 18: risknet.v1.CaseListing
-	(*Evidence)(nil),                 // 19: risknet.v1.Evidence
-	(*ExportListingsRequest)(nil),    // 20: risknet.v1.ExportListingsRequest
-	(*CompareReportsRequest)(nil),    // 21: risknet.v1.CompareReportsRequest
-	(*CompareReportsResponse)(nil),   // 22: risknet.v1.CompareReportsResponse
-	(*ReportMatch)(nil),              // 23: risknet.v1.ReportMatch
-	(*FindListingsRequest)(nil),      // 24: risknet.v1.FindListingsRequest
-	(*FindListingsResponse)(nil),     // 25: risknet.v1.FindListingsResponse
-	(*ListChangesRequest)(nil),       // 26: risknet.v1.ListChangesRequest
-	(*ListChangesResponse)(nil),      // 27: risknet.v1.ListChangesResponse
-	(*ListingChange)(nil),            // 28: risknet.v1.ListingChange
-	(*PreviewUndoRequest)(nil),       // 29: risknet.v1.PreviewUndoRequest
-	(*PreviewUndoResponse)(nil),      // 30: risknet.v1.PreviewUndoResponse
-	(*RuleSetsRequest)(nil),          // 31: risknet.v1.RuleSetsRequest
-	(*RuleSetsResponse)(nil),         // 32: risknet.v1.RuleSetsResponse
-	(*StagedRules)(nil),              // 33: risknet.v1.StagedRules
-	(*RuleOff)(nil),                  // 34: risknet.v1.RuleOff
-	(*RuleSet)(nil),                  // 35: risknet.v1.RuleSet
-	(*RuleSourceRequest)(nil),        // 36: risknet.v1.RuleSourceRequest
-	(*RuleSourceResponse)(nil),       // 37: risknet.v1.RuleSourceResponse
-	(*InstitutionsRequest)(nil),      // 38: risknet.v1.InstitutionsRequest
-	(*InstitutionsResponse)(nil),     // 39: risknet.v1.InstitutionsResponse
-	(*Institution)(nil),              // 40: risknet.v1.Institution
-	(*AuthorKey)(nil),                // 41: risknet.v1.AuthorKey
-	(*PolicyRequest)(nil),            // 42: risknet.v1.PolicyRequest
-	(*PolicyResponse)(nil),           // 43: risknet.v1.PolicyResponse
-	(*LivesRequest)(nil),             // 44: risknet.v1.LivesRequest
-	(*LivesResponse)(nil),            // 45: risknet.v1.LivesResponse
-	(*Life)(nil),                     // 46: risknet.v1.Life
-	(*InstitutionCodesRequest)(nil),  // 47: risknet.v1.InstitutionCodesRequest
-	(*InstitutionCodesResponse)(nil), // 48: risknet.v1.InstitutionCodesResponse
-	(*InstitutionCodes)(nil),         // 49: risknet.v1.InstitutionCodes
-	(*InstitutionCode)(nil),          // 50: risknet.v1.InstitutionCode
-	(*InstitutionName)(nil),          // 51: risknet.v1.InstitutionName
-	(*ProtectionsRequest)(nil),       // 52: risknet.v1.ProtectionsRequest
-	(*ProtectionsResponse)(nil),      // 53: risknet.v1.ProtectionsResponse
-	(*Protection)(nil),               // 54: risknet.v1.Protection
-	(*KeyringRequest)(nil),           // 55: risknet.v1.KeyringRequest
-	(*KeyringResponse)(nil),          // 56: risknet.v1.KeyringResponse
-	(*TokenKey)(nil),                 // 57: risknet.v1.TokenKey
-	(*Override)(nil),                 // 58: risknet.v1.Override
-	(*OverrideOrigin)(nil),           // 59: risknet.v1.OverrideOrigin
-	(*OverrideBatch)(nil),            // 60: risknet.v1.OverrideBatch
-	(*OverrideBatchResponse)(nil),    // 61: risknet.v1.OverrideBatchResponse
-	(*OverridesRequest)(nil),         // 62: risknet.v1.OverridesRequest
-	(*OverridesResponse)(nil),        // 63: risknet.v1.OverridesResponse
-	(*NodeStatusRequest)(nil),        // 64: risknet.v1.NodeStatusRequest
-	(*NodeStatusResponse)(nil),       // 65: risknet.v1.NodeStatusResponse
-	(*PaymentStatus)(nil),            // 66: risknet.v1.PaymentStatus
-	(*OwnControls)(nil),              // 67: risknet.v1.OwnControls
-	(*StatusRequest)(nil),            // 68: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 69: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 70: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 71: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 72: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 73: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 74: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 75: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 76: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 77: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 78: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 79: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 80: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 81: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 82: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 83: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 84: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 85: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 86: risknet.v1.CosignResponse
-	(*Recording)(nil),                // 87: risknet.v1.Recording
-	(*CounterMemory)(nil),            // 88: risknet.v1.CounterMemory
-	nil,                              // 89: risknet.v1.OwnControls.SharedSettingsEntry
-	(*Head)(nil),                     // 90: risknet.v1.Head
-	(*Scope)(nil),                    // 91: risknet.v1.Scope
-	(*Exit)(nil),                     // 92: risknet.v1.Exit
-	(*Taken)(nil),                    // 93: risknet.v1.Taken
+	(*Sides)(nil),                    // 17: risknet.v1.Sides
+	(*PayeeWitness)(nil),             // 18: risknet.v1.PayeeWitness
+	(*Finding)(nil),                  // 19: risknet.v1.Finding
+	(*CaseListing)(nil),              // 20: risknet.v1.CaseListing
+	(*Evidence)(nil),                 // 21: risknet.v1.Evidence
+	(*ExportListingsRequest)(nil),    // 22: risknet.v1.ExportListingsRequest
+	(*CompareReportsRequest)(nil),    // 23: risknet.v1.CompareReportsRequest
+	(*CompareReportsResponse)(nil),   // 24: risknet.v1.CompareReportsResponse
+	(*ReportMatch)(nil),              // 25: risknet.v1.ReportMatch
+	(*FindListingsRequest)(nil),      // 26: risknet.v1.FindListingsRequest
+	(*FindListingsResponse)(nil),     // 27: risknet.v1.FindListingsResponse
+	(*ListChangesRequest)(nil),       // 28: risknet.v1.ListChangesRequest
+	(*ListChangesResponse)(nil),      // 29: risknet.v1.ListChangesResponse
+	(*ListingChange)(nil),            // 30: risknet.v1.ListingChange
+	(*PreviewUndoRequest)(nil),       // 31: risknet.v1.PreviewUndoRequest
+	(*PreviewUndoResponse)(nil),      // 32: risknet.v1.PreviewUndoResponse
+	(*RuleSetsRequest)(nil),          // 33: risknet.v1.RuleSetsRequest
+	(*RuleSetsResponse)(nil),         // 34: risknet.v1.RuleSetsResponse
+	(*StagedRules)(nil),              // 35: risknet.v1.StagedRules
+	(*RuleOff)(nil),                  // 36: risknet.v1.RuleOff
+	(*RuleSet)(nil),                  // 37: risknet.v1.RuleSet
+	(*RuleSourceRequest)(nil),        // 38: risknet.v1.RuleSourceRequest
+	(*RuleSourceResponse)(nil),       // 39: risknet.v1.RuleSourceResponse
+	(*InstitutionsRequest)(nil),      // 40: risknet.v1.InstitutionsRequest
+	(*InstitutionsResponse)(nil),     // 41: risknet.v1.InstitutionsResponse
+	(*Institution)(nil),              // 42: risknet.v1.Institution
+	(*AuthorKey)(nil),                // 43: risknet.v1.AuthorKey
+	(*PolicyRequest)(nil),            // 44: risknet.v1.PolicyRequest
+	(*PolicyResponse)(nil),           // 45: risknet.v1.PolicyResponse
+	(*LivesRequest)(nil),             // 46: risknet.v1.LivesRequest
+	(*LivesResponse)(nil),            // 47: risknet.v1.LivesResponse
+	(*Life)(nil),                     // 48: risknet.v1.Life
+	(*InstitutionCodesRequest)(nil),  // 49: risknet.v1.InstitutionCodesRequest
+	(*InstitutionCodesResponse)(nil), // 50: risknet.v1.InstitutionCodesResponse
+	(*InstitutionCodes)(nil),         // 51: risknet.v1.InstitutionCodes
+	(*InstitutionCode)(nil),          // 52: risknet.v1.InstitutionCode
+	(*InstitutionName)(nil),          // 53: risknet.v1.InstitutionName
+	(*ProtectionsRequest)(nil),       // 54: risknet.v1.ProtectionsRequest
+	(*ProtectionsResponse)(nil),      // 55: risknet.v1.ProtectionsResponse
+	(*Protection)(nil),               // 56: risknet.v1.Protection
+	(*KeyringRequest)(nil),           // 57: risknet.v1.KeyringRequest
+	(*KeyringResponse)(nil),          // 58: risknet.v1.KeyringResponse
+	(*TokenKey)(nil),                 // 59: risknet.v1.TokenKey
+	(*Override)(nil),                 // 60: risknet.v1.Override
+	(*OverrideOrigin)(nil),           // 61: risknet.v1.OverrideOrigin
+	(*OverrideBatch)(nil),            // 62: risknet.v1.OverrideBatch
+	(*OverrideBatchResponse)(nil),    // 63: risknet.v1.OverrideBatchResponse
+	(*OverridesRequest)(nil),         // 64: risknet.v1.OverridesRequest
+	(*OverridesResponse)(nil),        // 65: risknet.v1.OverridesResponse
+	(*NodeStatusRequest)(nil),        // 66: risknet.v1.NodeStatusRequest
+	(*NodeStatusResponse)(nil),       // 67: risknet.v1.NodeStatusResponse
+	(*PaymentStatus)(nil),            // 68: risknet.v1.PaymentStatus
+	(*OwnControls)(nil),              // 69: risknet.v1.OwnControls
+	(*StatusRequest)(nil),            // 70: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 71: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 72: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 73: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 74: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 75: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 76: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 77: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 78: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 79: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 80: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 81: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 82: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 83: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 84: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 85: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 86: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 87: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 88: risknet.v1.CosignResponse
+	(*Recording)(nil),                // 89: risknet.v1.Recording
+	(*CounterMemory)(nil),            // 90: risknet.v1.CounterMemory
+	nil,                              // 91: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 92: risknet.v1.Head
+	(*Scope)(nil),                    // 93: risknet.v1.Scope
+	(*Exit)(nil),                     // 94: risknet.v1.Exit
+	(*Taken)(nil),                    // 95: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	90, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	92, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	90, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	92, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	90, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	91, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
-	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	92, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	93, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
-	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
-	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
-	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
-	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	90, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
-	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
-	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
-	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
-	34, // 21: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
-	33, // 22: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
-	35, // 23: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
-	40, // 24: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
-	41, // 25: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
-	46, // 26: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
-	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
-	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
-	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	90, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
-	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	91, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
-	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	91, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
-	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
-	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	91, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	59, // 38: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
-	58, // 39: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	58, // 40: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	87, // 41: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	67, // 42: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	88, // 43: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
-	66, // 44: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
-	89, // 45: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
-	70, // 46: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	87, // 47: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	67, // 48: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	88, // 49: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
-	66, // 50: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
-	81, // 51: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	83, // 52: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	84, // 53: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	91, // 54: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	91, // 55: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 56: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 57: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 58: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 59: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 60: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 61: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 62: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	29, // 63: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	21, // 64: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	31, // 65: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	36, // 66: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	38, // 67: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	42, // 68: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	44, // 69: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	52, // 70: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	47, // 71: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 72: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	55, // 73: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	58, // 74: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	58, // 75: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	62, // 76: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	62, // 77: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	81, // 78: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	60, // 79: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	60, // 80: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	64, // 81: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	68, // 82: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	73, // 83: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	75, // 84: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 85: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	71, // 86: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	77, // 87: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	79, // 88: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	85, // 89: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	81, // 90: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	82, // 91: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 92: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 93: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 94: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 95: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 96: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 97: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 98: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	30, // 99: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	22, // 100: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	32, // 101: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	37, // 102: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	39, // 103: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	43, // 104: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	45, // 105: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	53, // 106: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	48, // 107: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 108: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	56, // 109: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	63, // 110: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 111: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	63, // 112: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	63, // 113: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	83, // 114: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	61, // 115: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	61, // 116: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	65, // 117: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	69, // 118: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	74, // 119: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	76, // 120: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 121: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	72, // 122: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	78, // 123: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	80, // 124: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	86, // 125: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	83, // 126: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	83, // 127: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	92, // [92:128] is the sub-list for method output_type
-	56, // [56:92] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	92, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	93, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	21, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
+	94, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	95, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	20, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
+	19, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
+	17, // 15: risknet.v1.Listing.sides:type_name -> risknet.v1.Sides
+	18, // 16: risknet.v1.Sides.witnesses:type_name -> risknet.v1.PayeeWitness
+	25, // 17: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
+	16, // 18: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
+	92, // 19: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	30, // 20: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
+	6,  // 21: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
+	37, // 22: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
+	36, // 23: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
+	35, // 24: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
+	37, // 25: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
+	42, // 26: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
+	43, // 27: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
+	48, // 28: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
+	51, // 29: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
+	52, // 30: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
+	53, // 31: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
+	92, // 32: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	56, // 33: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
+	93, // 34: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	59, // 35: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
+	93, // 36: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	51, // 37: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
+	14, // 38: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
+	93, // 39: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	61, // 40: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
+	60, // 41: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	60, // 42: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	89, // 43: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	69, // 44: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
+	90, // 45: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
+	68, // 46: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
+	91, // 47: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	72, // 48: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	89, // 49: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	69, // 50: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	90, // 51: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
+	68, // 52: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
+	83, // 53: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	85, // 54: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	86, // 55: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	93, // 56: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	93, // 57: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 58: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 59: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 60: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 61: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	22, // 62: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	26, // 63: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	28, // 64: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	31, // 65: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	23, // 66: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	33, // 67: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	38, // 68: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	40, // 69: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	44, // 70: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	46, // 71: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	54, // 72: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	49, // 73: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 74: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	57, // 75: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	60, // 76: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	60, // 77: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	64, // 78: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	64, // 79: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	83, // 80: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	62, // 81: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	62, // 82: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	66, // 83: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	70, // 84: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	75, // 85: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	77, // 86: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 87: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	73, // 88: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	79, // 89: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	81, // 90: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	87, // 91: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	83, // 92: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	84, // 93: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 94: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 95: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 96: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 97: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 98: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	27, // 99: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	29, // 100: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	32, // 101: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	24, // 102: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	34, // 103: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	39, // 104: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	41, // 105: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	45, // 106: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	47, // 107: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	55, // 108: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	50, // 109: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 110: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	58, // 111: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	65, // 112: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	65, // 113: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	65, // 114: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	65, // 115: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	85, // 116: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	63, // 117: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	63, // 118: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	67, // 119: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	71, // 120: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	76, // 121: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	78, // 122: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 123: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	74, // 124: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	80, // 125: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	82, // 126: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	88, // 127: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	85, // 128: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	85, // 129: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	94, // [94:130] is the sub-list for method output_type
+	58, // [58:94] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7454,16 +7593,16 @@ func file_risknet_v1_network_proto_init() {
 	}
 	file_risknet_v1_common_proto_init()
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[24].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[65].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[70].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[26].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[67].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[72].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   90,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -45,4 +45,5 @@ var actions = map[risk.CommandKind]string{
 	risk.KindExtend:              "{ledger}extended listings",
 	risk.KindEndImport:           "{ledger}finished an import",
 	risk.KindStrikeErrors:        "{ledger}struck out errors: %s",
+	risk.KindTestimony:           "{ledger}testified for reported payees",
 }

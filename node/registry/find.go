@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
@@ -118,6 +119,7 @@ func (f *listingFilter) matches(record *risk.ListingDetail, now int64) bool {
 	return (len(f.states) > 0 || f.req.Ended || record.ActiveAt(now)) &&
 		(f.req.EndsBeforeMs == 0 || end < f.req.EndsBeforeMs) &&
 		l.ChangedAt >= f.req.ChangedSinceMs &&
+		(!f.req.Contestable || blame.IsContestable(record)) &&
 		(f.req.Epoch == 0 || uint32(record.Body.Epoch) == f.req.Epoch)
 }
 
@@ -130,8 +132,9 @@ type pageBuilder struct {
 
 	resp           apiv1.FindListingsResponse // resp.Read counts the reads toward maxReads
 	responseBytes  int
-	weighedSubject store.Key   // the subject for which weight was computed
-	weight         risk.Weight // combined weight of weighedSubject's listings
+	weighedSubject store.Key    // the subject for which weight was computed
+	weight         risk.Weight  // combined weight of weighedSubject's listings
+	sides          *apiv1.Sides // of weighedSubject, until a message carries them
 }
 
 func (p *pageBuilder) read(r *store.Reader) (*apiv1.FindListingsResponse, error) {
@@ -180,6 +183,7 @@ func (p *pageBuilder) add(pos *store.ListingCursor) (isFull bool, err error) {
 	}
 	message := wire.Listing(record, p.now)
 	message.State = state.String()
+	message.Sides, p.sides = p.sides, nil
 	p.responseBytes += message.SizeVT()
 	p.resp.Listings = append(p.resp.Listings, message)
 	return false, nil
@@ -201,6 +205,9 @@ func (p *pageBuilder) listingState(pos *store.ListingCursor, record *risk.Listin
 			listings[i] = &subjectListings[i]
 		}
 		p.weighedSubject, p.weight = subject, p.view.Weigh(p.now, listings)
+		if p.req.Contestable {
+			p.sides = sidesMessage(p.now, listings)
+		}
 	}
 	return p.weight.StateOf(record, p.now), nil
 }

@@ -110,6 +110,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 	now := max(s.Now().UnixMilli(), view.Time)
 	response := &apiv1.ListingsResponse{Head: wire.Head(view.Head)}
 	reader := s.store.Reader()
+	var all []*risk.ListingDetail
 	for _, wantedToken := range req.Tokens {
 		if len(wantedToken.Token) != len(risk.Token{}) {
 			return nil, rpcerror.Errorf(problem.Invalid, "tokens: each token must be 16 bytes long")
@@ -123,6 +124,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		for i := range records {
 			details = append(details, &records[i])
 		}
+		all = append(all, details...)
 		weight := view.Weigh(now, details)
 		for _, detail := range details {
 			if slices.ContainsFunc(response.Listings, func(l *apiv1.Listing) bool { return l.Id == detail.Listing.ID.String() }) {
@@ -139,6 +141,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 			response.Listings = append(response.Listings, message)
 		}
 	}
+	addSides(response.Listings, now, all)
 	return response, nil
 }
 

@@ -62,7 +62,7 @@ func foreignMessage(institution string, f *check.ForeignDetails) *apiv1.OtherIns
 func weightMessage(w *risk.SubjectWeight) *apiv1.Weight {
 	return &apiv1.Weight{Subject: int32(w.Subject), Confidence: uint32(w.Confidence), Origins: uint32(w.Origins),
 		Authority: w.Authority, AtMost: w.AtMost.String(), ReviewDue: w.ReviewDue, Policy: w.Policy, Text: w.String(), NameOnly: w.Named,
-		WarnsPayer: w.Prepayments.WarnsPayer, DelaysSettlement: w.Prepayments.Delays, SettlementUntilMs: w.Prepayments.Until}
+		WarnsPayer: w.Prepayments.WarnsPayer, DelaysSettlement: w.Prepayments.Delays, SettlementUntilMs: w.Prepayments.Until, Witnesses: uint32(w.Witnesses)}
 }
 
 func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
@@ -78,6 +78,7 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
 		m.Taken = wire.CountsByMeasure(&r.Taken) // how often institutions acted on the listing, by type of action
+		m.Witnesses = uint32(r.Witnesses)
 	}
 	return m
 }

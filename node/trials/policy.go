@@ -163,7 +163,7 @@ func (p *policyComparison) verdictAdvice(verdict *risk.Verdict) risk.Advice {
 func sameWeights(weights []risk.SubjectWeight, recorded []*apiv1.Weight) bool {
 	return slices.EqualFunc(weights, recorded, func(w risk.SubjectWeight, m *apiv1.Weight) bool {
 		return int32(w.Subject) == m.Subject && uint32(w.Confidence) == m.Confidence && uint32(w.Origins) == m.Origins &&
-			w.Authority == m.Authority && w.AtMost.String() == m.AtMost && w.ReviewDue == m.ReviewDue
+			w.Authority == m.Authority && w.AtMost.String() == m.AtMost && w.ReviewDue == m.ReviewDue && uint32(w.Witnesses) == m.Witnesses
 	})
 }
 

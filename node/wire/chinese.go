@@ -38,6 +38,6 @@ func weightInChinese(weight *apiv1.Weight) string {
 	}
 	// NameOnly, which package risk calls Named, means that only a name identifies the subject.
 	w := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority,
-		Named: weight.NameOnly, ReviewDue: weight.ReviewDue, AtMost: maxAdvice, Policy: weight.Policy}
+		Named: weight.NameOnly, ReviewDue: weight.ReviewDue, AtMost: maxAdvice, Policy: weight.Policy, Witnesses: int(weight.Witnesses)}
 	return w.Chinese()
 }

@@ -367,6 +367,9 @@ func adviceLimitText(l web.Locale, w *apiv1.AnswerWeight) string {
 	if w.Authority {
 		text = l.JoinSentences(text, l.Translate("An authority is among the reporters."))
 	}
+	if w.Witnesses > 0 {
+		text = l.JoinSentences(text, l.Translate("Witnesses with undisputed payers there: %d.", w.Witnesses))
+	}
 	if w.ReviewDue {
 		text = l.JoinSentences(text, l.Translate("A case is awaiting review."))
 	}

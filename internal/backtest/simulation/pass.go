@@ -62,6 +62,7 @@ func (s *pass) replayPayments(ctx context.Context, n *network, progress *progres
 		members[i] = m
 	}
 	s.reporter.timetable = newTimetable(s.history, func(p *history.Payment) bool { return members[s.institutionOf(p)] != nil })
+	s.reporter.witnesses = newWitnessRuns(s.reporter, n)
 	checks := 0
 	for i := range s.history.Payments {
 		if i%paymentsPerStep == 0 && ctx.Err() != nil {
@@ -95,6 +96,9 @@ func (s *pass) replayPayments(ctx context.Context, n *network, progress *progres
 // advanceTo lets the institutions act on what they have learned until a time. Before the first payment
 // of a day, they also report the listed places at which they have found no more fraud.
 func (s *pass) advanceTo(n *network, at int64) error {
+	if err := s.runWitnessesUntil(n, at); err != nil {
+		return err
+	}
 	if err := s.actOnOutcomesUntil(n, at); err != nil {
 		return err
 	}

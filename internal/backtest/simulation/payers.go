@@ -67,6 +67,7 @@ func (d *fraudReporter) addPayer(m *member, p *history.Payment, v *risk.Verdict)
 		d.customers[payee] = &customers{frauds: map[*history.Payment]bool{}}
 	}
 	d.customers[payee].payments = append(d.customers[payee].payments, p)
+	d.witnesses.scheduleVisit(p.Payee, p.At+1)
 	return true
 }
 

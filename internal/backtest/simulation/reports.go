@@ -20,7 +20,8 @@ type fraudReporter struct {
 	stopped   map[reportedPlace][]stoppedAtTerminal
 	histories map[risk.ID]*payers.History
 	customers map[reportedPlace]*customers
-	due       fraudQueue // the frauds that are not known yet, and the reviews
+	due       fraudQueue   // the frauds that are not known yet, and the reviews
+	witnesses *witnessRuns // may be nil
 
 	// liars is the number of institutions that find each place clean every night.
 	liars int
@@ -92,6 +93,9 @@ func (d *fraudReporter) reportFraud(n *network, m *member, p checkedPayment) err
 	if r == nil {
 		return nil
 	}
+	if err := d.witnesses.readStanding(p.Payee); err != nil {
+		return err
+	}
 	if r.hasNewFraud && nextRun(r.confirmedAt) <= n.now {
 		d.revise(payee, r, n.now)
 	}
@@ -101,10 +105,11 @@ func (d *fraudReporter) reportFraud(n *network, m *member, p checkedPayment) err
 	case r.publishedUntil > n.now+1:
 		d.scheduleReview(r, r.publishedUntil-1, n.now)
 		return nil
-	case !d.timetable.isChecked(p.Payee, n.now, r.Until):
+	case !d.timetable.isChecked(p.Payee, n.now, d.witnesses.effectEnd(r)):
 		return nil
 	}
 	r.publishedUntil = r.Until
+	d.witnesses.noteReport(p.Payee)
 	item := risk.Item{Code: r.code, Expiry: r.Until, SourceDate: n.now}
 	body := risk.ListingBody{Tier: r.Tier, Action: r.reason.Advice(risk.Deny), OccurredFrom: r.from, OccurredTo: r.to}
 	if d.applyFlags != nil {
@@ -131,6 +136,9 @@ func (d *fraudReporter) revise(payee reportedPlace, r *report, now int64) {
 			d.reviewWhenPayerLeaves(payee, r, now)
 			return
 		}
+	}
+	if weak := reason.Weakened(); weak != reason && d.witnesses.isOutnumbered(payee, r) {
+		reason = weak
 	}
 	next := reason.Report(now, listingLife)
 	if next != r.Report && !next.Replaces(r.Report) {

@@ -18,6 +18,8 @@ const (
 	Involved
 	// Withdrawn means that the subject has no confirmed fraud left.
 	Withdrawn
+	// Outnumbered replaces rows 1 and 2 at a payee with many witnesses; see [Sides.Outnumber].
+	Outnumbered
 )
 
 // Tier returns the strength of the evidence, from 0 (suspicion) to 2 (established).
@@ -25,7 +27,7 @@ func (r Reason) Tier() risk.Tier {
 	switch r {
 	case ManyVictims, NewPayee, Involved:
 		return 2
-	case SomeVictims:
+	case SomeVictims, Outnumbered:
 		return 1
 	}
 	return 0
@@ -39,7 +41,7 @@ func (r Reason) IsReportable() bool { return r.Tier() > 0 }
 
 // Advice returns the advice that a report asks for, given the usual advice.
 func (r Reason) Advice(usual risk.Advice) risk.Advice {
-	if r == SomeVictims {
+	if r == SomeVictims || r == Outnumbered {
 		return min(usual, risk.StepUp)
 	}
 	return usual
@@ -47,7 +49,7 @@ func (r Reason) Advice(usual risk.Advice) risk.Advice {
 
 // Report returns a report made at now, given the usual lifetime in milliseconds.
 func (r Reason) Report(now, lifetime int64) Report {
-	if r == NewPayee || r == SomeVictims {
+	if r == NewPayee || r == SomeVictims || r == Outnumbered {
 		lifetime = min(lifetime, week)
 	}
 	return Report{Tier: r.Tier(), MadeAt: now, Until: now + lifetime}
@@ -60,6 +62,7 @@ var reasons = [...]i18n.Text{
 	FewVictims:  i18n.Textf("row 4 (too few victims)"),
 	Involved:    i18n.Textf("involved in a confirmed fraud"),
 	Withdrawn:   i18n.Textf("no confirmed fraud is left"),
+	Outnumbered: i18n.Textf("a weak report, because witnesses at other institutions outnumber the victims"),
 }
 
 // Text describes the reason.

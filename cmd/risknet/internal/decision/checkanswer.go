@@ -122,6 +122,7 @@ func weightInChinese(weight *apiv1.AnswerWeight) string {
 		Origins:    int(weight.Origins),
 		Authority:  weight.Authority,
 		Named:      weight.NameOnly,
+		Witnesses:  int(weight.Witnesses),
 		ReviewDue:  weight.ReviewDue,
 		AtMost:     strictestAdvice,
 		Policy:     weight.Policy,
