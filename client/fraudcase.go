@@ -27,6 +27,7 @@ type fraudCase struct {
 	hasUndoneRaise bool
 	// payee is nil if the payers are not counted.
 	payee *payers.Payee
+	sides blame.Sides
 }
 
 // openCase returns nil if the subject needs no report, whatever its payers are.
@@ -43,7 +44,7 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 	if err != nil {
 		return nil, err
 	}
-	c := &fraudCase{fraudSubject: s}
+	c := &fraudCase{fraudSubject: s, sides: findSides(listings)}
 	frauds := j.evidence.fraudsOf(searched)
 	c.addFrauds(frauds)
 	c.listings = append(slices.DeleteFunc(listings, j.isUnrelated), ended...)

@@ -113,6 +113,8 @@ type verdict struct {
 	// It shows a change of the facts, but not the passing of time.
 	asReported   blame.Report
 	hasAllPayers bool // of asReported
+	// isOutnumbered is set if the witnesses outnumber the victims, both now and as reported.
+	isOutnumbered bool
 }
 
 func (j *fraudJudge) weigh(c *fraudCase) verdict {
@@ -135,7 +137,11 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 			if !c.isAccused() && !asReported.IsReportable() {
 				v.reason, v.count = asReported, earlier
 			}
+			v.isOutnumbered = c.sides.Outnumber(j.Reporter, max(v.count.Defrauded, earlier.Defrauded))
 		}
+	}
+	if v.isOutnumbered {
+		v.reason, asReported = v.reason.Weakened(), asReported.Weakened()
 	}
 	v.Report, v.asReported = j.reportFor(c, v.reason), j.reportFor(c, asReported)
 	return v
@@ -160,6 +166,8 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		c.leaveOut(staysUnderOldKey(c.current))
 	case isUnfounded && j.hasAllFrauds(c):
 		j.lower(c, v)
+	case hasNews && j.needsWeakening(c, v):
+		j.weaken(c, v)
 	case hasNews && v.reason.IsReportable() && v.Replaces(current):
 		j.report(c, v)
 	case hasWithdrawnEvidence && j.hasAllFrauds(c):
@@ -219,7 +227,7 @@ func (j *fraudJudge) hasWithdrawnEvidence(c *fraudCase) bool {
 func (j *fraudJudge) hasNews(c *fraudCase, v verdict) bool {
 	// A complaint shortens a listing, which then only seems to come from a lower row.
 	isOutranked := v.hasAllPayers && c.current.Complaint == "" && v.asReported.Outranks(reportOfListing(c.current))
-	return !j.covers(c.current, c) || isOutranked
+	return !j.covers(c.current, c) || isOutranked || j.needsWeakening(c, v)
 }
 
 // hasAllFrauds reports whether the frauds behind the current listing can all be seen.
@@ -231,6 +239,7 @@ func (j *fraudJudge) hasAllFrauds(c *fraudCase) bool {
 }
 
 func (j *fraudJudge) report(c *fraudCase, v verdict) {
+	j.noteTier(c, v.Tier)
 	if c.payee != nil && c.payee.LacksHistory() {
 		c.leaveOut(i18n.Textf("held back, because decisions in the 28 days were deleted or do not name this payee, and the file has no undisputed payment to it from that time; include all its payments with payer and time columns, or add --complete if none is missing"))
 		return
@@ -244,6 +253,7 @@ func (j *fraudJudge) report(c *fraudCase, v verdict) {
 
 // lower revises the current listing. A lift would count against our reputation.
 func (j *fraudJudge) lower(c *fraudCase, v verdict) {
+	j.noteTier(c, v.Tier)
 	v.Until = min(v.Until, c.current.ExpiresAtMs)
 	line, record := c.newestLine(false), j.recordOf(c, v.reason, v.Report)
 	if record.found == c.current.FoundMs {

@@ -54,6 +54,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // listing
 		risk.ClearedTokenRetentionDays * oneDay, retention, // false report: its hashed identifier; the reason for ending it
+		millis(risk.TestimonyMillis),       // testimony
 		risk.SealedTextDays * oneDay,       // text of a complaint
 		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery

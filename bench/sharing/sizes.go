@@ -35,6 +35,9 @@ type sizeRun struct {
 	Honest       share `json:"honest"`
 	// HonestLater is the part of Honest after fullHistoryDays.
 	HonestLater share `json:"honest_later"`
+	// ScamAlone and HonestAlone are the results if each institution sees only its own reports.
+	ScamAlone   share `json:"scam_alone"`
+	HonestAlone share `json:"honest_alone"`
 }
 
 type share struct {
@@ -57,36 +60,47 @@ func measureSizes(ctx context.Context, program string) (runs []sizeRun, err erro
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	payments, answers := filepath.Join(dir, "payments.csv"), filepath.Join(dir, "answers.csv")
-	table, isHonest := generatePayments()
-	if err := os.WriteFile(payments, table, 0o600); err != nil {
-		return nil, err
+	var payments []demostory.Payment
+	for day := range generatedDays {
+		payments = append(payments, generatedWorld.Day(generatedStart, day)...)
 	}
 	for _, size := range networkSizes {
-		r := run{input: []string{payments, "--institutions", strconv.Itoa(size), "--answers", answers}}
-		if err := r.replay(ctx, program); err != nil {
+		shared, alone := sizeRun{Institutions: size}, sizeRun{Institutions: 1}
+		if err := shared.addReplay(ctx, program, dir, payments); err != nil {
 			return nil, err
 		}
-		result := sizeRun{Institutions: size}
-		if err := result.countAnswers(answers, isHonest); err != nil {
-			return nil, err
+		byInstitution := make([][]demostory.Payment, size)
+		for _, p := range payments {
+			byInstitution[p.Payer%size] = append(byInstitution[p.Payer%size], p)
 		}
-		runs = append(runs, result)
+		for _, own := range byInstitution {
+			if err := alone.addReplay(ctx, program, dir, own); err != nil {
+				return nil, err
+			}
+		}
+		shared.ScamAlone, shared.HonestAlone = alone.Scam, alone.Honest
+		runs = append(runs, shared)
 	}
 	return runs, nil
 }
 
-// generatePayments returns a CSV table, and for each transaction id whether its merchant is honest.
-func generatePayments() (table []byte, isHonest map[string]bool) {
-	table, isHonest = []byte("transaction_id,time,payer,payee,amount_decimal,currency,fraud,reported\n"), map[string]bool{}
-	for day := range generatedDays {
-		for _, p := range generatedWorld.Day(generatedStart, day) {
-			isHonest[p.Order] = p.Merchant.IsHonest()
-			table = fmt.Appendf(table, "%s,%s,%d,%s,%d.%02d,CNY,%t,%s\n", p.Order, p.At.Format(time.RFC3339), p.Payer,
-				p.Merchant.Number(), p.Amount/100, p.Amount%100, p.IsFraud && !p.IsSilent, p.KnownAt.Format(time.RFC3339))
-		}
+// addReplay replays payments in a network of r's size, and adds the results to r.
+func (r *sizeRun) addReplay(ctx context.Context, program, dir string, payments []demostory.Payment) error {
+	table, isHonest := []byte("transaction_id,time,payer,payee,amount_decimal,currency,fraud,reported\n"), map[string]bool{}
+	for _, p := range payments {
+		isHonest[p.Order] = p.Merchant.IsHonest()
+		table = fmt.Appendf(table, "%s,%s,%d,%s,%d.%02d,CNY,%t,%s\n", p.Order, p.At.Format(time.RFC3339), p.Payer,
+			p.Merchant.Number(), p.Amount/100, p.Amount%100, p.IsFraud && !p.IsSilent, p.KnownAt.Format(time.RFC3339))
 	}
-	return table, isHonest
+	input, answers := filepath.Join(dir, "payments.csv"), filepath.Join(dir, "answers.csv")
+	if err := os.WriteFile(input, table, 0o600); err != nil {
+		return err
+	}
+	replay := run{input: []string{input, "--institutions", strconv.Itoa(r.Institutions), "--answers", answers}}
+	if err := replay.replay(ctx, program); err != nil {
+		return err
+	}
+	return r.countAnswers(answers, isHonest)
 }
 
 func (r *sizeRun) countAnswers(path string, isHonest map[string]bool) error {

@@ -54,6 +54,7 @@ type fraudReportJSON struct {
 
 	WithdrawnNotInFile []string `json:"withdrawn_not_in_file,omitempty"`
 	HistoryFrom        string   `json:"history_from,omitempty"` // set if the stored decisions cover less than 28 days
+	Witnessed          []string `json:"witnessed,omitempty"`    // a listing of each payee to testify for
 }
 
 func newDecisionReportCommand() *cobra.Command {
@@ -69,6 +70,9 @@ Your nodes do not store identifiers such as account numbers, so the command read
 file of payments. Use the same format as for "risknet check --file", and include a transaction_id
 column. Only the fields that you select with --subject are reported, because the payer is often the
 victim.
+
+The run also makes you a witness for reported payees at which you have undisputed payers, even if
+you have no frauds. This protects honest shops, and reveals that you have a customer there.
 
 Stolen cards are also used at legitimate merchants, so the report on any payee depends on how many
 of your payers there in the last 28 days were victims. The first matching row applies:
@@ -164,15 +168,17 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 			output = io.Discard
 		}
 		printFrauds(output, out, chosenCount)
+		out.Witnessed = previewTestimony(output, finder)
 		if o.dryRun || chosenCount == 0 {
-			return cli.Emit(cmd, out, func(io.Writer) {})
+			return errors.Join(testify(cmd, o, finder), cli.Emit(cmd, out, func(io.Writer) {}))
 		}
 		err = cli.Confirm(cmd, o.yes, "Report %s to the whole network on the %s list?",
 			i18n.Count(chosenCount, "subject"), cli.GlossedLists.Text(template.Item.List.String()))
 		if err != nil {
 			return err
 		}
-		return sendFraudSubjects(cmd, template, finder, out)
+		err = sendFraudSubjects(cmd, template, finder, out) // one rejected report must not block all testimony
+		return errors.Join(err, testify(cmd, o, finder))
 	})
 }
 
