@@ -48,6 +48,7 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 	frauds := j.evidence.fraudsOf(searched)
 	c.addFrauds(frauds)
 	c.listings = append(slices.DeleteFunc(listings, j.isUnrelated), ended...)
+	j.noteExpiredReports(c)
 	for _, l := range c.listings {
 		if j.isAutomatic() && j.wouldRevise(l) && (c.current == nil || l.Epoch > c.current.Epoch || l.Epoch == c.current.Epoch && l.Tier > c.current.Tier) {
 			c.current = l

@@ -139,6 +139,16 @@ func (j *fraudJudge) noteTier(c *fraudCase, tier risk.Tier) {
 	}
 }
 
+// noteExpiredReports keeps us from testifying for a payee that we have accused recently; see [blame.AbstentionEnd].
+func (j *fraudJudge) noteExpiredReports(c *fraudCase) {
+	for _, l := range c.listings {
+		hasExpired := l.EndedAtMs == 0 && j.hasEnded(l)
+		if hasExpired && l.Tier > 0 && len(c.fraudTimes) > 0 && j.now < blame.AbstentionEnd(l.OccurredToMs) {
+			j.noteTier(c, risk.Tier(l.Tier))
+		}
+	}
+}
+
 // collectStatements follows the judgment of a file's frauds.
 func (f *FraudFinder) collectStatements(ctx context.Context) {
 	t := &f.testimony

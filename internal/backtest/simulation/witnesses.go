@@ -161,6 +161,10 @@ func (w *witnessRuns) statementOf(place reportedPlace, s *standing) (lastPayerAt
 	if c == nil || !s.NeedsTestimony(place.by, now) {
 		return 0, false
 	}
+	if r := w.reported[place]; r != nil && r.Tier > 0 && now < blame.AbstentionEnd(r.to) {
+		w.scheduleVisit(place.terminal, blame.AbstentionEnd(r.to))
+		return 0, false
+	}
 	payments := c.payments[c.indexAfter(now-risk.TestimonyMillis):]
 	first := slices.IndexFunc(payments, func(p *history.Payment) bool { return !c.frauds[p] })
 	if first < 0 {

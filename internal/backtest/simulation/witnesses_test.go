@@ -48,6 +48,22 @@ func TestWitnessesTestifyInTheRunAfterAReport(t *testing.T) {
 	}
 }
 
+func TestAnAccuserDoesNotTestifyWhenItsReportExpires(t *testing.T) {
+	lines := []string{
+		"transaction_id,time,institution,payer,payee,amount_decimal,fraud,reported",
+		"early,2026-03-01 08:00,w0,v0,shop,80,1,2026-03-02 08:00",
+		"a,2026-03-12 08:00,a,v1,shop,80,1,2026-03-12 09:00",
+		"b,2026-03-12 08:00,b,v2,shop,80,1,2026-03-12 09:00",
+		"later,2026-03-12 15:00,other,o,shop,80,0,",
+	}
+	for i := range 11 {
+		lines = append(lines, fmt.Sprintf("good%d,2026-03-01 09:00,w%[1]d,p%[1]d,shop,80,0,", i))
+	}
+	if got := stoppedWithSharing(t, readHistory(t, lines...)); !slices.Equal(got, []string{"15:00"}) {
+		t.Errorf("stopped the payments at %q, want the last", got)
+	}
+}
+
 // stoppedWithSharing returns the times of day of the stopped payments.
 func stoppedWithSharing(t *testing.T, h *history.History) (times []string) {
 	t.Helper()

@@ -48,6 +48,10 @@ func IsContestable(l *risk.ListingDetail) bool {
 // RenewalTime returns from when a testimony that lapses at until is renewed: a week after the payer that it states.
 func RenewalTime(until int64) int64 { return until - risk.TestimonyMillis + week }
 
+// AbstentionEnd returns from when an institution whose report has expired may testify, given the report's last
+// fraud. A weak report lasts only a week, so a lasting scam would otherwise turn its accusers into witnesses.
+func AbstentionEnd(lastFraudAt int64) int64 { return lastFraudAt + risk.TestimonyMillis }
+
 // NeedsTestimony reports whether an institution should look for its payers at the payee.
 func (s Sides) NeedsTestimony(self risk.ID, now int64) bool {
 	if until, isWitness := s.Witnesses[self]; isWitness {
