@@ -76,6 +76,8 @@ func (f *FraudFinder) newJudge(ctx context.Context) (j *fraudJudge, err error) {
 		automaticMarks: sourceMarks(f.keys, f.Reporter, SourceOf(automaticFraudSource)),
 	}
 	if f.Template != nil {
+		// A large file takes minutes to read. By the template's old clock, our reports would be dated in the future.
+		f.Template.now = now.In(f.Template.now.Location())
 		j.template = *f.Template
 	}
 	if j.policy, err = f.Client.Policy(ctx); err != nil {

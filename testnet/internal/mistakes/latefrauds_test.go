@@ -159,7 +159,7 @@ func reportFrauds(ctx context.Context, bank *party, sales []*sale, isComplete bo
 		}
 	}
 	now := wallclock.Now()
-	template := client.NewReport(0, now)
+	template := client.NewReport(0, now.Add(-20*time.Minute)) // as if the file took that long to read
 	finder := &client.FraudFinder{
 		Client: bank.Client, Subjects: []string{"payee.merchant"}, Reporter: bank.author.Reporter, Template: &template, IsFileComplete: isComplete,
 	}
