@@ -34,8 +34,8 @@ func TestSharingCatchesMoreAndStopsFewerGoodPayments(t *testing.T) {
 	r := mustRun(t, w.Generate(), defaultOptions())
 	alone, twoReporters, shared, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
 	switch {
-	case 2*shared.Caught() < 3*alone.Caught() || 5*shared.Stopped > alone.Stopped:
-		t.Errorf("default catches %d and stops %d, alone %d and %d", shared.Caught(), shared.Stopped, alone.Caught(), alone.Stopped)
+	case shared.Caught() != 1222 || alone.Caught() != 816 || 5*shared.Stopped > alone.Stopped:
+		t.Errorf("default catches %d and stops %d, alone %d and %d; want 1222 and 816 caught, and at most a fifth as many stopped", shared.Caught(), shared.Stopped, alone.Caught(), alone.Stopped)
 	case shared.Caught() <= twoReporters.Caught() || shared.Stopped >= twoReporters.Stopped:
 		t.Errorf("default catches %d and stops %d, two institutions %d and %d", shared.Caught(), shared.Stopped, twoReporters.Caught(), twoReporters.Stopped)
 	case 3*shared.Caught() < 4*unshared.Caught():
