@@ -3,7 +3,6 @@ package decisions
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment"
@@ -156,12 +155,10 @@ func newTimeFilter(o *apiv1.PaymentOutcome) func(*apiv1.Decision) bool {
 }
 
 // identifiesPayment reports whether an outcome is specific enough to be recorded while another node
-// is unreachable. For a finding, a terminal's trace number alone is not enough: the unreachable node
-// has probably checked a different payment with the same number, and the wrong payee could be blamed.
+// is unreachable. For a fraud report, a transaction id alone is not enough: the unreachable node
+// may have checked a different payment with the same id, and the wrong payee could be blamed.
 func identifiesPayment(o *apiv1.PaymentOutcome) bool {
-	const traceNumberDigits = 6 // ISO 8583, field 11
-	isTraceNumber := len(o.TransactionId) <= traceNumberDigits && strings.Trim(o.TransactionId, "0123456789") == ""
-	return !isTraceNumber || o.DecisionId != "" || apiv1.IsAuthorizationResult(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
+	return o.DecisionId != "" || apiv1.IsAuthorizationResult(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
 }
 
 // suggestsOtherAttempt reports whether an outcome conflicts with the authorization of p. If a node is

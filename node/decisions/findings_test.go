@@ -217,7 +217,12 @@ func TestLateFindingLeavesANewerPaymentWithItsNumberAlone(t *testing.T) {
 func TestFindingWhileASiblingIsDownNeedsALocalPayment(t *testing.T) {
 	node := newTinyNode(t)
 	node.storeDecision(t, startTime, "acme", "T-1", "allow")
-	findings := []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "confirmed_fraud"}, lateFinding("confirmed_fraud", 1, 1)}
+	node.storeDecision(t, startTime, "acme", "T-2", "allow")
+	findings := []*apiv1.PaymentOutcome{
+		{TransactionId: "T-1", Result: "confirmed_fraud", PaidFromMs: startTime, PaidToMs: startTime + 1},
+		{TransactionId: "T-2", Result: "confirmed_fraud"}, // the sibling may have another payment with this id
+		lateFinding("confirmed_fraud", 1, 1),
+	}
 	_, err := node.ReportWithPeers(t.Context(), findings, "acme", PeerAnswers{IsIncomplete: true})
 	if got := joinTransactionIDs(node.withOutcome(t, "confirmed_fraud")); err != nil || got != "T-1" {
 		t.Errorf("got the frauds %q: %v", got, err)
