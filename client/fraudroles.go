@@ -22,6 +22,17 @@ func (f subjectField) paymentRole() risk.Role {
 	return payment.RoleOf(stated, f.kind)
 }
 
+// withCheckedRole makes a field without a role the payee's, if the check named one of its hashes as the payee.
+func (f subjectField) withCheckedRole(hashes, checked payment.Parties) subjectField {
+	for _, id := range hashes {
+		id.Role = risk.RolePayee
+		if f.paymentRole() == risk.RoleOther && slices.Contains(checked, id) {
+			f.role = risk.RolePayee.String()
+		}
+	}
+	return f
+}
+
 // hasPayers reports whether the reporting thresholds apply. Without a role, a device or an IP address is the source
 // of a payment. Any other subject, such as a shop's domain, can have satisfied payers.
 func (f subjectField) hasPayers() bool {

@@ -35,6 +35,16 @@ func TestADefraudedPayerIsNoSuspectByDefault(t *testing.T) {
 	}
 }
 
+func TestAnAccountWithoutARoleIsReportedIfItWasCheckedAsThePayee(t *testing.T) {
+	checked := payment.Parties{{Hash: 1, Role: risk.RolePayer, Kind: risk.KindAccount}, {Hash: 2, Role: risk.RolePayee, Kind: risk.KindAccount}}
+	for hash, want := range map[uint64]string{1: skippedNoRole, 2: "", 3: skippedNoRole} {
+		field := subjectFields["account"].withCheckedRole(payment.Parties{{Hash: hash, Kind: risk.KindAccount}}, checked)
+		if got := new(FraudFinder).whyProtected(field, checked); got != want {
+			t.Errorf("account %d: got %q, want %q", hash, got, want)
+		}
+	}
+}
+
 func TestThresholdsApplyToEveryPayee(t *testing.T) {
 	for field, want := range map[string]bool{
 		"payee.account": true, "payee.card": true, "payee.wallet": true, "payee.device": true, "terminal": true, "domain": true,
