@@ -19,6 +19,8 @@ type fraudCase struct {
 	fraudTimes, withdrawnTimes []int64 // payment times; the first are sorted
 	confirmedAt                int64   // of the latest fraud
 	isPlace                    bool    // the newest fraud was at a terminal or in a shop
+	// The dates of the findings without a decision. Their times come from the file, and may differ between runs.
+	fraudMiddays, withdrawnMiddays []int64
 
 	listings []*apiv1.Listing // ours on the same list, including ended ones
 	// current is the listing that an automatic report would revise, or nil.
@@ -46,7 +48,7 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 	}
 	c := &fraudCase{fraudSubject: s, sides: findSides(listings)}
 	frauds := j.evidence.fraudsOf(searched)
-	c.addFrauds(frauds)
+	c.addFrauds(frauds, j.evidence.middays)
 	c.listings = append(slices.DeleteFunc(listings, j.isUnrelated), ended...)
 	j.noteExpiredReports(c)
 	for _, l := range c.listings {
@@ -111,13 +113,18 @@ func (j *fraudJudge) isClosed(epoch uint32) bool {
 }
 
 // addFrauds adds the frauds whose checks name the subject, and those whose rows do.
-func (c *fraudCase) addFrauds(checked []*stored.Payment) {
+func (c *fraudCase) addFrauds(checked []*stored.Payment, middays map[*stored.Payment]int64) {
 	all, newest := slices.Clone(checked), int64(0)
 	for _, line := range c.lines {
 		all = append(all, line.payment)
 	}
 	for _, p := range all {
 		sale := payers.SaleOf(p)
+		if middayMs, isLate := middays[p]; isLate && sale.IsFraud {
+			c.fraudMiddays = append(c.fraudMiddays, middayMs)
+		} else if isLate {
+			c.withdrawnMiddays = append(c.withdrawnMiddays, middayMs)
+		}
 		if !sale.IsFraud {
 			c.withdrawnTimes = append(c.withdrawnTimes, sale.AtMs)
 			continue
@@ -133,7 +140,11 @@ func (c *fraudCase) addFrauds(checked []*stored.Payment) {
 
 // isStored reports whether our nodes still have a confirmed or withdrawn fraud with this payment time.
 func (c *fraudCase) isStored(paidAtMs int64) bool {
-	return slices.Contains(c.fraudTimes, paidAtMs) || slices.Contains(c.withdrawnTimes, paidAtMs)
+	return slices.Contains(c.fraudTimes, paidAtMs) || isOnAnyDay(paidAtMs, c.fraudMiddays) || c.isWithdrawn(paidAtMs)
+}
+
+func (c *fraudCase) isWithdrawn(paidAtMs int64) bool {
+	return slices.Contains(c.withdrawnTimes, paidAtMs) || isOnAnyDay(paidAtMs, c.withdrawnMiddays) && !isOnAnyDay(paidAtMs, c.fraudMiddays)
 }
 
 func (j *fraudJudge) hasEnded(l *apiv1.Listing) bool {

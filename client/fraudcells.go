@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/payment/counted"
 	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -18,7 +20,8 @@ import (
 // because each payer that is left out raises the share of victims.
 type paymentCells struct {
 	columns       []Column
-	hasMajorUnits bool // the file says so, or an amount has decimals
+	hasMajorUnits bool // the file says so, an amount has decimals, or settleUnit chose them
+	isUnitGuessed bool
 }
 
 func newPaymentCells(rows *RowReader) *paymentCells {
@@ -34,13 +37,37 @@ func (c *paymentCells) detectUnit(row *Row) {
 	}
 }
 
+// settleUnit chooses the unit after the last row, unless the file has shown it. The stored amounts of the frauds
+// come first, and then the title. Otherwise it assumes major units, so that a guess makes no amount tiny.
+func (c *paymentCells) settleUnit(frauds []*stored.Payment, rowsByID map[string][]*fraudRow) {
+	i := slices.IndexFunc(c.columns, func(column Column) bool { return column.Field == "amount" })
+	if c.hasMajorUnits || i < 0 || listfile.TitleSaysMinorUnits(c.columns[i].Name) {
+		return
+	}
+	agreeIn := func(majorUnits bool) bool {
+		return slices.ContainsFunc(frauds, func(p *stored.Payment) bool {
+			return !isOnlyFinding(p) && p.Amount > 0 && slices.ContainsFunc(rowsByID[p.First().TransactionID], func(row *fraudRow) bool {
+				amount, _, isKnown := c.amountOf(&row.Row, majorUnits)
+				return isKnown && amount == p.Amount && row.matches(p)
+			})
+		})
+	}
+	switch {
+	case agreeIn(false):
+	case agreeIn(true):
+		c.hasMajorUnits = true
+	case listfile.NormaliseTitle(c.columns[i].Name) != "amount":
+		c.hasMajorUnits, c.isUnitGuessed = true, true
+	}
+}
+
 // timeOf returns zero if the time is missing or invalid.
 func (c *paymentCells) timeOf(row *Row) int64 {
 	atMs, err := parseLocalTime(c.text(row, "time"))
 	if err != nil {
 		return 0
 	}
-	return atMs
+	return max(0, atMs)
 }
 
 // amountOf returns the amount in minor units, with its currency.
@@ -71,9 +98,28 @@ func (c *paymentCells) isTiny(row *Row, hasMajorUnits bool) bool {
 	return isKnown && blame.IsTiny(amount)
 }
 
+var statusFields = []string{"result", cell.PaymentStatus}
+
+// isDisputed reports whether a row's status, type or label says fraud or chargeback.
+func (c *paymentCells) isDisputed(row *Row) bool {
+	for i, column := range c.columns {
+		var result string
+		switch column.Field {
+		case "result", cell.PaymentStatus, cell.TransactionType, cell.BusinessType:
+			result = listfile.ParsePaymentResult(row.Cells[i])
+		case cell.FraudMark, cell.ChargebackMark, cell.Label:
+			result = listfile.ParseLabel(row.Cells[i])
+		}
+		if result != "" && paymentoutcome.Parse(result).IsFraud() {
+			return true
+		}
+	}
+	return false
+}
+
 // isPaid returns false for a refund, a screening, and a payment whose status says that no money moved.
 func (c *paymentCells) isPaid(row *Row) bool {
-	for _, field := range [...]string{"result", cell.PaymentStatus} {
+	for _, field := range statusFields {
 		if text := c.text(row, field); text != "" {
 			if result := listfile.ParsePaymentResult(text); result == paymentoutcome.Declined.String() || result == "unpaid" {
 				return false

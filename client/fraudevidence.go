@@ -26,16 +26,18 @@ type fraudEvidence struct {
 	file *payers.File
 	// fileFromMs is the time from which the file is complete, or zero.
 	fileFromMs int64
+	// needsTimes makes a row without a time an error. The columns do not show that, because NDJSON has them all.
+	needsTimes bool
 	// payments lists the frauds, including withdrawn ones.
 	payments []*stored.Payment
-	// isDated marks the payments whose time completeFindings has set, perhaps from an earlier file.
-	isDated map[*stored.Payment]bool
+	// middays holds the dates that the findings gave to the payments whose time completeFindings has replaced.
+	middays map[*stored.Payment]int64
 	// byHash indexes payments by the hashes of their identifiers.
 	byHash map[uint64][]*stored.Payment
 }
 
 func newFraudEvidence(c *Client) *fraudEvidence {
-	return &fraudEvidence{search: payers.Search{Node: c}, isDated: map[*stored.Payment]bool{}, byHash: map[uint64][]*stored.Payment{}}
+	return &fraudEvidence{search: payers.Search{Node: c}, middays: map[*stored.Payment]int64{}, byHash: map[uint64][]*stored.Payment{}}
 }
 
 func (e *fraudEvidence) load(ctx context.Context, from, to time.Time) (frauds, withdrawn []*stored.Payment, err error) {

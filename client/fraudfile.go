@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment"
+	"github.com/risknet/risknet/internal/payment/cell"
 	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
@@ -26,7 +27,9 @@ type payerCollector struct {
 	payers    []int // column indexes
 	isWatched map[uint64]bool
 	// firstMs is the time of the oldest row without a fraud. It is set only for a complete file.
-	firstMs int64
+	firstMs  int64
+	hasTimes bool
+	notes    paymentFileNotes
 }
 
 type payeeColumn struct {
@@ -87,7 +90,9 @@ func (c *payerCollector) add(row *Row, transactionID string, hasFraud bool) erro
 	if c.file == nil {
 		return nil
 	}
-	c.file.HasMajorUnits = c.cells.hasMajorUnits
+	c.hasTimes = c.hasTimes || c.cells.text(row, "time") != ""
+	c.notes.hasFraud = c.notes.hasFraud || hasFraud
+	c.notes.hasUndisputed = c.notes.hasUndisputed || !hasFraud && !c.cells.isDisputed(row)
 	if c.file.IsComplete && !hasFraud {
 		if atMs := c.cells.timeOf(row); atMs > 0 {
 			c.firstMs = min(cmp.Or(c.firstMs, atMs), atMs)
@@ -97,26 +102,52 @@ func (c *payerCollector) add(row *Row, transactionID string, hasFraud bool) erro
 	for _, column := range c.payees {
 		keys = append(keys, c.lookupKeys(column, row.Cells[column.index])...)
 	}
-	if len(keys) == 0 || !c.cells.isPaid(row) {
+	if len(keys) == 0 {
+		return nil
+	}
+	var order payers.Order
+	if !token.IsMissingNumber(transactionID) {
+		order = payers.OrderOf(transactionID)
+	}
+	if c.cells.isDisputed(row) {
+		for _, key := range keys {
+			c.file.AddDispute(key, order)
+		}
+	}
+	return c.addPayment(row, order, keys)
+}
+
+func (c *payerCollector) addPayment(row *Row, order payers.Order, keys []uint64) error {
+	if !c.cells.isPaid(row) {
 		return nil
 	}
 	isTiny := c.cells.isTiny(row, c.cells.hasMajorUnits)
 	if isTiny && c.cells.isTiny(row, true) {
+		c.notes.tiny++
 		return nil
 	}
-	sale := payers.Row{AtMs: c.cells.timeOf(row), Payer: c.payerOf(row), IsTinyInMinorUnits: isTiny}
-	if !token.IsMissingNumber(transactionID) {
-		sale.Order = payers.OrderOf(transactionID)
-	}
-	if sale.AtMs == 0 {
-		c.finder.Unread++
-	}
+	sale := payers.Row{Order: order, Line: row.Line, AtMs: c.cells.timeOf(row), Payer: c.payerOf(row), IsTinyInMinorUnits: isTiny}
+	c.notes.addPayment(c.cells.columns, row, isTiny)
 	for _, key := range keys {
 		if err := c.file.Add(key, sale); err != nil {
 			return problem.Errorf("write a temporary file: %w; free some disk space, or set TMPDIR", err)
 		}
 	}
 	return nil
+}
+
+// finish settles the unit of the amounts, and passes on the warnings.
+func (c *payerCollector) finish(fraudRows map[string][]*fraudRow) {
+	f := c.finder
+	c.cells.settleUnit(f.evidence.payments, fraudRows)
+	if c.file != nil {
+		c.file.HasMajorUnits = c.cells.hasMajorUnits
+	}
+	if f.WarnText != nil {
+		for _, warning := range c.notes.warnings(c.cells, f.IsFileComplete) {
+			f.WarnText(warning)
+		}
+	}
 }
 
 func (c *payerCollector) lookupKeys(column *payeeColumn, text string) []uint64 {
@@ -163,7 +194,20 @@ func (c *payerCollector) payerOf(row *Row) (payer payment.Parties) {
 			payer = append(payer, c.hash(subjectFields[field], text)...)
 		}
 	}
+	if len(payer) == 0 {
+		return c.aliasOf(row)
+	}
 	return payer
+}
+
+func (c *payerCollector) aliasOf(row *Row) payment.Parties {
+	for _, i := range c.payers {
+		field, text := c.cells.columns[i].Field, row.Cells[i]
+		if cell.TellsPayersApart(text) && (cell.IsMasked(text) || !isPayerPlaceholder(field, text)) {
+			return payers.Alias(subjectFields[field].kind, text)
+		}
+	}
+	return nil
 }
 
 // hash returns nothing for an invalid identifier.

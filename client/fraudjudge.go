@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/payers"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -24,6 +25,7 @@ type fraudJudge struct {
 	automaticMarks []risk.ID
 	lifetimes      map[uint16]int64 // the usual lifetime that the network allows, by risk code
 	now            int64
+	undatedLine    int // of a row without a time, at a payee that would be reported
 }
 
 // judge adds the records for the subjects to f.rows, and explains the result in their lines.
@@ -64,6 +66,9 @@ func (f *FraudFinder) judge(ctx context.Context, subjects []*fraudSubject) error
 			j.reportByEvidence(c)
 		} else {
 			j.reportAsAnalyst(c)
+		}
+		if j.undatedLine != 0 {
+			return problem.Errorf("line %d: time: missing or invalid, so the payers of this payee cannot be counted; give each of its rows a time such as 2026-12-31 14:30:00", j.undatedLine)
 		}
 	}
 	return nil
@@ -222,7 +227,7 @@ func (j *fraudJudge) hasWithdrawnEvidence(c *fraudCase) bool {
 	if l.Ruling != rulingstate.Superseded || !j.isAutomaticReport(l) || j.hasUserDates() {
 		return false
 	}
-	return slices.Contains(c.withdrawnTimes, l.OccurredToMs) && len(c.fraudTimes) > 0 && slices.Max(c.fraudTimes) < l.OccurredToMs
+	return c.isWithdrawn(l.OccurredToMs) && len(c.fraudTimes) > 0 && slices.Max(c.fraudTimes) < l.OccurredToMs
 }
 
 // hasNews reports whether the evidence goes beyond the current listing.
@@ -242,6 +247,10 @@ func (j *fraudJudge) hasAllFrauds(c *fraudCase) bool {
 
 func (j *fraudJudge) report(c *fraudCase, v verdict) {
 	j.noteTier(c, v.Tier)
+	if c.payee != nil && j.evidence.needsTimes && c.payee.UndatedLine() != 0 {
+		j.undatedLine = c.payee.UndatedLine()
+		return
+	}
 	if c.payee != nil && c.payee.LacksHistory() {
 		c.leaveOut(i18n.Textf("held back, because decisions in the 28 days were deleted or do not name this payee, and the file has no undisputed payment to it from that time; include all its payments with payer and time columns, or add --complete if none is missing"))
 		return

@@ -19,16 +19,20 @@ func (e *fraudEvidence) completeFindings(cells *paymentCells, rowsByID map[strin
 		if !isOnlyFinding(p) {
 			continue
 		}
+		middayMs, isDated := e.middays[p] // from an earlier file
+		if !isDated {
+			middayMs = p.First().AtMs
+		}
 		rows := rowsByID[p.First().TransactionID]
-		found := slices.IndexFunc(rows, func(row *fraudRow) bool { return row.isPaymentOf(p, cells) })
-		if found < 0 && e.isDated[p] {
+		found := slices.IndexFunc(rows, func(row *fraudRow) bool { return row.isPaymentOf(p, middayMs, cells) })
+		if found < 0 && isDated {
 			continue
 		}
-		e.isDated[p] = true
+		e.middays[p] = middayMs
 		decisions := stored.Decisions(p.Others)
 		// Without a row, the start of the day applies. A later time could look like a new fraud once
 		// the row has left the file.
-		earliestMs := decisions[0].AtMs - payment.RepeatWindowMillis/2
+		earliestMs := middayMs - payment.RepeatWindowMillis/2
 		for _, d := range decisions {
 			d.Payment.TimeMs = earliestMs
 			if found >= 0 {
@@ -41,10 +45,18 @@ func (e *fraudEvidence) completeFindings(cells *paymentCells, rowsByID map[strin
 	e.index()
 }
 
-// isPaymentOf allows a day beyond the finding's date, because that may be in another time zone.
-func (r *fraudRow) isPaymentOf(p *stored.Payment, cells *paymentCells) bool {
-	atMs, middayMs := cells.timeOf(&r.Row), p.First().AtMs
-	isNear := atMs == 0 || max(atMs-middayMs, middayMs-atMs) <= payment.RepeatWindowMillis*3/2
+// isOnDay allows a day beyond the finding's date, because that may be in another time zone.
+func isOnDay(atMs, middayMs int64) bool {
+	return max(atMs-middayMs, middayMs-atMs) <= payment.RepeatWindowMillis*3/2
+}
+
+func isOnAnyDay(atMs int64, middays []int64) bool {
+	return slices.ContainsFunc(middays, func(middayMs int64) bool { return isOnDay(atMs, middayMs) })
+}
+
+func (r *fraudRow) isPaymentOf(p *stored.Payment, middayMs int64, cells *paymentCells) bool {
+	atMs := cells.timeOf(&r.Row)
+	isNear := atMs == 0 || isOnDay(atMs, middayMs)
 	return isNear && r.matches(p) && cells.isPaid(&r.Row)
 }
 

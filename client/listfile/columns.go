@@ -133,6 +133,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 	}
 	r.addHelpers(helperColumns)
 	r.findRangeColumns(titles)
+	r.useDateAsTime(titles, o)
 	r.joinTimeColumns(titles, o)
 	r.findYesNoColumns(o)
 	if err := r.refuseOverlookedColumn(); err != nil {

@@ -67,6 +67,21 @@ func (o *RowOptions) isDateColumn(title string) bool {
 	return slices.ContainsFunc(o.Fields, func(field string) bool { return timeFields[field] && o.isDateFor(field, title) })
 }
 
+func (r *RowReader) useDateAsTime(titles []string, o *RowOptions) {
+	if !o.UsesDateAsTime || r.hasField("time") {
+		return
+	}
+	isPaymentDate := func(title string) bool {
+		prefix, _, _ := splitTimeTitle(title)
+		return o.isDateFor("time", title) || slices.Contains([]string{"payment", "支付", "付款"}, prefix)
+	}
+	if i := slices.IndexFunc(r.Unused, isPaymentDate); i >= 0 {
+		r.Columns = append(r.Columns, Column{Name: r.Unused[i], Field: "time"})
+		r.columnIndexes = append(r.columnIndexes, slices.Index(titles, r.Unused[i]))
+		r.Unused = slices.Delete(r.Unused, i, i+1)
+	}
+}
+
 // joinTimeColumns pairs each date or time column with an unused column that holds the other half of
 // the timestamp.
 func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
@@ -153,7 +168,7 @@ func joinTimestamp(day, clock string) (string, error) {
 		return clock, nil
 	}
 	day = strings.TrimSuffix(day, " 00:00:00") // some spreadsheets write this after a date
-	if token.IsMissing(clock) {
+	if clock == "" || token.IsMissing(clock) {
 		return day, nil
 	}
 	clockText, isClock, err := parseClock(clock)

@@ -202,6 +202,8 @@ type RowOptions struct {
 	// AreOutcomes says that the rows are outcomes of payments, so open and won disputes are skipped. The
 	// field decision_id implies it.
 	AreOutcomes bool
+	// UsesDateAsTime reads a column such as transaction_date as "time", if the file has no time column.
+	UsesDateAsTime bool
 	// Finding is the finding that the caller gives to outcomes without their own, such as "charged_back". If it is
 	// set, a row's result is its own finding from any result column, and never an authorization result. A yes-or-no
 	// column selects the rows, and never gives one the opposite finding.

@@ -62,9 +62,9 @@ var paymentResults = wordMap(map[string]string{
 // make a column's title a question: a column "error" or "captured" does not hold the result.
 var gatewayResults = wordMap(map[string]string{
 	"approved":       "authorised authorized accept accepted allow allowed pass captured sentforsettle settledexternally 放行",
-	"declined":       "deny denied reject block blocked error 拦截",
+	"declined":       "deny denied reject block blocked error insufficientfunds 拦截 余额不足",
 	"confirmed_good": "legit nonfraud nofraud notfraud",
-	"unpaid":         "expired",
+	"unpaid":         "expired unpaid waitbuyerpay 待付款 未付款 等待买家付款 超时关闭 已冲正",
 	"refunded":       "refundedexternally",
 })
 

@@ -117,7 +117,7 @@ func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, o *apiv1.P
 		clauses = append(clauses, i18n.Textf("%d \"allow\" decisions were not stored, because this node was too busy", skipped))
 	}
 	if !apiv1.IsAuthorizationResult(o.Result) {
-		clauses = append(clauses, i18n.Textf("to record the finding anyway, specify the payer, the payee and a payment date in the last 180 days"))
+		clauses = append(clauses, i18n.Textf("to record the finding anyway, specify the payer, the payee and a payment date in the last 180 days (column transaction_date)"))
 	}
 	return cmp.Or(err, newNotFoundError(clauses...))
 }

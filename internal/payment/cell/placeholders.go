@@ -47,6 +47,21 @@ func IsMasked(text string) bool {
 		token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: withoutInstitution(text)}) == token.Placeholder
 }
 
+// TellsPayersApart reports whether an invalid identifier can still stand for one payer, as 622202******1234 or a
+// hash can. A word, a prefix such as 622202****** and a rounded number such as 6.22202E+15 cannot.
+func TellsPayersApart(text string) bool {
+	const minDigits = 4
+	number, digits := withoutInstitution(text), 0
+	for _, r := range number {
+		if strings.ContainsRune("*＊•xX+", r) {
+			digits = 0
+		} else if '0' <= r && r <= '9' {
+			digits++
+		}
+	}
+	return digits >= minDigits && !IsPlaceholder(text) && !IsEmptyHash(text)
+}
+
 // withoutInstitution removes a prefix such as 0102/. It leaves a hash in base64 whole, which may end in /0.
 func withoutInstitution(text string) string {
 	const maxCodeLength = 14

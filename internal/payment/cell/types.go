@@ -28,3 +28,10 @@ func IsRefundType(text string) bool {
 
 // PaymentStatus is the field of a column that says whether a payment went through.
 const PaymentStatus = "payment_status"
+
+// The fields of columns that mark a payment as disputed, with a yes or with a word such as Chargeback.
+const (
+	FraudMark      = "is_fraud"
+	ChargebackMark = "is_chargeback"
+	Label          = "fraud_label"
+)

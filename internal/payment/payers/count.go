@@ -13,6 +13,7 @@ type periodCount struct {
 	firstMs int64 // of the first payer
 	// lacksHistory means that decisions of the period are missing, and that the file does not replace them.
 	lacksHistory bool
+	undatedLine  int
 }
 
 func (c *periodCount) asOf(h *History, atMs int64) blame.Payers {
@@ -34,8 +35,9 @@ type counter struct {
 	nextCount int            // the length of added at which to count again
 
 	isCertain        bool
-	coversGap        bool // an undisputed row lies before missingUntilMs
+	coversGap        bool // a row without a dispute or a finding lies before missingUntilMs
 	hasUndatedPayers bool
+	undatedLine      int // of the first such payer
 }
 
 // countPeriod counts the payers as of a time. It can fail only if there is a file.
@@ -45,8 +47,18 @@ func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, e
 	if p.IsOnlyInFile {
 		c.missingUntilMs = math.MaxInt64
 	}
-	err := file.visitRows(p.identifiers(), c.addRow)
+	isSharedAlias, err := c.findSharedAliases(file, p.identifiers())
+	if err != nil {
+		return nil, err
+	}
+	err = file.visitRows(p.identifiers(), func(row *Row) bool {
+		if row.hasAlias() && isSharedAlias[row.Payer[0]] {
+			row.Payer = row.Payer[:0]
+		}
+		return c.addRow(row)
+	})
 	count := c.count()
+	count.undatedLine = c.undatedLine
 	count.payers.AreMore = c.isCertain
 	isComplete := file != nil && file.IsComplete && !c.hasUndatedPayers
 	count.lacksHistory = c.missingUntilMs > c.from && !c.coversGap && !isComplete && !c.isCertain
@@ -58,11 +70,13 @@ func (c *counter) isInPeriod(s Sale) bool { return c.from < s.AtMs && s.AtMs <= 
 // addRow returns false once further rows can change nothing.
 func (c *counter) addRow(row *Row) bool {
 	sale, isStored := c.merge(row)
-	c.hasUndatedPayers = c.hasUndatedPayers || sale.AtMs == 0
+	if sale.AtMs == 0 && !c.hasUndatedPayers {
+		c.hasUndatedPayers, c.undatedLine = true, row.Line
+	}
 	if !sale.makesPayer || !c.isInPeriod(sale.Sale) {
 		return true
 	}
-	c.coversGap = c.coversGap || !sale.isDisputed && sale.AtMs < c.missingUntilMs
+	c.coversGap = c.coversGap || !sale.isDisputed && !sale.hasFinding && sale.AtMs < c.missingUntilMs
 	if isStored {
 		return true
 	}

@@ -1,6 +1,7 @@
 package payers
 
 import (
+	"cmp"
 	"encoding/binary"
 	"hash/maphash"
 
@@ -16,8 +17,15 @@ type File struct {
 	// HasMajorUnits says how to read amounts without a unit. Any row can reveal that, so set it after the last.
 	HasMajorUnits bool
 
-	spool  spool
-	record []byte
+	spool      spool
+	record     []byte
+	disputes   map[payeeOrder]bool
+	hasAliases bool
+}
+
+type payeeOrder struct {
+	payee uint64
+	order Order
 }
 
 // Row is a payment in a [File]. The caller leaves out refunds, declines and amounts that are tiny in any unit.
@@ -26,6 +34,9 @@ type Row struct {
 	AtMs               int64 // zero if the time cannot be read
 	Payer              payment.Parties
 	IsTinyInMinorUnits bool
+	Line               int // kept only if AtMs is zero
+
+	isDisputed bool
 }
 
 // Order is the hash of a transaction id within this process. Zero means no id.
@@ -41,22 +52,32 @@ func OrderOf(transactionID string) Order {
 	return Order(maphash.String(orderSeed, transactionID))
 }
 
-// A record is a header (payee, order, time, number of identifiers, tiny flag) and the payer's identifiers (hash,
-// epoch, kind).
+// A record is a header (payee, order, time or negated line, number of identifiers, tiny flag) and the payer's
+// identifiers (hash, epoch, kind).
 const (
 	headerBytes     = 8 + 8 + 8 + 2 + 1
 	identifierBytes = 8 + 4 + 1
 )
 
+// AddDispute records that the file calls an order a fraud or a chargeback. That applies to all its rows, because
+// an export may have one row for the sale and another for the chargeback.
+func (f *File) AddDispute(payee uint64, order Order) {
+	if f.disputes == nil {
+		f.disputes = map[payeeOrder]bool{}
+	}
+	f.disputes[payeeOrder{payee, order}] = true
+}
+
 // Add adds a payment under one [payment.Identifier] hash of its payee.
 func (f *File) Add(payee uint64, row Row) error {
+	f.hasAliases = f.hasAliases || row.hasAlias()
 	var isTiny byte
 	if row.IsTinyInMinorUnits {
 		isTiny = 1
 	}
 	b := binary.BigEndian.AppendUint64(f.record[:0], payee)
 	b = binary.BigEndian.AppendUint64(b, uint64(row.Order))
-	b = binary.BigEndian.AppendUint64(b, uint64(row.AtMs))
+	b = binary.BigEndian.AppendUint64(b, uint64(cmp.Or(row.AtMs, -int64(row.Line))))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(row.Payer)))
 	b = append(b, isTiny)
 	for _, id := range row.Payer {
@@ -74,7 +95,8 @@ func recordLength(b []byte) int {
 
 func (r *Row) decode(record []byte) {
 	r.Order = Order(binary.BigEndian.Uint64(record[8:]))
-	r.AtMs = int64(binary.BigEndian.Uint64(record[16:]))
+	timeOrLine := int64(binary.BigEndian.Uint64(record[16:]))
+	r.AtMs, r.Line = max(0, timeOrLine), int(max(0, -timeOrLine))
 	r.IsTinyInMinorUnits = record[26] == 1
 	r.Payer = r.Payer[:0]
 	for b := record[headerBytes:]; len(b) > 0; b = b[identifierBytes:] {
@@ -98,6 +120,7 @@ func (f *File) visitRows(payee payment.Parties, visit func(*Row) bool) error {
 					continue
 				}
 				row.decode(records[:recordLength(records)])
+				row.isDisputed = f.disputes[payeeOrder{id.Hash, row.Order}]
 				if f.HasMajorUnits || !row.IsTinyInMinorUnits {
 					wantsMore = visit(&row)
 				}

@@ -115,6 +115,12 @@ func TestOnlyAnUndisputedRowReplacesDeletedDecisions(t *testing.T) {
 			s.report("charged_back", s.check("A", "payer.card=A"))
 			s.row("A", 9, "payer.card=A")
 		}},
+		"the row of a payment that was confirmed as good": {true, func(s *nodeAndFile) {
+			s.nowMs -= 9 * day
+			s.report("confirmed_good", s.check("A", till, "payer.card=A"))
+			s.nowMs += 9 * day
+			s.row("A", 9, "payer.card=A")
+		}},
 		"a complete file with an unreadable time": {true, func(s *nodeAndFile) {
 			s.file.IsComplete = true
 			s.add(Row{})
@@ -148,6 +154,18 @@ func TestSpanHasOnlyUndisputedPayments(t *testing.T) {
 	got, err := s.search().ReadSpans(t.Context(), []*apiv1.Subject{parseSubject("payee.terminal=U"), parseSubject(till)}, s.file)
 	if want := (Span{s.nowMs - 9*day, s.decisions[1].AtMs}); err != nil || got[0] != (Span{}) || got[1] != want {
 		t.Errorf("got %v, %v; want none and %v", got, err, want)
+	}
+}
+
+func TestDisputeInTheFileMakesNoWitness(t *testing.T) {
+	s := newSales(t)
+	for _, order := range []string{"T-1", "T-2", "A"} {
+		s.row(order, 0)
+		s.file.AddDispute(partiesOf(till)[0].Hash, OrderOf(order))
+	}
+	got, err := s.search().ReadSpans(t.Context(), []*apiv1.Subject{parseSubject(till)}, s.file)
+	if err != nil || got[0] != (Span{}) {
+		t.Errorf("got %v, %v; want no span", got, err)
 	}
 }
 

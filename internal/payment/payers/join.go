@@ -12,6 +12,7 @@ type storedSale struct {
 	Sale
 	makesPayer bool
 	isDisputed bool // it has or had a fraud or a chargeback
+	hasFinding bool // even confirmed_good, which a file of disputes would include
 }
 
 // join matches a file's rows with the stored payments at one payee. The node knows the advice and the outcomes,
@@ -31,6 +32,7 @@ func (p *Payee) newJoin() *join {
 		order := OrderOf(paid.First().TransactionID)
 		sale := &storedSale{Sale: SaleOf(paid), makesPayer: makesPayer(paid)}
 		sale.isDisputed = slices.ContainsFunc(paid.Outcomes, isDispute) || p.search.isDisputed(order, paid.Parties)
+		sale.hasFinding = paid.Finding().Result.IsFinding()
 		j.stored = append(j.stored, sale)
 		if order != 0 {
 			j.byOrder[order] = append(j.byOrder[order], sale)
@@ -53,10 +55,8 @@ func (j *join) sales() (sales []Sale) {
 // merge returns the payment of a row. If that is stored, it gains the row's identifiers, so a payer counts once even
 // if the checks name a card and the file names a phone. Otherwise, the result shares the row's memory.
 func (j *join) merge(row *Row) (sale storedSale, isStored bool) {
-	for _, known := range j.byOrder[row.Order] {
-		if !known.matches(row) {
-			continue
-		}
+	if known := j.find(row); known != nil {
+		known.isDisputed = known.isDisputed || row.isDisputed
 		for _, id := range row.Payer {
 			if !slices.Contains(known.Parties, id) {
 				known.Parties = append(slices.Clip(known.Parties), id)
@@ -64,13 +64,22 @@ func (j *join) merge(row *Row) (sale storedSale, isStored bool) {
 		}
 		return *known, true
 	}
-	isDisputed := j.search.isDisputed(row.Order, row.Payer)
+	isDisputed := row.isDisputed || j.search.isDisputed(row.Order, row.Payer)
 	return storedSale{Sale: Sale{Parties: row.Payer, AtMs: row.AtMs}, makesPayer: true, isDisputed: isDisputed}, false
+}
+
+func (j *join) find(row *Row) *storedSale {
+	for _, known := range j.byOrder[row.Order] {
+		if known.matches(row) {
+			return known
+		}
+	}
+	return nil
 }
 
 // matches reports whether a row with the payment's transaction id is that payment. Terminals reuse their ids.
 func (s *storedSale) matches(row *Row) bool {
 	isShared := func(id payment.Identifier) bool { return slices.Contains(s.Parties, id) }
 	isNear := max(s.AtMs-row.AtMs, row.AtMs-s.AtMs) < payment.RepeatWindowMillis
-	return !s.Parties.Differ(row.Payer) && (isNear || s.isDisputed || slices.ContainsFunc(row.Payer, isShared))
+	return !s.Parties.Differ(row.Payer) && (isNear || s.isDisputed || s.hasFinding || slices.ContainsFunc(row.Payer, isShared))
 }

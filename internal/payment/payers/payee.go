@@ -73,6 +73,14 @@ func (p *Payee) CountAsReported(h *History) (count blame.Payers, isComplete bool
 // payment from that time in the file. Findings outlast other decisions, so the share of victims is then too high.
 func (p *Payee) LacksHistory() bool { return p.current != nil && p.current.lacksHistory }
 
+// UndatedLine returns the first line that [Search.CountPayers] left out because its time is unknown, or zero.
+func (p *Payee) UndatedLine() int {
+	if p.current == nil {
+		return 0
+	}
+	return p.current.undatedLine
+}
+
 func (p *Payee) finishWithoutFile(h *History) { _ = p.finish(h, nil) } // only a file can fail
 
 // finish counts the payers unless that is done, and frees the checks.

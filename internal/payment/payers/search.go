@@ -24,7 +24,7 @@ type Search struct {
 	// CompleteFromMs is the time before which checks were deleted, or cannot be found with our token keys.
 	CompleteFromMs int64
 
-	disputes                    map[Order][]payment.Parties // the frauds and chargebacks that FraudChecks saw
+	disputes                    map[Order][]payment.Parties // the frauds and chargebacks in any search for them, even if withdrawn
 	oldestPaidMs, newestCheckMs int64                       // in any result so far
 }
 
@@ -99,6 +99,7 @@ func (s *Search) WithdrawnChecks(ctx context.Context, filter *apiv1.ListDecision
 	err = s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
 		for _, d := range page {
 			if stored.IsWithdrawnFraud(d) { // older nodes return more
+				s.addDispute(d)
 				checks = append(checks, d)
 			}
 		}

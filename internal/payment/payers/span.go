@@ -57,12 +57,14 @@ func (p *Payee) extendSpan(span *Span, file *File) error {
 	}
 	j := p.newJoin()
 	p.checks = nil
-	for _, sale := range j.stored {
-		add(*sale)
-	}
-	return file.visitRows(p.identifiers(), func(row *Row) bool {
-		sale, _ := j.merge(row)
-		add(sale)
+	err := file.visitRows(p.identifiers(), func(row *Row) bool {
+		if sale, isStored := j.merge(row); !isStored {
+			add(sale)
+		}
 		return true
 	})
+	for _, sale := range j.stored { // after the rows, which may dispute them
+		add(*sale)
+	}
+	return err
 }

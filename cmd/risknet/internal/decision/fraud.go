@@ -195,6 +195,7 @@ func findFraudSubjects(
 	progress := cli.NewMeter(cmd, cli.Tr("{progress}payments"), size)
 	defer progress.Finish()
 	showFraudProgress(finder, progress)
+	finder.WarnText = func(warning i18n.Text) { cli.Note(cmd, "warning: %s", warning) }
 	rows, err := o.table.Open(cmd, progress.CountBytes(file), OpenPaymentRows)
 	if err != nil {
 		return nil, err
@@ -221,8 +222,8 @@ func findFraudSubjects(
 			causeInChinese:  f.BlameInChinese,
 		})
 	})
-	if finder.Unread > 0 {
-		cli.Note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
+	if err != nil {
+		return nil, err
 	}
 	if finder.HistoryFrom != 0 {
 		out.HistoryFrom = cli.TimeText(finder.HistoryFrom)
@@ -231,7 +232,7 @@ func findFraudSubjects(
 	}
 	out.WithdrawnNotInFile = finder.MissingWithdrawn()
 	out.NotInFile = append([]string{}, finder.Missing()...)
-	return out, err
+	return out, nil
 }
 
 func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
@@ -250,13 +251,20 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 		cli.PrintTable(w, cli.Columns("line", "transaction", "confirmed", "subject", ""), rows)
 	}
 	cli.Printf(w, "%s, %s to be reported\n", i18n.Count(out.Frauds, "confirmed fraud"), i18n.Count(chosenCount, "subject"))
-	if n := len(out.NotInFile); n > 0 {
-		cli.Printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, cli.MaxShownErrors)], ", "))
+	if len(out.NotInFile) > 0 {
+		cli.Printf(w, "not in the file: %s\n", abbreviateIDs(out.NotInFile))
 	}
 	if ids := out.WithdrawnNotInFile; len(ids) > 0 {
 		cli.Printf(w, "since confirmed as legitimate, but not in the file: %s; add their rows to downgrade any reports, or use risknet list lift\n",
-			strings.Join(ids[:min(len(ids), cli.MaxShownErrors)], ", "))
+			abbreviateIDs(ids))
 	}
+}
+
+func abbreviateIDs(ids []string) string {
+	if len(ids) <= cli.MaxShownErrors {
+		return strings.Join(ids, ", ")
+	}
+	return cli.Tr("{transactions}%s, and %d more", strings.Join(ids[:cli.MaxShownErrors], ", "), len(ids)-cli.MaxShownErrors)
 }
 
 func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {

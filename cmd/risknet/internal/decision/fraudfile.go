@@ -12,9 +12,17 @@ import (
 // each payment ended.
 func OpenPaymentRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	options = client.PaymentRowOptions(options)
-	options.Fields = append(options.Fields, "result", cell.PaymentStatus)
-	for _, title := range []string{"status", "trade_state", "trade_status", "交易状态"} {
-		options.Titles[title] = cell.PaymentStatus
+	options.Fields = append(options.Fields, "result", cell.PaymentStatus, cell.FraudMark, cell.ChargebackMark, cell.Label)
+	options.UsesDateAsTime = true
+	for field, titles := range map[string][]string{
+		cell.PaymentStatus:  {"status", "trade_state", "trade_status", "交易状态"},
+		cell.FraudMark:      {cell.FraudMark, "isfraud", "fraud", "是否欺诈", "欺诈标记"},
+		cell.ChargebackMark: {cell.ChargebackMark, "chargeback", "charged_back", "has_cbk", "是否拒付"},
+		cell.Label:          {cell.Label, "label", "欺诈标签"},
+	} {
+		for _, title := range titles {
+			options.Titles[title] = field
+		}
 	}
 	return client.NewRowReader(in, options)
 }

@@ -39,6 +39,7 @@ func testify(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFind
 				return err
 			}
 		}
+		cli.Note(cmd, "witness statements sent: %d", len(statements))
 		return nil
 	})
 }
