@@ -13,6 +13,8 @@ type periodCount struct {
 	firstMs int64 // of the first payer
 	// lacksHistory means that decisions of the period are missing, and that the file does not replace them.
 	lacksHistory bool
+	// reliesOnRows means that only undisputed rows show that the file replaces the missing decisions.
+	reliesOnRows bool
 	undatedLine  int
 }
 
@@ -29,6 +31,7 @@ type counter struct {
 	history        *History
 	from, to       int64
 	missingUntilMs int64 // earlier decisions may be missing
+	isCleared      map[Order]bool
 
 	added     []Sale         // the payers of rows that are not stored
 	byPayer   map[uint64]int // indexes into added
@@ -43,6 +46,7 @@ type counter struct {
 // countPeriod counts the payers as of a time. It can fail only if there is a file.
 func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, error) {
 	c := &counter{join: p.newJoin(), history: h, missingUntilMs: p.search.CompleteFromMs, byPayer: map[uint64]int{}, nextCount: manyPayers}
+	c.isCleared = p.isCleared
 	c.from, c.to = periodOf(c.sales(), atMs)
 	if p.IsOnlyInFile {
 		c.missingUntilMs = math.MaxInt64
@@ -62,6 +66,7 @@ func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, e
 	count.payers.AreMore = c.isCertain
 	isComplete := file != nil && file.IsComplete && !c.hasUndatedPayers
 	count.lacksHistory = c.missingUntilMs > c.from && !c.coversGap && !isComplete && !c.isCertain
+	count.reliesOnRows = c.coversGap && !isComplete
 	return count, err
 }
 
@@ -76,7 +81,7 @@ func (c *counter) addRow(row *Row) bool {
 	if !sale.makesPayer || !c.isInPeriod(sale.Sale) {
 		return true
 	}
-	c.coversGap = c.coversGap || !sale.isDisputed && !sale.hasFinding && sale.AtMs < c.missingUntilMs
+	c.coversGap = c.coversGap || !sale.isDisputed && !sale.hasFinding && !c.isCleared[row.Order] && sale.AtMs < c.missingUntilMs
 	if isStored {
 		return true
 	}

@@ -31,7 +31,8 @@ type Payee struct {
 
 	checks       []*payment.Check[decisionID]
 	isFraudCheck map[decisionID]bool
-	nextCount    int // the number of checks at which to count again
+	isCleared    map[Order]bool // confirmed as good; see finishWithCleared
+	nextCount    int            // the number of checks at which to count again
 	// current and asReported are set once further payers can change nothing.
 	current, asReported *periodCount
 }

@@ -25,7 +25,7 @@ func (s *Search) ReadPayers(ctx context.Context, payees []*Payee) error {
 func (s *Search) CountPayers(ctx context.Context, payees []*Payee, h *History, file *File, counted func()) error {
 	return s.readInBatches(ctx, payees, func(p *Payee) error {
 		defer counted()
-		return p.finish(h, file)
+		return p.finishWithCleared(ctx, h, file)
 	})
 }
 
