@@ -165,7 +165,7 @@ func selectKinds(kinds []backup.Kind, o RestoreOptions) (selected []backup.Kind,
 		switch isAnswers := slices.Contains(answerKinds, kind.Name); {
 		case isAnswers && o.WithoutAnswers:
 			leftOutBytes += kind.Bytes()
-		case isAnswers || !o.AnswersOnly:
+		case isAnswers || !o.AnswersOnly || kind.Name == "findings": // both steps merge the findings
 			selected = append(selected, kind)
 		}
 	}

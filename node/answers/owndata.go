@@ -20,7 +20,8 @@ func (s *Service) register(keepsDecisions bool) {
 	if !keepsDecisions {
 		return
 	}
-	s.registerLogs("outcomes", "outcomes", "findings")
+	s.registerLogs("outcomes", "outcomes")
+	s.registerLogs("findings", "findings") // a restore may postpone the outcomes, but not these
 	s.registerLogs("questions", "questions")
 	s.OwnData.Register(owndata.Kind{
 		Name: "noise-secret", Files: []string{"decisions/" + secretFile}, IsAuxiliary: true,
@@ -35,8 +36,9 @@ func (s *Service) registerLogs(kind string, logs ...string) {
 	}
 	s.OwnData.Register(owndata.Kind{
 		Name: kind, Files: files,
-		Save:    func() (owndata.Snapshot, error) { return s.snapshot(logs) },
-		Restore: func(from *owndata.Restored) (bool, error) { return true, s.restore(from, logs) },
+		IsAuxiliary: kind == "findings", // it holds copies
+		Save:        func() (owndata.Snapshot, error) { return s.snapshot(logs) },
+		Restore:     func(from *owndata.Restored) (bool, error) { return true, s.restore(from, logs) },
 	})
 }
 
@@ -63,9 +65,7 @@ func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error
 			}
 			streamName := path.Join(name, filepath.Base(segment.Path))
 			snapshot.Streams = append(snapshot.Streams, owndata.GrowingFile(streamName, segment.Bytes, open))
-			if logs[name] != s.logs.Findings { // it holds copies
-				snapshot.Count += segment.Records
-			}
+			snapshot.Count += segment.Records
 		}
 	}
 	return snapshot, nil
