@@ -108,6 +108,8 @@ func selectAnswers(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (selected
 	switch {
 	case len(possible) == 0:
 		return nil, false, problem.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)
+	case !slices.ContainsFunc(possible, func(d *apiv1.Decision) bool { return !isOfAnotherDay(o, d) }):
+		return nil, false, wrongTimeError(o)
 	case len(possible) == len(answers) && apiv1.AreOnePayment(answers):
 		return answers, false, nil
 	}
@@ -124,9 +126,32 @@ func selectAnswers(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) (selected
 		return selected, true, nil
 	}
 	if selected = filter(selected, newTimeFilter(o)); len(selected) == 0 {
-		return nil, false, problem.Errorf("paid_from_ms: no decision for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
+		return nil, false, wrongTimeError(o)
 	}
 	return selected, !apiv1.AreOnePayment(selected), nil
+}
+
+func wrongTimeError(o *apiv1.PaymentOutcome) error {
+	return problem.Errorf("paid_from_ms: no decision for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
+}
+
+// A finding's date may be in another time zone, or be the settlement day after a long weekend.
+const (
+	maxDateLeadMillis = dayMillis
+	maxDateLagMillis  = 4 * dayMillis
+)
+
+// isOfAnotherDay reports whether a finding shares only its transaction id with an answer: no party matches, and its
+// date is far off. Terminals reuse their ids, and the finding's own decision may be deleted or on another node.
+func isOfAnotherDay(o *apiv1.PaymentOutcome, d *apiv1.Decision) bool {
+	if apiv1.IsAuthorizationResult(o.Result) || slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { return hasSubject(d, s) }) {
+		return false
+	}
+	widened := &apiv1.PaymentOutcome{PaidFromMs: o.PaidFromMs - maxDateLagMillis}
+	if o.PaidToMs != 0 {
+		widened.PaidToMs = o.PaidToMs + maxDateLeadMillis
+	}
+	return !newTimeFilter(widened)(d)
 }
 
 func hasSubject(d *apiv1.Decision, s *apiv1.Subject) bool {

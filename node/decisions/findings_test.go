@@ -238,3 +238,41 @@ func TestFindingIsRefusedWhileTheDiskIsFull(t *testing.T) {
 	full = nil
 	node.mustReport(t, lateFinding("confirmed_fraud", 1, 1))
 }
+
+func TestFindingWithAFarDateNeedsAMatchingParty(t *testing.T) {
+	for name, c := range map[string]struct {
+		dateDay, paidDay     int64 // from the check
+		hasParty, isRecorded bool
+	}{
+		"another time zone":  {dateDay: -1, isRecorded: true},
+		"the settlement day": {dateDay: 3, isRecorded: true},
+		"loaded history":     {dateDay: -40, paidDay: -40, isRecorded: true},
+		"a matching payee":   {dateDay: -40, hasParty: true, isRecorded: true},
+		"an earlier payment": {dateDay: -2},
+		"a later payment":    {dateDay: 5},
+	} {
+		node, o := newTinyNode(t), lateFinding("confirmed_fraud", 1, 1)
+		node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(o.Subjects...),
+			func(d *apiv1.Decision) { d.Payment.TimeMs = startTime + c.paidDay*dayMillis })
+		node.now += 10 * dayMillis
+		o.PaidFromMs += c.dateDay * dayMillis
+		o.PaidToMs += c.dateDay * dayMillis
+		if o.Subjects = o.Subjects[:1]; !c.hasParty {
+			o.Subjects = nil
+		}
+		if count, err := node.report(t, o); (count == 1) != c.isRecorded || (err == nil) != c.isRecorded {
+			t.Errorf("%s: recorded for %d answers: %v", name, count, err)
+		}
+	}
+}
+
+func TestOldFraudReportSeesNoFindingWithoutADecision(t *testing.T) {
+	node := newTinyNode(t)
+	node.mustReport(t, lateFinding("confirmed_fraud", 1, 1))
+	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", Limit: 1<<32 - 1}
+	old := node.list(t, request).Decisions
+	stored.IncludeOnlyFindings(request)
+	if current := node.list(t, request).Decisions; len(old) != 0 || len(current) != 1 {
+		t.Errorf("v0.6.0 gets %d frauds and this release %d, want 0 and 1", len(old), len(current))
+	}
+}

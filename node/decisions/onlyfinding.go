@@ -46,7 +46,7 @@ func (a *Archive) lacksDecision(o *apiv1.PaymentOutcome, answers []*apiv1.Decisi
 			return isDayStored && isNear(d) && !d.OnlyFinding
 		}
 		lacksSubject := slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { return !hasSubject(d, s) })
-		return isDayStored || isNear(d) || !lacksSubject
+		return isDayStored && !isOfAnotherDay(o, d) || isNear(d) || !lacksSubject
 	})
 }
 
