@@ -152,6 +152,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		if err != nil {
 			return err
 		}
+		run.finishReading(cmd.Context(), c)
 		defer func() {
 			if err == nil {
 				run.save(cmd.Context(), finder, out)

@@ -40,6 +40,8 @@ type reportRun struct {
 	Frauds     int       `json:"frauds"`
 
 	path string
+	// isUpToDate is set if the run had seen the whole ledger when it began to send.
+	isUpToDate bool
 }
 
 // describeRun returns nil for a run that is never skipped.
@@ -117,13 +119,23 @@ func (r *reportRun) printUnchanged(cmd *cobra.Command) error {
 	return cli.Emit(cmd, out, func(w io.Writer) { printFrauds(w, out, 0) })
 }
 
+// finishReading must be called before the run sends anything. Entries that arrived while it read the file need
+// another full run.
+func (r *reportRun) finishReading(ctx context.Context, c *client.Client) {
+	if r != nil {
+		r.isUpToDate = slices.Equal(r.LedgerRoot, readLedgerRoot(ctx, c))
+	}
+}
+
 // save records a run that has sent everything, unless it deferred reports because a node was unreachable.
 func (r *reportRun) save(ctx context.Context, finder *client.FraudFinder, out *fraudReportJSON) {
 	if r == nil || len(finder.Unreachable()) > 0 {
 		return
 	}
 	r.Frauds = out.Frauds
-	r.LedgerRoot = readLedgerRoot(ctx, finder.Client) // with our own reports
+	if hasSent := out.Import != nil || len(out.Witnessed) > 0; hasSent && r.isUpToDate {
+		r.LedgerRoot = readLedgerRoot(ctx, finder.Client) // with our own reports
+	}
 	if data, err := json.Marshal(r); err == nil && os.MkdirAll(filepath.Dir(r.path), 0o700) == nil {
 		_ = os.WriteFile(r.path, data, 0o600)
 	}
