@@ -17,6 +17,7 @@ import (
 type fraudCase struct {
 	*fraudSubject
 	fraudTimes, withdrawnTimes []int64 // payment times; the first are sorted
+	withdrawnAt                int64   // of the latest withdrawal
 	confirmedAt                int64   // of the latest fraud
 	isPlace                    bool    // the newest fraud was at a terminal or in a shop
 	// The dates of the findings without a decision. Their times come from the file, and may differ between runs.
@@ -50,7 +51,7 @@ func (j *fraudJudge) openCase(ctx context.Context, s *fraudSubject) (*fraudCase,
 	frauds := j.evidence.fraudsOf(searched)
 	c.addFrauds(frauds, j.evidence.middays)
 	c.listings = append(slices.DeleteFunc(listings, j.isUnrelated), ended...)
-	j.noteExpiredReports(c)
+	j.noteEarlierReports(c)
 	for _, l := range c.listings {
 		if j.isAutomatic() && j.wouldRevise(l) && (c.current == nil || l.Epoch > c.current.Epoch || l.Epoch == c.current.Epoch && l.Tier > c.current.Tier) {
 			c.current = l
@@ -127,6 +128,7 @@ func (c *fraudCase) addFrauds(checked []*stored.Payment, middays map[*stored.Pay
 		}
 		if !sale.IsFraud {
 			c.withdrawnTimes = append(c.withdrawnTimes, sale.AtMs)
+			c.withdrawnAt = max(c.withdrawnAt, p.Finding().AtMs)
 			continue
 		}
 		c.fraudTimes = append(c.fraudTimes, sale.AtMs)

@@ -28,6 +28,8 @@ type fraudEvidence struct {
 	fileFromMs int64
 	// needsTimes makes a row without a time an error. The columns do not show that, because NDJSON has them all.
 	needsTimes bool
+	// firstUndisputedMs is the time of the file's oldest undisputed payment to any payee, or zero.
+	firstUndisputedMs int64
 	// payments lists the frauds, including withdrawn ones.
 	payments []*stored.Payment
 	// middays holds the dates that the findings gave to the payments whose time completeFindings has replaced.
@@ -123,12 +125,20 @@ func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee, 
 	if errors.Is(err, payers.ErrUnreachable) {
 		return false, nil
 	}
+	if !e.hasPaymentsBefore(e.history.FromMs) {
+		e.history.OnlyFraudsBeforeMs = e.history.FromMs
+	}
 	isYoung := e.search.CompleteFromMs == 0 && e.history.FromMs > e.search.Now()-2*blame.Window
 	if e.fileFromMs != 0 {
 		e.history.FromMs = min(e.history.FromMs, e.fileFromMs)
 		return false, err
 	}
 	return isYoung || slices.ContainsFunc(payees, (*payers.Payee).LacksHistory), err
+}
+
+// hasPaymentsBefore reports whether the file has more than the frauds from before a time, or is declared complete.
+func (e *fraudEvidence) hasPaymentsBefore(atMs int64) bool {
+	return e.file != nil && (e.file.IsComplete || e.firstUndisputedMs != 0 && e.firstUndisputedMs < atMs)
 }
 
 // readPayerSpans returns a span for each watched payee. It must be called before [FraudFinder.Choose] returns.

@@ -30,6 +30,9 @@ type payerCollector struct {
 	firstMs  int64
 	hasTimes bool
 	notes    paymentFileNotes
+	// firstUndisputedMs is set only if needsUndisputed: a finding has no decision, and the file may be incomplete.
+	firstUndisputedMs int64
+	needsUndisputed   bool
 }
 
 type payeeColumn struct {
@@ -48,6 +51,7 @@ func (f subjectField) partyRole() risk.Role {
 
 func (f *FraudFinder) newPayerCollector(rows *RowReader) (*payerCollector, error) {
 	c := &payerCollector{finder: f, cells: newPaymentCells(rows), isWatched: map[uint64]bool{}}
+	c.needsUndisputed = !f.IsFileComplete && slices.ContainsFunc(f.evidence.payments, isOnlyFinding)
 	for _, id := range stored.PartiesOf(f.watched) {
 		c.isWatched[id.Hash] = true
 	}
@@ -98,6 +102,9 @@ func (c *payerCollector) add(row *Row, transactionID string, hasFraud bool) erro
 			c.firstMs = min(cmp.Or(c.firstMs, atMs), atMs)
 		}
 	}
+	if c.needsUndisputed && !hasFraud {
+		c.noteUndisputed(row)
+	}
 	var keys []uint64
 	for _, column := range c.payees {
 		keys = append(keys, c.lookupKeys(column, row.Cells[column.index])...)
@@ -147,6 +154,14 @@ func (c *payerCollector) finish(fraudRows map[string][]*fraudRow) {
 		for _, warning := range c.notes.warnings(c.cells, f.IsFileComplete) {
 			f.WarnText(warning)
 		}
+	}
+}
+
+func (c *payerCollector) noteUndisputed(row *Row) {
+	atMs := c.cells.timeOf(row)
+	isFirst := atMs > 0 && (c.firstUndisputedMs == 0 || atMs < c.firstUndisputedMs)
+	if isFirst && c.cells.isPaid(row) && !c.cells.isDisputed(row) {
+		c.firstUndisputedMs = atMs
 	}
 }
 

@@ -118,8 +118,9 @@ type verdict struct {
 	count  blame.Payers
 	// asReported is what the run that made the current listing would have reported with today's findings.
 	// It shows a change of the facts, but not the passing of time.
-	asReported   blame.Report
-	hasAllPayers bool // of asReported
+	asReported     blame.Report
+	hasAllPayers   bool // of asReported
+	hasHalfVictims bool // of asReported
 	// isOutnumbered is set if the witnesses outnumber the victims, both now and as reported.
 	isOutnumbered bool
 }
@@ -141,6 +142,7 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 			}
 			earlier, isComplete := c.payee.CountAsReported(&history)
 			asReported, v.hasAllPayers = earlier.Judge(), isComplete
+			v.hasHalfVictims = earlier.Elsewhere > 0
 			if !c.isAccused() && !asReported.IsReportable() {
 				v.reason, v.count = asReported, earlier
 			}
@@ -165,7 +167,7 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		return
 	}
 	current := reportOfListing(c.current)
-	isUnfounded := j.isAutomaticReport(c.current) && len(c.withdrawnTimes) > 0 && current.Outranks(v.asReported) && current.Outranks(v.Report)
+	isUnfounded := j.isAutomaticReport(c.current) && j.hasNewWithdrawal(c, v) && current.Outranks(v.asReported) && current.Outranks(v.Report)
 	hasNews := j.hasNews(c, v) && !c.hasUndoneRaise
 	hasWithdrawnEvidence := j.hasWithdrawnEvidence(c)
 	switch {
@@ -187,14 +189,31 @@ func (j *fraudJudge) reportByEvidence(c *fraudCase) {
 		c.newestLine(false).isShown = true
 		c.leaveOut(i18n.Textf("a fraud was withdrawn, but listing %s is unchanged because some decisions are missing; if it is wrong, remove it with risknet list lift", c.current.Id))
 	case c.hasUndoneRaise:
+		j.noteTier(c, max(v.Tier, current.Tier))
 		c.leaveOut(i18n.Textf("listing %s is unchanged, because a report of these frauds was undone", c.current.Id))
 	case hasNews && !c.isAccused():
 		c.leaveOutBelowThresholds(v)
 	case hasNews:
 		c.leaveOut(i18n.Textf("listing %s is unchanged, because a new report would be weaker or expire sooner: %s", c.current.Id, j.explain(c, v)))
 	default:
-		c.leaveOut(alreadyReported(c.current))
+		c.leaveOut(j.explainUnchanged(c, v))
 	}
+}
+
+// hasNewWithdrawal reports whether a withdrawal can be the cause of a weaker verdict. One that is dated before the
+// report may have been recorded after it, so it counts unless a further fraud, here or elsewhere, can be the cause.
+func (j *fraudJudge) hasNewWithdrawal(c *fraudCase, v verdict) bool {
+	return len(c.withdrawnTimes) > 0 && (c.withdrawnAt >= c.current.SourceDateMs || j.covers(c.current, c) && !v.hasHalfVictims)
+}
+
+// explainUnchanged points out a report that further payers have put in doubt. The run leaves that to a person,
+// because a wrong file must not release a fraudster.
+func (j *fraudJudge) explainUnchanged(c *fraudCase, v verdict) i18n.Text {
+	l := c.current
+	if c.isAccused() && v.reason == blame.FewVictims && v.asReported.Tier == 0 && j.isAutomaticReport(l) && j.hasAllFrauds(c) {
+		return i18n.Textf("listing %s is unchanged, but this count is below the thresholds (%s); if the report was wrong, take it back with risknet list lift %s", l.Id, v.count.Text(), l.Id)
+	}
+	return alreadyReported(l)
 }
 
 func (j *fraudJudge) reportUnlisted(c *fraudCase, v verdict) {
@@ -252,7 +271,7 @@ func (j *fraudJudge) report(c *fraudCase, v verdict) {
 		return
 	}
 	if c.payee != nil && c.payee.LacksHistory() {
-		c.leaveOut(i18n.Textf("held back, because decisions in the 28 days were deleted or do not name this payee, and the file has no undisputed payment to it from that time; include all its payments with payer and time columns, or add --complete if none is missing"))
+		c.leaveOut(i18n.Textf("held back, because decisions in the 28 days were deleted, were never stored or do not name this payee, and the file has no undisputed payment to it from that time; include all its payments with payer and time columns, or add --complete if none is missing"))
 		return
 	}
 	line := c.newestLine(true)

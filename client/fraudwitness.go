@@ -139,12 +139,17 @@ func (j *fraudJudge) noteTier(c *fraudCase, tier risk.Tier) {
 	}
 }
 
-// noteExpiredReports keeps us from testifying for a payee that we have accused recently; see [blame.AbstentionEnd].
-func (j *fraudJudge) noteExpiredReports(c *fraudCase) {
+// noteEarlierReports keeps us from testifying for a payee while the recent frauds behind one of our reports stand,
+// whatever has become of that report; see [blame.AbstentionEnd].
+func (j *fraudJudge) noteEarlierReports(c *fraudCase) {
+	if len(c.fraudTimes) == 0 {
+		return
+	}
+	newest := slices.Max(c.fraudTimes)
 	for _, l := range c.listings {
-		hasExpired := l.EndedAtMs == 0 && j.hasEnded(l)
-		if hasExpired && l.Tier > 0 && len(c.fraudTimes) > 0 && j.now < blame.AbstentionEnd(l.OccurredToMs) {
-			j.noteTier(c, risk.Tier(l.Tier))
+		wasAccusation := l.Tier > 0 || l.State == risk.Undone.String() // an undone listing shows no tier
+		if wasAccusation && j.now < blame.AbstentionEnd(min(newest, cmp.Or(l.OccurredToMs, l.ChangedAtMs))) {
+			j.noteTier(c, blame.SomeVictims.Tier())
 		}
 	}
 }

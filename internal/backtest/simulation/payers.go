@@ -15,6 +15,7 @@ import (
 type customers struct {
 	payments    []*history.Payment        // in the order of time
 	frauds      map[*history.Payment]bool // the known ones
+	confirmed   []payers.Sale             // their times
 	newestFraud int64
 	nextCountAt int64 // see largePayments
 	// urgentFrauds is the number of known frauds at which a tenth of the payers may be victims.
@@ -83,6 +84,7 @@ func (d *fraudReporter) addVictim(m *member, fraud checkedPayment) {
 	if fraud.makesPayer {
 		c := d.customers[reportedPlace{m.reporter, fraud.Payee}]
 		c.frauds[fraud.Payment] = true
+		c.confirmed = append(c.confirmed, payers.Sale{AtMs: fraud.At, IsFraud: true, ConfirmedAtMs: max(fraud.knownAt, fraud.At)})
 		c.newestFraud = max(c.newestFraud, fraud.At)
 	}
 }
@@ -92,6 +94,24 @@ func (d *fraudReporter) countPayers(payee reportedPlace, now int64) blame.Payers
 	if c == nil || len(c.frauds) == 0 {
 		return blame.Payers{}
 	}
+	count, paymentCount := d.countPeriod(payee, now)
+	if paymentCount > largePayments {
+		c.nextCountAt = (now/day + 1) * day
+		c.urgentFrauds = len(c.frauds) + count.MissingVictims()
+	}
+	if payers.IsLarge(count) || count.Judge() == blame.ManyVictims {
+		return count
+	}
+	for _, end := range payers.EarlierPeriods(c.confirmed, now) {
+		if earlier, _ := d.countPeriod(payee, end); earlier.Judge() < count.Judge() {
+			count = earlier
+		}
+	}
+	return count
+}
+
+func (d *fraudReporter) countPeriod(payee reportedPlace, now int64) (count blame.Payers, paymentCount int) {
+	c := d.customers[payee]
 	from, to := blame.Period(c.newestFraud, now)
 	inPeriod := c.payments[c.indexAfter(from):c.indexAfter(to)]
 	sales := make([]payers.Sale, len(inPeriod))
@@ -101,12 +121,7 @@ func (d *fraudReporter) countPayers(payee reportedPlace, now int64) blame.Payers
 		identifiers = d.appendParties(identifiers, p)
 		sales[i] = payers.Sale{Parties: identifiers[start:], AtMs: p.At, IsFraud: p.IsFraud() && c.frauds[p]}
 	}
-	count := d.histories[payee.by].Count(sales, now)
-	if len(inPeriod) > largePayments {
-		c.nextCountAt = (now/day + 1) * day
-		c.urgentFrauds = len(c.frauds) + count.MissingVictims()
-	}
-	return count
+	return d.histories[payee.by].Count(sales, now), len(sales)
 }
 
 // appendParties appends all identifiers of a payment.

@@ -9,6 +9,9 @@ import (
 
 // periodCount is the count of a payee's payers in one [blame.Period].
 type periodCount struct {
+	alternatives     []*periodCount // see strongest
+	firstUncheckedMs int64          // of the first fraud without a decision, or zero
+
 	payers  blame.Payers
 	firstMs int64 // of the first payer
 	// lacksHistory means that decisions of the period are missing, and that the file does not replace them.
@@ -20,7 +23,7 @@ type periodCount struct {
 
 func (c *periodCount) asOf(h *History, atMs int64) blame.Payers {
 	count := c.payers
-	count.AreMore = count.AreMore || c.lacksHistory
+	count.AreMore = count.AreMore || c.isIncomplete(h)
 	count.IsNew = count.All > 0 && !c.payers.AreMore && blame.IsNewPayee(c.firstMs, h.FromMs, atMs)
 	return count
 }
@@ -67,6 +70,7 @@ func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, e
 	isComplete := file != nil && file.IsComplete && !c.hasUndatedPayers
 	count.lacksHistory = c.missingUntilMs > c.from && !c.coversGap && !isComplete && !c.isCertain
 	count.reliesOnRows = c.coversGap && !isComplete
+	c.noteUncheckedFrauds(count)
 	return count, err
 }
 

@@ -14,6 +14,10 @@ type Sale struct {
 	Parties payment.Parties
 	AtMs    int64
 	IsFraud bool
+	// ConfirmedAtMs is when a fraud became known.
+	ConfirmedAtMs int64
+
+	isOnlyFinding bool
 }
 
 // SaleOf converts a payment. Only a confirmed fraud counts against the payee.
@@ -23,6 +27,9 @@ func SaleOf[S any](p *payment.Payment[S]) Sale {
 		Parties: p.Parties,
 		AtMs:    min(first.PaidAtMs(), first.AtMs), // the terminal's clock may be ahead
 		IsFraud: p.Finding().Result == outcome.ConfirmedFraud,
+
+		ConfirmedAtMs: p.Finding().AtMs,
+		isOnlyFinding: first.IsOnlyFinding,
 	}
 }
 

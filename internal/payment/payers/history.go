@@ -14,6 +14,8 @@ import (
 type History struct {
 	// FromMs is the time from which the institution's payments are known.
 	FromMs int64
+	// OnlyFraudsBeforeMs is the start of the stored decisions, if no earlier undisputed payment is known.
+	OnlyFraudsBeforeMs int64
 
 	frauds map[payment.Identifier][]Sale // by the payer's identifiers, oldest first
 }

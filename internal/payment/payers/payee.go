@@ -28,6 +28,8 @@ type Payee struct {
 	subject              *apiv1.Subject
 	readFromMs, readToMs int64 // the payment times that are needed
 	reportedAtMs         int64
+	frauds               []Sale
+	history              *History // set by finish
 
 	checks       []*payment.Check[decisionID]
 	isFraudCheck map[decisionID]bool
@@ -53,26 +55,33 @@ func (s *Search) NewPayee(subject *apiv1.Subject, frauds []*stored.Payment, repo
 	sales := p.newJoin().sales()
 	p.FromMs, p.readToMs = periodOf(sales, s.Now())
 	reportedFrom, _ := periodOf(sales, cmp.Or(reportedAtMs, s.Now()))
-	p.readFromMs = min(p.FromMs, reportedFrom)
+	p.frauds, p.readFromMs = sales, min(p.FromMs, reportedFrom)
+	for _, end := range slices.Concat(EarlierPeriods(sales, s.Now()), EarlierPeriods(sales, reportedAtMs)) {
+		p.readFromMs = min(p.readFromMs, end-2*blame.Window)
+	}
 	return p
 }
 
 // Count counts the payers now.
 func (p *Payee) Count(h *History) blame.Payers {
 	p.finishWithoutFile(h)
-	return p.current.asOf(h, p.search.Now())
+	now := p.search.Now()
+	return p.current.strongest(h, now).asOf(h, now)
 }
 
 // CountAsReported counts the payers at the time of an earlier report, but with today's findings. isComplete is
 // false if payers of that period may be missing.
 func (p *Payee) CountAsReported(h *History) (count blame.Payers, isComplete bool) {
 	p.finishWithoutFile(h)
-	return p.asReported.asOf(h, p.reportedAtMs), !p.asReported.lacksHistory
+	period := p.asReported.strongest(h, p.reportedAtMs)
+	return period.asOf(h, p.reportedAtMs), !period.isIncomplete(h)
 }
 
 // LacksHistory reports whether [Search.CountPayers] found decisions of the period missing, and no undisputed
 // payment from that time in the file. Findings outlast other decisions, so the share of victims is then too high.
-func (p *Payee) LacksHistory() bool { return p.current != nil && p.current.lacksHistory }
+func (p *Payee) LacksHistory() bool {
+	return p.history != nil && p.current.strongest(p.history, p.search.Now()).isIncomplete(p.history)
+}
 
 // UndatedLine returns the first line that [Search.CountPayers] left out because its time is unknown, or zero.
 func (p *Payee) UndatedLine() int {
@@ -87,12 +96,13 @@ func (p *Payee) finishWithoutFile(h *History) { _ = p.finish(h, nil) } // only a
 // finish counts the payers unless that is done, and frees the checks.
 func (p *Payee) finish(h *History, file *File) (err error) {
 	if p.current == nil {
-		if p.current, err = p.countPeriod(h, file, p.search.Now()); err != nil {
+		byEnd := map[int64]*periodCount{}
+		if p.current, err = p.countPeriods(h, file, p.search.Now(), byEnd); err != nil {
 			return err
 		}
-		p.asReported, err = p.countPeriod(h, file, p.reportedAtMs)
+		p.asReported, err = p.countPeriods(h, file, p.reportedAtMs, byEnd)
 	}
-	p.checks = nil
+	p.checks, p.history = nil, cmp.Or(p.history, h)
 	return err
 }
 
