@@ -37,3 +37,21 @@ func TestANewPayeeIsListedForAWeek(t *testing.T) {
 		}
 	}
 }
+
+func TestARecentFraudDoesNotHideOlderOnes(t *testing.T) {
+	lines := []string{"transaction_id,time,payer,payee,amount_decimal,fraud,reported"}
+	for i := range 14 {
+		date, label := "03-01", "0,"
+		if i >= 10 {
+			date = "04-03"
+		}
+		if i < 8 || i == 10 {
+			label = "1,2026-04-05 10:00"
+		}
+		lines = append(lines, fmt.Sprintf("t%d,2026-%s 10:00,%[1]d,shop,80,%[3]s", i, date, label))
+	}
+	lines = append(lines, "later,2026-04-06 10:00,90,shop,80,0,")
+	if _, stopped := mustRun(t, readHistory(t, lines...), oneInstitution()); !slices.Equal(stopped, []string{"later"}) {
+		t.Errorf("stopped %q, want only the later payment", stopped)
+	}
+}
