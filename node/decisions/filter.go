@@ -136,9 +136,6 @@ func (f *Filter) mayHaveSubject(record []byte) bool {
 
 // matches reports whether a decision matches the filter. It ignores the filter's outcome.
 func (f *Filter) matches(d *apiv1.Decision) bool {
-	if d.OnlyFinding && stored.HidesOnlyFindings(f.req) {
-		return false
-	}
 	return d.Institution == f.institution && f.from <= d.AtMs && d.AtMs < f.to && (f.belowID == "" || d.Id < f.belowID) &&
 		(f.transactionID == "" || d.Payment.GetTransactionId() == f.transactionID) &&
 		(f.req.Phase == "" || d.Payment.GetPhase() == f.req.Phase) &&

@@ -265,14 +265,3 @@ func TestFindingWithAFarDateNeedsAMatchingParty(t *testing.T) {
 		}
 	}
 }
-
-func TestOldFraudReportSeesNoFindingWithoutADecision(t *testing.T) {
-	node := newTinyNode(t)
-	node.mustReport(t, lateFinding("confirmed_fraud", 1, 1))
-	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", Limit: 1<<32 - 1}
-	old := node.list(t, request).Decisions
-	stored.IncludeOnlyFindings(request)
-	if current := node.list(t, request).Decisions; len(old) != 0 || len(current) != 1 {
-		t.Errorf("v0.6.0 gets %d frauds and this release %d, want 0 and 1", len(old), len(current))
-	}
-}

@@ -63,7 +63,6 @@ func (s *Search) FraudChecks(ctx context.Context, filter *apiv1.ListDecisionsReq
 	for _, result := range []outcome.Result{outcome.ConfirmedFraud, outcome.ChargedBack} {
 		request := proto.CloneOf(filter)
 		request.Outcome, request.Limit = result.String(), math.MaxUint32
-		stored.IncludeOnlyFindings(request)
 		err := s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
 			for _, d := range page {
 				s.addDispute(d)
@@ -97,7 +96,6 @@ func (s *Search) isDisputed(order Order, parties payment.Parties) bool {
 func (s *Search) WithdrawnChecks(ctx context.Context, filter *apiv1.ListDecisionsRequest) (checks []*apiv1.Decision, err error) {
 	request := proto.CloneOf(filter)
 	request.Outcome, request.Limit = stored.WithdrawnFraud, math.MaxUint32
-	stored.IncludeOnlyFindings(request)
 	err = s.visitPages(ctx, request, func(page []*apiv1.Decision) error {
 		for _, d := range page {
 			if stored.IsWithdrawnFraud(d) { // older nodes return more

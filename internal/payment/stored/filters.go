@@ -31,16 +31,3 @@ func ForOlderNode(request *apiv1.ListDecisionsRequest) *apiv1.ListDecisionsReque
 	}
 	return request
 }
-
-// unlimited is below any limit that a search for everything reaches as it counts down from the maximum.
-const unlimited = 1 << 31
-
-// HidesOnlyFindings recognizes the search of "decision report" up to v0.6.0: by outcome, and without a limit. That
-// release reads no payers from its file, so findings without a decision would look like a payee's only payments.
-func HidesOnlyFindings(request *apiv1.ListDecisionsRequest) bool {
-	return request.Outcome != "" && request.Limit > unlimited && !request.WithRefunds
-}
-
-// IncludeOnlyFindings exempts a search by outcome from [HidesOnlyFindings]. It sets a field that has no other effect
-// there, because a v0.6.0 node would refuse a new field instead of passing it to its siblings.
-func IncludeOnlyFindings(request *apiv1.ListDecisionsRequest) { request.WithRefunds = true }
