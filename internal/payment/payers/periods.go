@@ -55,6 +55,7 @@ func (p *Payee) countPeriods(h *History, file *File, atMs int64, byEnd map[int64
 			}
 		}
 		newest.alternatives = append(newest.alternatives, byEnd[end])
+		newest.reliesOnRows = newest.reliesOnRows || byEnd[end].reliesOnRows
 	}
 	return newest, nil
 }
