@@ -51,7 +51,7 @@ type Logs struct {
 
 	logger              *slog.Logger
 	routineFindingBytes int64       // see hasSpaceForRoutineFindings
-	copyLocks           keyLocks    // by decision id
+	copyLocks           *keyLocks   // by decision id; a pointer keeps Logs comparable
 	hasAllFrauds        atomic.Bool // Findings has every fraud and chargeback that Outcomes has
 
 	keep, keepAllowed time.Duration
@@ -60,7 +60,7 @@ type Logs struct {
 
 // Open opens the logs in a directory.
 func Open(dir string, o Options) (*Logs, error) {
-	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal}
+	l := &Logs{keep: o.Keep, keepAllowed: cmp.Or(o.KeepAllowed, o.Keep), journal: o.Journal, copyLocks: &keyLocks{}}
 	l.logger, l.routineFindingBytes = cmp.Or(o.Logger, slog.Default()), o.Bytes/8
 	var err error
 	open := func(name string, options recordlog.Options) (log *recordlog.Log) {
