@@ -215,7 +215,12 @@ func (w *world) setOwnControls(c *Checker, s *situation, q *Query) {
 }
 
 func describeDecision(v *risk.Verdict) string {
-	text := fmt.Sprintln(v.Advice, v.Limit, v.Settlement, v.SettlementUntil, v.WarnsPayer, v.NetworkAdvice, v.Reporters, v.Weights)
+	var weights []string
+	for _, w := range v.Weights { // only the fields that v0.6.0 has
+		weights = append(weights, fmt.Sprintf("{%v {%v %v %v %v %v %v %v %v} %v}", w.Subject,
+			w.Confidence, w.Origins, w.Authority, w.Named, w.ReviewDue, w.Precision, w.AtMost, w.Policy, w.Prepayments))
+	}
+	text := fmt.Sprintln(v.Advice, v.Limit, v.Settlement, v.SettlementUntil, v.WarnsPayer, v.NetworkAdvice, v.Reporters, weights)
 	for _, r := range v.Reasons {
 		text += fmt.Sprintln(" ", r.Rule, r.Listing, r.Subject, r.Advice, r.Limit, r.Code, r.State, r.AppliesToPayer, r.IsOwn, r.PublicText)
 	}
