@@ -388,7 +388,7 @@ func TestSharingDocExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	network, p := newNetworkAtNewestProtocol(t), PolicyOf(ProtocolVersion)
+	network, p := newNetworkAtNewestProtocol(t), InitialPolicy()
 	checkExample := func(title string) {
 		t.Helper()
 		r := network.reputation(acquirer)
@@ -400,13 +400,17 @@ func TestSharingDocExamples(t *testing.T) {
 			t.Errorf("the page lacks this row:\n%s", row)
 		}
 	}
-	for n, title := range []string{"A new institution loses its first complaint", "It loses a second complaint within the year"} {
+	for n := range 2 {
 		id, name := network.reportMany(acquirer, uint64(n), uint64(n)+1)[0], fmt.Sprint("complaint ", n)
 		network.fileComplaint(wallet, id, name, WrongFacts)
 		network.answerComplaint(acquirer, name, ConfirmListing)
 		network.answerComplaint(hub, name, Overturn)
-		checkExample(title)
 	}
+	checkExample("A new institution loses two complaints within a year")
+	for n := uint64(2); n < 100 && network.reputation(acquirer).Errors < 22; n++ {
+		liftAsError(network, hub, network.reportMany(acquirer, n, n+1)[0], report{})
+	}
+	checkExample("It reaches 22 errors")
 	network = newNetworkAtNewestProtocol(t)
 	for n := range uint64(20) {
 		network.confirmAll(wallet, network.reportMany(acquirer, 20*n, 20*n+20)[0])
