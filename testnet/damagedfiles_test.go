@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dgraph-io/badger/v4"
+
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -85,23 +87,34 @@ func TestSoleNodeWithDamagedFilesNamesTheCure(t *testing.T) {
 // tablesForCompaction is the number of new tables at which badger starts a compaction.
 const tablesForCompaction = 5
 
+// countNewTables counts the tables in level 0. Those from a snapshot or a compaction are in deeper levels.
+func (n *network) countNewTables(dir string) (count int) {
+	n.t.Helper()
+	file, err := os.Open(filepath.Join(dir, badger.ManifestFilename))
+	n.must(err)
+	defer file.Close()
+	manifest, _, err := badger.ReplayManifestFile(file, 0, badger.DefaultOptions(dir))
+	n.must(err)
+	for _, table := range manifest.Tables {
+		if table.Level == 0 {
+			count++
+		}
+	}
+	return count
+}
+
 // loseTables stops a node, and arranges that its next compaction cannot create its files. Each stop
 // leaves one table, so the compaction begins soon after the next start.
 func (n *network) loseTables(name string) {
 	n.t.Helper()
 	state := filepath.Join(n.dir(name), "data", "state", "state-*")
-	var previous, merged int // numbers of tables
 	for i := 0; ; i++ {
 		n.report("hub", "n1", risk.KindIP, testIPs(10*i, 10)...)
 		n.awaitEqualRoots()
 		n.must(n.Kill(name))
 		tables, err := filepath.Glob(filepath.Join(state, "*.sst"))
 		n.must(err)
-		if len(tables) <= previous {
-			merged = len(tables) // badger was quick enough to compact while it closed
-		}
-		previous = len(tables)
-		if len(tables)-merged >= tablesForCompaction {
+		if len(tables) > 0 && n.countNewTables(filepath.Dir(tables[0])) >= tablesForCompaction {
 			var lastID int
 			_, err := fmt.Sscanf(filepath.Base(tables[len(tables)-1]), "%d.sst", &lastID)
 			n.must(err)
