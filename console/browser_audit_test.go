@@ -29,8 +29,8 @@ func (chrome *testBrowser) checkPrintView(texts ...string) {
 func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
 	cases := []struct{ language, notVerifiedText, passedText, entryText, proofText, pastFormText, answerText string }{
-		{"en", "Nothing has been verified", "No problems found", "reported or changed listings", "Download proof", "Point in time", "Decision when the ledger had 8"},
-		{"zh-CN", "未进行过核验", "未发现问题", "报送或变更了名单记录", "保存本条记录的证明", "查询时点", "账本有 8 条记录时的应答"},
+		{"en", "Nothing has been verified", "No problems found", "reported or changed listings", "Download proof", "Point in time", "Decision when the ledger had 9"},
+		{"zh-CN", "未进行过核验", "未发现问题", "报送或变更了名单记录", "保存本条记录的证明", "查询时点", "账本有 9 条记录时的应答"},
 	}
 	for _, tc := range cases {
 		t.Run(tc.language, func(t *testing.T) {
@@ -53,12 +53,12 @@ func TestAuditorWorkflowByKeyboard(t *testing.T) {
 			chrome.pressKeys(kb.Enter)
 			chrome.checkPage("past check form", "main form", tc.pastFormText)
 			chrome.focusElement("#size")
-			chrome.pressKeys("8")
+			chrome.pressKeys("9")
 			chrome.focusElement("select[name=kind]")
 			chrome.pressKeys(kb.Home) // selects "merchant"
 			chrome.focusElement("input[name=value]")
 			chrome.pressKeys(badMerchant, kb.Enter)
-			chrome.checkPage("past answer", ".verdict", tc.answerText, badMerchant, "7.0")
+			chrome.checkPage("past answer", ".verdict", tc.answerText, badMerchant, "8.0")
 		})
 	}
 
