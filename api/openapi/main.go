@@ -21,12 +21,13 @@ func main() { protogen.Options{}.Run(generate) }
 
 func generate(plugin *protogen.Plugin) error {
 	plugin.SupportedFeatures = uint64(pluginpb.CodeGeneratorResponse_FEATURE_PROTO3_OPTIONAL)
-	d := &openAPIDocument{paths: object{}, schemas: object{"Error": errorSchema()}}
+	d := &openAPIDocument{paths: object{}, schemas: object{"Error": errorSchema()}, inRequests: messageSet{}, inResponses: messageSet{}}
 	for _, file := range plugin.Files {
 		for _, service := range file.Services {
 			d.addService(service)
 		}
 	}
+	d.closeRequestSchemas()
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
@@ -43,7 +44,10 @@ func generate(plugin *protogen.Plugin) error {
 	return err
 }
 
-type openAPIDocument struct{ paths, schemas object }
+type openAPIDocument struct {
+	paths, schemas          object
+	inRequests, inResponses messageSet
+}
 
 func (d *openAPIDocument) addService(service *protogen.Service) {
 	for _, name := range services {
@@ -54,9 +58,11 @@ func (d *openAPIDocument) addService(service *protogen.Service) {
 			if method.Desc.IsStreamingClient() || method.Desc.IsStreamingServer() {
 				continue
 			}
+			d.inRequests.add(method.Input)
+			d.inResponses.add(method.Output)
 			d.paths["/"+string(service.Desc.FullName())+"/"+string(method.Desc.Name())] = object{"post": object{
 				"operationId": string(service.Desc.Name() + "_" + method.Desc.Name()), "tags": []string{name}, "description": commentText(method.Comments.Leading),
-				"requestBody": object{"required": true, "content": jsonContent(d.requestSchema(method.Input))},
+				"requestBody": object{"required": true, "content": jsonContent(d.messageSchema(method.Input))},
 				"responses": object{"200": object{"description": "the answer", "content": jsonContent(d.messageSchema(method.Output))},
 					"default": object{"description": "an error", "content": jsonContent(object{"$ref": schemaPath + "Error"})}},
 			}}
@@ -70,20 +76,32 @@ func jsonContent(schema object) object {
 	return object{"application/json": object{"schema": schema}}
 }
 
-// requestSchema is like messageSchema, but forbids unknown fields, because a node refuses them in
-// requests.
-func (d *openAPIDocument) requestSchema(m *protogen.Message) object {
-	reference := d.messageSchema(m)
-	schema := d.schemas[string(m.Desc.Name())].(object)
-	if _, exists := schema["additionalProperties"]; !exists {
-		schema["additionalProperties"] = false
-		for _, field := range m.Fields {
-			if field.Message != nil && !field.Desc.IsMap() {
-				d.requestSchema(field.Message)
-			}
+// closeRequestSchemas forbids unknown fields in the messages that occur only in requests, because a
+// node refuses them. A message that also occurs in a response stays open, so that a generated client
+// accepts the fields of a later version.
+func (d *openAPIDocument) closeRequestSchemas() {
+	for name := range d.inRequests {
+		if schema, exists := d.schemas[name].(object); exists && !d.inResponses[name] {
+			schema["additionalProperties"] = false
 		}
 	}
-	return reference
+}
+
+// messageSet is a set of message names.
+type messageSet map[string]bool
+
+// add adds a message and all messages that it contains.
+func (s messageSet) add(m *protogen.Message) {
+	name := string(m.Desc.Name())
+	if s[name] {
+		return
+	}
+	s[name] = !m.Desc.IsMapEntry() // the names of map entries are not unique
+	for _, field := range m.Fields {
+		if field.Message != nil {
+			s.add(field.Message)
+		}
+	}
 }
 
 // messageSchema returns a reference to the schema of a message, adding the schema on first use.
