@@ -40,7 +40,7 @@ func importTrial(o options) trial {
 		if err != nil {
 			return nil, nil, err
 		}
-		n, program, err := fresh(ctx, &network{size: 3})
+		n, program, err := fresh(ctx, o, &network{size: 3})
 		if err != nil {
 			return nil, nil, err
 		}
@@ -63,8 +63,8 @@ func (n *network) millionTrials(o options) []trial {
 }
 
 // fresh starts a network of its own.
-func fresh(ctx context.Context, n *network) (*network, *program, error) {
-	program, err := build(ctx)
+func fresh(ctx context.Context, o options, n *network) (*network, *program, error) {
+	program, err := o.programs.current(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,9 @@
 //	go run ./bench/compare --against OTHER-RISKNET --goes 10 --rows unary,batch > both.txt
 //	benchstat -col program both.txt
 //
+//	go run ./bench/compare --rows paired --goes 10 --out /tmp/speed.md > pairs.txt
+//	benchstat -col program pairs.txt
+//
 // The command builds risknet, starts networks in temporary directories, and removes them at the
 // end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If Redis
 // is unavailable, the report marks the row as not measured.
@@ -43,18 +46,20 @@ type options struct {
 	largeListingCount  int // listings in the largest benchmarks
 	answerCount        int // answers to verify under load
 	out                string
+	programs           programPaths
 }
 
 func main() {
-	var opts options
+	opts := options{programs: programPaths{}}
 	flag.StringVar(&opts.rows, "rows", "", "comma-separated names of the report rows to measure (default all)")
 	flag.IntVar(&opts.runCount, "goes", 5, "number of runs per row, alternating risknet and its peer; slow rows have at most three, or one")
 	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "duration of one run; the realistic load runs twelve times as long")
 	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "size of the set that the Redis benchmarks query")
-	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks, and of customers in the realistic load")
+	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks, and of customers and warm-up checks in the realistic load")
 	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "number of listings in the largest benchmarks")
 	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "number of answers to verify under load")
 	flag.StringVar(&opts.out, "out", manualPage, "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
+	flag.Func("program", "use a binary instead of building it, as `VERSION=FILE`; the version is now, or a release of the paired rows", opts.programs.set)
 	otherProgram := flag.String("against", "", "compare this version with another risknet `program`, and print the results for benchstat")
 	reportOnly := flag.Bool("report", false, "write the report from saved results, without measuring")
 	echo := echoFlags()
@@ -100,7 +105,7 @@ func runBenchmarks(ctx context.Context, opts options) error {
 	if err != nil {
 		return err
 	}
-	program, err := build(ctx)
+	program, err := opts.programs.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -109,6 +114,9 @@ func runBenchmarks(ctx context.Context, opts options) error {
 		if err = s.run(ctx, opts, program, results); err != nil {
 			break
 		}
+	}
+	if err == nil {
+		err = runPaired(ctx, opts, program, results)
 	}
 	if len(results.results) == 0 {
 		return err
@@ -120,7 +128,7 @@ func runBenchmarks(ctx context.Context, opts options) error {
 }
 
 func (o *options) validate() error {
-	known := rowNames()
+	known := append(rowNames(), allPairedRows)
 	for name := range strings.SplitSeq(o.rows, ",") {
 		if name != "" && !slices.Contains(known, name) {
 			return fmt.Errorf("rows: unknown row %q; choose from %s", name, strings.Join(known, ", "))

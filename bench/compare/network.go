@@ -16,24 +16,6 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// program is risknet as it is built from this tree, in a directory of its own.
-type program struct{ dir, path string }
-
-func build(ctx context.Context) (*program, error) {
-	dir, err := os.MkdirTemp("", "risknet-compare-")
-	if err != nil {
-		return nil, err
-	}
-	p := &program{dir: dir, path: filepath.Join(dir, "risknet")}
-	if err := run(ctx, "go", "build", "-o", p.path, "./cmd/risknet"); err != nil {
-		p.remove()
-		return nil, err
-	}
-	return p, nil
-}
-
-func (p *program) remove() { _ = os.RemoveAll(p.dir) }
-
 // run runs a program to its end.
 func run(ctx context.Context, name string, args ...string) error {
 	_, err := output(ctx, name, args...)
@@ -198,8 +180,10 @@ func (n *network) risknet(ctx context.Context, into any, args ...string) error {
 	return json.Unmarshal(out, into)
 }
 
+const memberPrefix = "key:"
+
 // member is an identifier that a row lists or asks for.
-func member(i int) string { return fmt.Sprintf("key:%012d", i) }
+func member(i int) string { return fmt.Sprintf(memberPrefix+"%012d", i) }
 
 // list lists members as a user would, from a file, until so many are.
 func (n *network) list(ctx context.Context, until int) error {

@@ -133,15 +133,7 @@ func (n *network) prepareRealistic(ctx context.Context, customers int) error {
 	if n.customers == customers {
 		return nil
 	}
-	author, err := client.NewAuthor(ctx, n.client)
-	if err != nil {
-		return err
-	}
-	version, err := n.client.PublishRules(ctx, author, benchload.Rules(industry.Source))
-	if err != nil {
-		return err
-	}
-	if _, err := client.ActivateRules(ctx, author, version); err != nil {
+	if err := n.activateRealisticRules(ctx); err != nil {
 		return err
 	}
 	file := n.path("devices")
@@ -153,6 +145,19 @@ func (n *network) prepareRealistic(ctx context.Context, customers int) error {
 	}
 	n.customers = customers
 	return n.save(ctx)
+}
+
+func (n *network) activateRealisticRules(ctx context.Context) error {
+	author, err := client.NewAuthor(ctx, n.client)
+	if err != nil {
+		return err
+	}
+	version, err := n.client.PublishRules(ctx, author, benchload.Rules(industry.Source))
+	if err != nil {
+		return err
+	}
+	_, err = client.ActivateRules(ctx, author, version)
+	return err
 }
 
 // realisticRun has the answers per second, the node's CPU time for each, and the shares of the checks for which the

@@ -53,7 +53,7 @@ func coldRedisTrial(o options) trial {
 		defer stop()
 		return ask(ctx, port)
 	}, func(ctx context.Context) (float64, error) {
-		n, program, err := fresh(ctx, &network{size: 1})
+		n, program, err := fresh(ctx, o, &network{size: 1})
 		if err != nil {
 			return 0, err
 		}

@@ -32,5 +32,12 @@ func rowNames() (names []string) {
 			}
 		}
 	}
+	for _, p := range pairings {
+		for _, paired := range p.rows {
+			for _, r := range paired.resultRows(p.release) {
+				names = append(names, r.name)
+			}
+		}
+	}
 	return names
 }

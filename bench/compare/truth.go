@@ -18,7 +18,7 @@ import (
 func truthTrial(o options) trial {
 	r := row{name: "right", unit: "decisions"}
 	return trial{maxRuns: 1, rows: []row{r}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
-		n, program, err := fresh(ctx, &network{size: 3, rules: 100})
+		n, program, err := fresh(ctx, o, &network{size: 3, rules: 100})
 		if err != nil {
 			return nil, nil, err
 		}

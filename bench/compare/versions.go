@@ -21,7 +21,7 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 	if err != nil {
 		return err
 	}
-	current, err := build(ctx)
+	current, err := o.programs.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 			}
 		}
 		for i := range 2 * o.runCount {
-			side := sides[(i+i/2)%2] // alternate which side runs first
+			side := sides[sideOfTurn(i)]
 			figures, err := bench.measure(ctx, side.network)
 			if err != nil {
 				return fmt.Errorf("%s: %s: %w", side.name, bench.row, err)
