@@ -1,5 +1,5 @@
 // Command compare benchmarks risknet beside alternatives that a user could choose. It writes the
-// page docs/results/speed.md from page.tmpl, with its plot and its raw results.
+// page docs/results/speed.md from page.tmpl, with its Chinese version, its plot and its raw results.
 //
 // Both sides of a row are measured on the same machine in the same run, so their ratio is
 // meaningful even if the machine is busy.
@@ -16,7 +16,7 @@
 // end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If Redis
 // is unavailable, the report marks the row as not measured.
 //
-// Run it on Linux, at the top of the repository. All rows together take about 100 minutes, 20 GB of disk
+// Run it on Linux, at the top of the repository. All rows together take about two hours, 20 GB of disk
 // space and 12 GB of memory, and replace the saved results. With --rows, the new runs are added to
 // the saved ones, so that a repetition hides no failure.
 package main

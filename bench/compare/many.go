@@ -77,22 +77,16 @@ func (n *network) filterTrial() trial {
 	}}
 }
 
-// restartTrial kills a node and starts it again: how soon it answers, and how soon as
-// fast as before.
+// restartTrial kills a node and starts it again, and measures how soon it answers.
 func (n *network) restartTrial(o options) trial {
 	return trial{maxRuns: slowTrialRuns, rows: []row{
 		{name: "restart-right", peer: badgerPeerName, unit: "s"},
-		{name: "restart-fast", unit: "s"},
 	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {
 			return nil, nil, err
 		}
 		node := n.nodes[len(n.nodes)-1]
-		before, err := n.speedOf(ctx, node)
-		if err != nil {
-			return nil, nil, err
-		}
 		if err := n.testnet(ctx, "kill", "--node", node.Name); err != nil {
 			return nil, nil, err
 		}
@@ -104,16 +98,6 @@ func (n *network) restartTrial(o options) trial {
 			return nil, nil, err
 		}
 		ours := valuesByRow{"restart-right": right.Sub(began).Seconds()}
-		for {
-			now, err := n.speedOf(ctx, node)
-			if err == nil && now >= 0.9*before {
-				ours["restart-fast"] = time.Since(began).Seconds()
-				break
-			}
-			if ctx.Err() != nil {
-				return nil, nil, ctx.Err()
-			}
-		}
 		if err := <-restarted; err != nil {
 			return nil, nil, err
 		}

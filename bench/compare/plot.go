@@ -12,7 +12,7 @@ import (
 
 // speedups says for each run how many times as fast as its peer risknet was.
 func (r *result) speedups() (speedups []float64) {
-	if len(r.Ours) != len(r.Theirs) {
+	if len(r.Ours) != len(r.Theirs) || r.Unit == "MiB" {
 		return nil
 	}
 	for i, ours := range r.Ours {

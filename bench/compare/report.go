@@ -19,10 +19,17 @@ import (
 //go:embed page.tmpl
 var pageTemplate string
 
-// writeReport writes the page and its plot.
+// writeReport writes the page in both languages, and its plot.
 func (m *measurement) writeReport() error {
 	page, err := m.page()
 	if err != nil {
+		return err
+	}
+	chinese, err := m.chinesePage()
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(m.siblingPath(chineseExtension), chinese, 0o644); err != nil {
 		return err
 	}
 	if err := m.drawPlot(); err != nil {
@@ -32,24 +39,28 @@ func (m *measurement) writeReport() error {
 	return os.WriteFile(m.pagePath, page, 0o644)
 }
 
-func (m *measurement) page() ([]byte, error) {
+func (m *measurement) page() ([]byte, error) { return m.render(pageTemplate) }
+
+func (m *measurement) render(text string) ([]byte, error) {
 	functions := template.FuncMap{
-		"ours":     func(name string) string { return m.find(name).ourFigure() },
-		"alone":    func(name string) string { return m.find(name).cellsAlone() },
-		"beside":   func(name string) string { return m.find(name).cellsBesidePeer() },
-		"peerOnly": func(name string) string { return m.find(name).cellsOfFurtherPeer() },
-		"runs":     func(name string) string { return m.find(name).runs() },
-		"times":    func(name string, factor float64) string { return m.find(name).scaled(factor) },
-		"file":     func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
-		"theirs":   func(name string) string { return m.find(name).theirFigure() },
-		"machine":  m.otherMachine,
-		"growth":   growthRowName,
-		"tail":     tailRowName,
-		"half":     func(n int) int { return n / 2 },
-		"n":        explain.FormatNumber[int],
+		"ours":       func(name string) string { return m.find(name).ourFigure() },
+		"alone":      func(name string) string { return m.find(name).cellsAlone() },
+		"beside":     func(name string) string { return m.find(name).cellsBesidePeer() },
+		"peerOnly":   func(name string) string { return m.find(name).cellsOfFurtherPeer() },
+		"runs":       func(name string) string { return m.find(name).runs() },
+		"times":      func(name string, factor float64) string { return m.find(name).scaled(factor) },
+		"file":       func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
+		"theirs":     func(name string) string { return m.find(name).theirFigure() },
+		"paired":     func(name string) string { return m.find(name).cellsOfPairs() },
+		"conditions": func(name string) conditions { return m.find(name).conditions },
+		"machine":    m.otherMachine,
+		"growth":     growthRowName,
+		"tail":       tailRowName,
+		"half":       func(n int) int { return n / 2 },
+		"n":          explain.FormatNumber[int],
 	}
 	var page bytes.Buffer
-	err := template.Must(template.New("page").Funcs(functions).Parse(pageTemplate)).Execute(&page, m.summary())
+	err := template.Must(template.New("page").Funcs(functions).Parse(text)).Execute(&page, m.summary())
 	return page.Bytes(), err
 }
 
@@ -66,7 +77,6 @@ type summary struct {
 	conditions
 	Days             string
 	SustainedSeconds float64
-	TailSeconds      float64
 	ServerCounts     []int
 	FailedRows       []string
 	HasPlot          bool
@@ -77,7 +87,6 @@ type summary struct {
 func (m *measurement) summary() summary {
 	s := summary{conditions: m.conditions, ServerCounts: growthServerCounts}
 	s.SustainedSeconds = sustainedFactor * m.Seconds
-	s.TailSeconds = tailFactor * m.Seconds
 	s.HasPlot = len(m.plottedResults()) > 0
 	var days []string
 	for _, r := range m.results {
@@ -99,6 +108,10 @@ func (m *measurement) summary() summary {
 func (r *result) cellsAlone() string { return r.cells(r.ourFigure()) }
 
 func (r *result) cellsBesidePeer() string { return r.cells(r.ourFigure(), r.peerFigure()) }
+
+func (r *result) cellsOfPairs() string {
+	return r.cells(medianRatio(r.Ours, r.Theirs), totalRatio(r.Ours, r.Theirs), r.ourFigure(), r.peerFigure())
+}
 
 // cellsOfFurtherPeer is for a row that shares our figure with the row above it.
 func (r *result) cellsOfFurtherPeer() string { return r.cells("", r.peerFigure()) }
@@ -126,7 +139,7 @@ func (r *result) peerFigure() string {
 
 func (r *result) theirFigure() string {
 	if len(r.Theirs) == 0 {
-		return "not measured"
+		return cmp.Or(r.Missing, "not measured")
 	}
 	return formatSpread(r.Theirs, r.Unit)
 }

@@ -12,13 +12,16 @@ import (
 )
 
 // The tail is the time to an answer at a steady rate, on open connections. It counts from the moment for which a check
-// was scheduled.
+// was scheduled; see client.LoadResult.
 
 const (
 	tailChecksPerSecond = 300
 	// A run lasts tailFactor times --for.
 	tailFactor = 2
 )
+
+// TailSeconds returns the duration of a run, for the page.
+func (c conditions) TailSeconds() float64 { return tailFactor * c.Seconds }
 
 // tailStates name the node's background work during a run. The import comes last, because it makes the list longer.
 var tailStates = []string{"rest", "backup", "import"}
