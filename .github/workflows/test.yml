@@ -1,4 +1,4 @@
-# The quick tests and the linter. .ci/run has everything that must hold before a change lands.
+# Runs each step of .ci/run as a separate job. This workflow has never run on GitHub.
 name: test
 
 on:
@@ -10,27 +10,45 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  step:
+    name: ${{ matrix.step }}
+    strategy:
+      fail-fast: false
+      matrix:
+        step:
+          - gofmt
+          - repotest
+          - catalog
+          - vet
+          - install
+          - lint
+          - consistency
+          - compute
+          - race-check
+          - faults
+          - examples
+          - warehouse
+          - cleanroot
+          - upgrade
+          - browser
+          - race
+          - crashes
+          - tests
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 90
+    # The steps install Debian packages, and create mounts and network namespaces.
+    # Test nodes outlive their parents, so an init process must reap them.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0 # the linter and the upgrade tests need the history
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-node@v5
         with:
-          go-version-file: go.mod
-      - run: go test ./...
-
-  lint:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the linter uses the history to find new files
-          persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-      - run: bash .ci/run gofmt vet lint
+          node-version: 20
+      - name: Trust the checkout, which belongs to the runner's user
+        run: git config --system --add safe.directory '*'
+      - run: bash .ci/run ${{ matrix.step }}

@@ -1,0 +1,35 @@
+# Builds the release files for a tag. A maintainer signs and publishes a release; see CONTRIBUTING.md.
+# This workflow has never run on GitHub.
+name: release
+
+on:
+  push:
+    tags: ['v*']
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # Go takes the program's version from the tag
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26' # go.mod names the oldest patch release, which lacks security fixes
+          check-latest: true
+          cache: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: .ci/build-release "$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: risknet-${{ github.ref_name }}
+          path: dist/${{ github.ref_name }}
+          if-no-files-found: error
