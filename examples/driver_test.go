@@ -184,12 +184,31 @@ func (all drivers) forEach(t *testing.T, step string, test func(t *testing.T, d 
 	}
 }
 
+// warmUp waits until each driver gets a whole burst answered. On a busy machine, the first
+// 50 TLS handshakes of a JVM can take longer than the deadline.
+func (all drivers) warmUp(t *testing.T) {
+	t.Helper()
+	for _, d := range all {
+		eventually(t, func() (string, bool) {
+			replies := make([]string, callers)
+			var group sync.WaitGroup
+			for i := range replies {
+				group.Go(func() { _, replies[i] = d.call(t, "check", goodMerchant) })
+			}
+			group.Wait()
+			others := slices.DeleteFunc(replies, func(reply string) bool { return strings.HasPrefix(reply, allowed) })
+			return strings.Join(others, "\n"), len(others) == 0
+		})
+	}
+}
+
 // wantAllowedDuring lets the callers of each driver check before, during and after a fault.
 func (all drivers) wantAllowedDuring(t *testing.T, fault func()) {
 	var group sync.WaitGroup
 	var isOver atomic.Bool
 	defer group.Wait()
 	defer isOver.Store(true)
+	all.warmUp(t)
 	for _, d := range all {
 		d.burst(t, goodMerchant, allowed)
 		group.Go(func() {

@@ -3,6 +3,8 @@
 package examples
 
 import (
+	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -65,6 +67,7 @@ func TestLibrariesRetryABusyNodeWhileAnotherIsSilent(t *testing.T) {
 func TestLibrariesSayWhyThereIsNoAnswer(t *testing.T) {
 	n := startSuite(t, "30s")
 	all := n.startDrivers("enforce", n.ownNodes())
+	all.warmUp(t)
 	const malformed = "898440358120123"
 	all.forEach(t, "refused", func(t *testing.T, d *driver) { d.burst(t, malformed, "step_up step_up refused") })
 	n.testnet("pause", "n2", "n3")
@@ -86,9 +89,10 @@ func TestLibrariesWaitForAFreshAnswer(t *testing.T) {
 	n := startSuite(t, "6s")
 	const stale = "step_up step_up answered true"
 	all, atFirstNode := n.startDrivers("enforce", n.ownNodes()), n.startDrivers("enforce", n.ownNodes()[:1])
+	all.warmUp(t)
 	n.testnet("cut", "n2")
 	atFirstNode[0].settle(t, goodMerchant, stale)
-	n.delay(1, deadline/32) // the libraries have yet to open their connections, each in several round trips
+	n.delay(1, deadline/32) // the libraries have yet to connect to n3, each time in several round trips
 	all.forEach(t, "a stale node beside a slow fresh one", func(t *testing.T, d *driver) { d.burst(t, goodMerchant, allowed) })
 	n.delay(1, deadline/2)
 	all.forEach(t, "the stale answer comes first", func(t *testing.T, d *driver) { d.want(t, "check", goodMerchant, allowed) })
@@ -96,16 +100,31 @@ func TestLibrariesWaitForAFreshAnswer(t *testing.T) {
 	all.forEach(t, "no fresh node", func(t *testing.T, d *driver) { d.burst(t, goodMerchant, stale) })
 }
 
+// checkAtBothNodes returns a payment that the library has hedged, and its merchant, which has no other payment.
+// That can take several attempts, because a library skips a slow node until a probe finds it fast again.
+func (n *network) checkAtBothNodes(d *driver) (payment, merchant string) {
+	eventually(n.t, func() (string, bool) {
+		d.settle(n.t, goodMerchant, allowed)
+		merchant = fmt.Sprintf("0102/hedged-%d", callsMade.Load())
+		n.delay(0, deadline/2)
+		payment = d.want(n.t, "check", merchant, allowed)
+		n.delay(0, 0)
+		stored := n.runAs("member-1", "decision", "list", "--transaction", payment, "-o", "json")
+		var page struct{ Decisions []json.RawMessage }
+		must(n.t, json.Unmarshal([]byte(stored), &page))
+		return stored, len(page.Decisions) == 2
+	})
+	return payment, merchant
+}
+
 func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
 	n := startSuite(t, "30s")
 	all := n.startDrivers("enforce", n.ownNodes())
-	all.wantAllowedDuring(t, func() {})
-	n.delay(0, deadline/2)
-	var payments []string
+	var payments, merchants []string
 	for _, d := range all {
-		payments = append(payments, d.want(t, "check", listedMerchant, allowed))
+		payment, merchant := n.checkAtBothNodes(d)
+		payments, merchants = append(payments, payment), append(merchants, merchant)
 	}
-	n.delay(0, 0)
 	for i, d := range all {
 		d.want(t, "outcome", payments[i], "recorded")
 		eventually(t, func() (string, bool) {
@@ -113,7 +132,7 @@ func TestLibrariesTreatTwoAnswersAsOnePayment(t *testing.T) {
 			return stored, strings.Count(stored, payments[i]) == 2
 		})
 	}
-	n.report("merchant", listedMerchant)
+	n.report("merchant", strings.Join(merchants, "\n"))
 	for _, node := range n.nodes[1:] {
 		eventually(t, func() (string, bool) {
 			alerts := n.runAs("member-1", "--endpoint", node.API, "alerts", "tail")

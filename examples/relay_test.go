@@ -4,6 +4,7 @@ package examples
 
 import (
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -68,24 +69,32 @@ func (r *relay) connect(clientConn net.Conn) {
 	go forward(clientConn, nodeConn, isDropped, &r.delay)
 }
 
+// forward delays data like a long link: an answer is equally late however many reads it takes.
 func forward(to, from net.Conn, isDropped *atomic.Bool, delay *atomic.Int64) {
-	buffer := make([]byte, 32<<10)
-	for {
-		n, err := from.Read(buffer)
-		if isDropped.Load() {
+	type segment struct {
+		data []byte
+		due  time.Time
+	}
+	inTransit := make(chan segment, 64)
+	go func() {
+		defer close(inTransit)
+		buffer := make([]byte, 32<<10)
+		for {
+			n, err := from.Read(buffer)
+			if n > 0 && !isDropped.Load() {
+				inTransit <- segment{slices.Clone(buffer[:n]), time.Now().Add(time.Duration(delay.Load()))}
+			}
 			if err != nil {
 				return
 			}
-			continue
 		}
-		if n > 0 {
-			time.Sleep(time.Duration(delay.Load())) // a slow link
-			_, _ = to.Write(buffer[:n])
-		}
-		if err != nil {
-			_ = to.Close()
-			return
-		}
+	}()
+	for s := range inTransit {
+		time.Sleep(time.Until(s.due))
+		_, _ = to.Write(s.data)
+	}
+	if !isDropped.Load() {
+		_ = to.Close()
 	}
 }
 
