@@ -12,7 +12,7 @@ var chineseTemplate string
 
 // chineseTerms translates the units, peers and machines of the raw results, and the notes in a table's cells.
 var chineseTerms = strings.NewReplacer(
-	" cores (", " 核 (", " and ", "、",
+	" cores (", " 核 (", " and ", "、", " to ", " 至 ",
 	" bytes", " 字节", " allocations", " 次", " decisions", " 条", " requests", " 个请求", " % of a core", "%（单核）",
 	"own peak", "自身峰值", "three Badgers", "三个 Badger",
 	" failed**", " 次失败**", "failed", "失败", "not measured", "未测量",

@@ -120,8 +120,10 @@ const warmUpSlack = 500
 func (n *network) warmUp(ctx context.Context, checks int) error {
 	const checksPerSecond = 40_000
 	for n.checks+warmUpSlack < checks {
-		duration := time.Duration(checks-n.checks) * time.Second / checksPerSecond
-		if _, err := n.runRealistic(ctx, client.Load{Mode: "batch", Duration: duration, Rate: checksPerSecond, Hits: listedShare}); err != nil {
+		missing := checks - n.checks
+		rate := min(checksPerSecond, missing) // a run of less than a second may end before it has connected
+		duration := time.Duration(missing) * time.Second / time.Duration(rate)
+		if _, err := n.runRealistic(ctx, client.Load{Mode: "batch", Duration: duration, Rate: float64(rate), Hits: listedShare}); err != nil {
 			return err
 		}
 	}

@@ -101,7 +101,11 @@ func (m *measurement) summary() summary {
 		}
 	}
 	slices.Sort(days)
-	s.Days = strings.Join(slices.Compact(days), " and ")
+	days = slices.Compact(days)
+	s.Days = strings.Join(days, " and ")
+	if len(days) > 2 {
+		s.Days = days[0] + " to " + days[len(days)-1]
+	}
 	return s
 }
 
