@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -72,14 +73,16 @@ func (v *View) readListings(s slot, k Key, now int64) ([]risk.ListingDetail, Lis
 func (c *Checker) Warm(ctx context.Context) {
 	var retry <-chan time.Time
 	for {
+		scanCtx := ctx
 		select {
 		case <-ctx.Done():
 			return
 		case <-c.warmSignal:
 		case <-retry:
+			scanCtx = pace.FullSpeed(ctx) // a paced scan might never finish between two new bases
 		}
 		retry = nil
-		if c.loadHints(ctx) != nil {
+		if c.loadHints(scanCtx) != nil {
 			retry = time.After(c.config.RetryAfter)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/risk"
 )
@@ -27,6 +28,7 @@ type base struct {
 	data    *dataDir
 
 	trustedTime *trustedtime.Clock // limits deleting by age; nil until data is open
+	pacer       *pace.Pacer        // for the scans that nobody waits for
 
 	closing      chan struct{} // closed on shutdown, to end running calls
 	simulateKill atomic.Bool   // shut down as if the process were killed

@@ -28,6 +28,7 @@ type metrics struct {
 func (n *Node) newMetrics() *metrics {
 	m := &metrics{registry: prometheus.NewRegistry()}
 	m.checks = serving.NewMetrics(m.registry)
+	m.checks.Pacer = n.pacer
 	m.submits = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "risknet_commands_total", Help: "Commands submitted to this node, by result: accepted, the rejection reason, or failed (no receipt).",
 	}, []string{"result"})

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/alarms"
@@ -76,6 +77,7 @@ func New(ctx context.Context, cfg Config, env Environment, log *slog.Logger) (*N
 	}
 	log = alarms.RecordAlarms(log, env.Now)
 	n := &Node{base: base{cfg: cfg, env: env, log: log, now: env.Now, process: newProcess(env.Now()), closing: make(chan struct{}), fatal: make(chan error, 1)}, health: newHealth()}
+	n.pacer = pace.New(func() bool { return n.recovery.suspectsDamage() })
 	err := n.open(ctx)
 	if err == nil {
 		n.metrics = n.newMetrics()
@@ -277,7 +279,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return n.replication.watchLeaders(ctx) })
 	group.Go(func() error { return n.recovery.createNetworkIfFounder(ctx, n.replication) })
 	group.Go(func() error { n.checker.Run(ctx); return nil })
-	group.Go(func() error { n.checker.Warm(ctx); return nil })
+	group.Go(func() error { n.checker.Warm(n.pacer.Scan(ctx)); return nil })
 	group.Go(func() error { return n.recovery.watchFailure(ctx, n.replication.raft) })
 	group.Go(func() error { return n.recovery.watchStartupVerification(ctx) })
 	group.Go(func() error { return n.recovery.watchDamage(ctx, n.replication.raft) })

@@ -33,6 +33,7 @@ type recovery struct {
 	onEarlierServer func(server string)
 
 	damage              chan struct{} // signaled when a payment check suspects corruption
+	isHandlingDamage    atomic.Bool   // watchDamage is verifying a suspicion, or has found damage
 	initialSyncState    initialSync
 	misdirectedConns    misdirectedConns      // connections that were meant for another server id
 	wrongAddress        atomic.Pointer[error] // alarm: peers have a wrong address for this node

@@ -112,6 +112,9 @@ func (r *recovery) alarm(err error) {
 	}
 }
 
+// suspectsDamage reports whether the store is damaged, or may be. No scan yields to checks then.
+func (r *recovery) suspectsDamage() bool { return len(r.damage) > 0 || r.isHandlingDamage.Load() }
+
 // watchDamage verifies the whole store periodically, and whenever a payment check suspects
 // corruption. Such a suspicion is often a false alarm, caused by two short hashes that collide.
 //
@@ -121,13 +124,17 @@ func (r *recovery) watchDamage(ctx context.Context, raft *consensus.Replica) err
 	ticker := time.NewTicker(r.cfg.Disk.VerifyEvery)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
+		scanCtx := ctx
 		select {
 		case <-ticker.C:
+			scanCtx = r.pacer.Scan(ctx)
 		case <-r.damage:
+			r.isHandlingDamage.Store(true)
 		case <-ctx.Done():
 			return nil
 		}
-		_, err := r.store.VerifyAll(ctx)
+		_, err := r.store.VerifyAll(scanCtx)
+		r.isHandlingDamage.Store(errors.Is(err, store.ErrDamaged))
 		if err != nil && ctx.Err() == nil {
 			r.log.Error("alarm", "error", err)
 		}

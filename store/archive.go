@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"
 )
@@ -57,7 +58,7 @@ func archiveInfoOf(m *meta) (ArchiveInfo, error) {
 // WriteArchive writes the newest state and its ledger. It needs disk space for an image in the
 // state's directory. It may be called from any goroutine, even while commands are being applied.
 func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, error) {
-	image, m, err := s.openImage(ctx.Err, false)
+	image, m, err := s.openImage(ctx, ctx.Err, false)
 	if err != nil {
 		return ArchiveInfo{}, err
 	}
@@ -94,7 +95,7 @@ func (w *imageWriter) copy(ctx context.Context, from io.Reader) {
 			return
 		}
 		if w.err == nil {
-			w.err = errors.Join(err, ctx.Err())
+			w.err = errors.Join(err, pace.Step(ctx))
 		}
 	}
 }
@@ -106,7 +107,7 @@ var errReplaced = errors.New("the state was replaced by a snapshot while the arc
 func (w *imageWriter) writeChunks(ctx context.Context, s *Store, state *meta) (from uint64, err error) {
 	n := uint32(0)
 	for from = max(state.head.Size, 1) - 1; from > state.gen.firstStoredLeaf.Load() && w.err == nil; n++ {
-		if err := ctx.Err(); err != nil {
+		if err := pace.Step(ctx); err != nil {
 			return from, err
 		}
 		c, err := s.ReadChunk(from)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/store/sst"
 )
 
@@ -76,12 +78,12 @@ func damagedUnlessUnavailable(err error) error {
 // checkFiles verifies every table of an open state. Badger itself verifies a block only when it
 // first reads it. Tables that are not in the manifest are ignored: they were left over from a crash
 // or have since been merged.
-func checkFiles(dir string, options badger.Options) error {
+func checkFiles(ctx context.Context, dir string, options badger.Options) error {
 	manifest, err := readManifest(dir, options)
 	if err != nil {
 		return err
 	}
-	return checkTables(dir, manifest, func(id uint64) bool {
+	return checkTables(ctx, dir, manifest, func(id uint64) bool {
 		manifest, err := readManifest(dir, options)
 		_, inManifest := manifest.Tables[id]
 		return err != nil || inManifest
@@ -107,13 +109,24 @@ func readManifest(dir string, options badger.Options) (badger.Manifest, error) {
 
 // checkTables verifies the tables in the manifest. It ignores errors in a table that has since left
 // the manifest, because badger truncates the file of a merged table before removing it.
-func checkTables(dir string, manifest badger.Manifest, inManifest func(id uint64) bool) error {
-	return inParallel(manifestTables(dir, manifest), func(t *sst.Checker, ref tableRef) error {
+func checkTables(ctx context.Context, dir string, manifest badger.Manifest, inManifest func(id uint64) bool) error {
+	checkTable := func(t *sst.Checker, ref tableRef) error {
 		if err := t.CheckAll(ref.path, ref.compression); err != nil && inManifest(ref.id) {
 			return ref.damaged(err)
 		}
-		return nil
-	})
+		return pace.Step(ctx)
+	}
+	refs := manifestTables(dir, manifest)
+	if !pace.IsPaced(ctx) {
+		return inParallel(refs, checkTable)
+	}
+	var checker sst.Checker
+	for _, ref := range refs {
+		if err := checkTable(&checker, ref); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkNoDatabaseFiles verifies that a directory without a manifest contains no database files.

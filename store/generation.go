@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,7 +15,6 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/sys/cores"
 )
 
 // ErrVersionGone is returned if a version of the state is no longer kept. The caller should use a
@@ -41,6 +41,11 @@ type generation struct {
 	synced   Position   // the position saved in syncedFile
 
 	versions versions
+
+	// These fields end the pacing of scans; see mustHurry.
+	totalWrites  atomic.Int64 // keys written since the database was opened
+	isClosing    atomic.Bool
+	requireSpace func(bytes uint64) error
 
 	packing  packing
 	unpacked atomic.Pointer[unpackedTile] // the group of ledger leaves that was decompressed last
@@ -100,7 +105,7 @@ func badgerOptions(dir string, memTable int64, log *slog.Logger) badger.Options 
 // openGeneration opens a database directory after verifying its critical tables. The other tables
 // are verified in the background; see verification.
 func openGeneration(dir string, o Options) (g *generation, err error) {
-	g = &generation{dir: dir, log: o.Logger, audit: newTableAudit(dir, o)}
+	g = &generation{dir: dir, log: o.Logger, audit: newTableAudit(dir, o), requireSpace: o.Room}
 	defer g.recoverBadgerPanic(&err)
 	if err := verifyNoTableWasLost(dir); err != nil {
 		return nil, err
@@ -174,19 +179,13 @@ func (g *generation) view(version uint64, answer func(txn *badger.Txn) error) (e
 
 // scan runs a long query. The version is kept until the query ends.
 func (g *generation) scan(version uint64, answer func(txn *badger.Txn) error) error {
-	release, err := g.versions.pin(version)
-	if err != nil {
-		return err
-	}
-	defer release()
-	cores.BeginWork()
-	defer cores.EndWork()
-	return g.view(version, answer)
+	return g.pacedScan(context.Background(), version, func(_ context.Context, txn *badger.Txn) error { return answer(txn) })
 }
 
 // recordVersion records a new version with its number of writes, and lets badger delete data that
 // only older versions need.
 func (g *generation) recordVersion(version uint64, writes int64) {
+	g.totalWrites.Add(writes)
 	if oldest := g.versions.keep(version, writes); oldest > 0 {
 		g.db.SetDiscardTs(oldest - 1)
 	}
@@ -216,6 +215,7 @@ func (g *generation) sync(at Position) (err error) {
 // close waits for running queries, and then closes the database. Closing flushes badger's memtables
 // to disk.
 func (g *generation) close() (err error) {
+	g.isClosing.Store(true)
 	g.verification.end()
 	g.openMu.Lock()
 	defer g.openMu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -77,7 +78,7 @@ func (r *Reader) SoleStanding(version uint64, kind risk.Kind, token risk.Token, 
 
 // SoleListings calls yield for each token that has exactly one listing. It is for this module's use.
 func (r *Reader) SoleListings(ctx context.Context, version uint64, yield func(risk.Kind, risk.Token, listinghint.Hint) error) error {
-	return r.gen.scan(version, func(txn *badger.Txn) error {
+	return r.gen.pacedScan(ctx, version, func(ctx context.Context, txn *badger.Txn) error {
 		var current Key
 		var id risk.ListingID
 		links := 0
@@ -97,7 +98,7 @@ func (r *Reader) SoleListings(ctx context.Context, version uint64, yield func(ri
 			l, err := readLink(item)
 			id = l.to
 			links++
-			return errors.Join(err, ctx.Err())
+			return errors.Join(err, pace.Step(ctx))
 		})
 		if err != nil {
 			return err
@@ -109,7 +110,7 @@ func (r *Reader) SoleListings(ctx context.Context, version uint64, yield func(ri
 // ListingHints calls yield for each token of each linked listing, with the hint for that listing alone. It reads in
 // storage order, which is far faster than following the links. It is for this module's use.
 func (r *Reader) ListingHints(ctx context.Context, version uint64, yield func(risk.Kind, risk.Token, listinghint.Hint) error) error {
-	return r.gen.scan(version, func(txn *badger.Txn) error {
+	return r.gen.pacedScan(ctx, version, func(ctx context.Context, txn *badger.Txn) error {
 		state := r.stateAt(version, txn)
 		network, err := risk.LoadNetwork(state)
 		if err != nil || network == nil {
@@ -121,8 +122,11 @@ func (r *Reader) ListingHints(ctx context.Context, version uint64, yield func(ri
 		}
 		var raw []byte
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) (err error) {
-			if raw, err = item.ValueCopy(raw); err != nil || ctx.Err() != nil {
-				return errors.Join(err, ctx.Err())
+			if err := pace.Step(ctx); err != nil {
+				return err
+			}
+			if raw, err = item.ValueCopy(raw); err != nil {
+				return err
 			}
 			detail, err := decodeListingDetail(txn, risk.ParseListingRecordKey(item.Key()), raw)
 			if err != nil || !isLinked(txn, detail, network, clock.Time) {

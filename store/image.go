@@ -20,6 +20,7 @@ import (
 	"github.com/klauspost/compress/s2"
 
 	"github.com/risknet/risknet/fault"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -66,11 +67,11 @@ func (i *Image) Close() error { return errors.Join(i.File.Close(), os.Remove(i.F
 // meanwhile. OpenImage calls abortErr after each megabyte, and stops if that returns an error. From
 // version 8 of the network protocol on, the image is compressed.
 func (s *Store) OpenImage(abortErr func() error) (*Image, error) {
-	image, _, err := s.openImage(abortErr, true /* mayCompress */)
+	image, _, err := s.openImage(context.Background(), abortErr, true /* mayCompress */)
 	return image, err
 }
 
-func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image, imageMeta *meta, err error) {
+func (s *Store) openImage(ctx context.Context, abortErr func() error, mayCompress bool) (image *Image, imageMeta *meta, err error) {
 	if err := errors.Join(s.WaitForChecksums(context.Background()), s.requireImageSpace()); err != nil {
 		return nil, nil, fmt.Errorf("write an image: %w", err)
 	}
@@ -83,10 +84,12 @@ func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image
 		return nil, nil, err
 	}
 	image = &Image{File: f}
-	err = s.scanNewest(func(m *meta, txn *badger.Txn) error {
+	err = s.pacedScanNewest(ctx, func(ctx context.Context, m *meta, txn *badger.Txn) error {
 		image.position, imageMeta = m.position, m
 		requireSpace := func(bytes uint64) error { return cmp.Or(abortErr(), s.opts.Room(bytes)) }
-		write := func(w io.Writer) error { return writeImage(&spaceCheckingWriter{to: w, room: requireSpace}, m, txn) }
+		write := func(w io.Writer) error {
+			return writeImage(ctx, &spaceCheckingWriter{to: w, room: requireSpace}, m, txn)
+		}
 		if mayCompress && m.format >= metaFormatProtocol8 {
 			return writeCompressed(f, write)
 		}
@@ -142,13 +145,19 @@ var imageOrder = slices.Sorted(slices.Values(append([]byte{prefixBody, prefixLin
 // stored, rather than with its body in a separate part.
 func (m *meta) imageHasStoredListings() bool { return m.format >= metaFormatProtocol8 }
 
-func writeImage(f io.Writer, m *meta, txn *badger.Txn) error {
+func writeImage(ctx context.Context, f io.Writer, m *meta, txn *badger.Txn) error {
 	w := newImageWriter(f)
 	defer w.close()
 	if err := writeImageHead(w, m, txn); err != nil {
 		return err
 	}
-	writePair := func(key, value []byte) error { w.writePart(key, value); return w.err }
+	writePair := func(key, value []byte) error {
+		w.writePart(key, value)
+		if w.err != nil {
+			return w.err
+		}
+		return pace.Step(ctx)
+	}
 	writeRecords := func(item *badger.Item) error { return visitItemRecord(item, writePair) }
 	writeAsStored := func(item *badger.Item) error {
 		return item.Value(func(value []byte) error { return writePair(item.Key(), value) })

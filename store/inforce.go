@@ -6,6 +6,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -74,8 +75,9 @@ func (f *inForceCounter) reset() {
 // The count may include recently expired listings. It lags by at most 0.1 ms per listing in the
 // state, or 100 seconds for a million listings.
 func (s *Store) CountInForce(ctx context.Context, at int64) (n uint64, known bool) {
+	isCallerWaiting := func() bool { return ctx.Err() == nil }
 	select {
-	case <-s.recount(at):
+	case <-s.recount(pace.HurryWhile(context.WithoutCancel(ctx), isCallerWaiting), at):
 	case <-ctx.Done():
 	}
 	s.inForce.mu.Lock()
@@ -87,7 +89,7 @@ var closedChannel = func() chan struct{} { c := make(chan struct{}); close(c); r
 
 // recount starts a scan if the last count is too old. The returned channel is closed when the count
 // is ready.
-func (s *Store) recount(at int64) <-chan struct{} {
+func (s *Store) recount(ctx context.Context, at int64) <-chan struct{} {
 	f := &s.inForce
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -108,7 +110,7 @@ func (s *Store) recount(at int64) <-chan struct{} {
 	f.runningCount, f.done = newCount, done
 	s.backgroundTasks.Go(func() {
 		defer close(done)
-		scanned, err := s.countAt(m, at)
+		scanned, err := s.countAt(ctx, m, at)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.runningCount != newCount {
@@ -122,9 +124,9 @@ func (s *Store) recount(at int64) <-chan struct{} {
 }
 
 // countAt scans all listings of a state and returns how many are in force at the given time.
-func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
+func (s *Store) countAt(ctx context.Context, m *meta, at int64) (n int64, err error) {
 	numRead := uint64(0)
-	err = m.gen.scan(m.version(), func(txn *badger.Txn) error {
+	err = m.gen.pacedScan(ctx, m.version(), func(ctx context.Context, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			select {
 			case <-s.closingSignal:
@@ -136,7 +138,7 @@ func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
 				if risk.InForceUntil(record) > at {
 					n++
 				}
-				return nil
+				return pace.Step(ctx)
 			})
 		})
 	})

@@ -65,7 +65,7 @@ func TestCountInForceAgreesWithTheListings(t *testing.T) {
 			log.entries = nil
 			got := mustCountInForce(t, s, log.now)
 			m := s.committed.Load()
-			want, err := s.countAt(m, max(m.latestTimestamp, log.now))
+			want, err := s.countAt(ctx, m, max(m.latestTimestamp, log.now))
 			if err != nil || got != uint64(want) {
 				t.Fatalf("got %d in force, want %d from a full scan; %v", got, want, err)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"
 )
@@ -48,12 +49,12 @@ func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, 
 			return err
 		}
 		s.addLink(item.Key(), &l)
-		return ctx.Err()
+		return pace.Step(ctx)
 	})
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(s.linked)
+	pacedSort(ctx, s.linked)
 	s.bodies = cursorAt(txn, []byte{prefixBody})
 	return s, nil
 }
@@ -234,9 +235,9 @@ func (s *Store) ListingRecords(ids []risk.ListingID) (listings []*risk.Listing, 
 // SuspendedListings calls visit for each listing with the state [risk.Suspended], in the order of their
 // ids. Some of them may have expired. It scans the records of all listings.
 func (r *Reader) SuspendedListings(ctx context.Context, version uint64, visit func(*risk.Listing)) error {
-	return r.gen.scan(version, func(txn *badger.Txn) error {
+	return r.gen.pacedScan(ctx, version, func(ctx context.Context, txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
-			if err := ctx.Err(); err != nil {
+			if err := pace.Step(ctx); err != nil {
 				return err
 			}
 			return visitItemRecord(item, func(key, record []byte) error {

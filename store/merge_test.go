@@ -34,7 +34,7 @@ func TestRecordsMissingAfterAMergeAreNoticed(t *testing.T) {
 	// all.
 	damageTable(t, tables[1])
 	mergeTables(t, s.committed.Load().gen.db)
-	if err := checkFiles(s.committed.Load().gen.dir, s.committed.Load().gen.db.Opts()); err != nil {
+	if err := checkFiles(ctx, s.committed.Load().gen.dir, s.committed.Load().gen.db.Opts()); err != nil {
 		t.Fatalf("the damaged table was not merged: %v", err)
 	}
 	if _, err := s.VerifyAll(ctx); !errors.Is(err, ErrDamaged) {
@@ -79,10 +79,10 @@ func TestATableThatIsBeingRemovedIsNotDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	named := func(id uint64) bool { _, is := now.Tables[id]; return is }
-	if err := checkTables(gen.dir, manifest, named); err != nil {
+	if err := checkTables(ctx, gen.dir, manifest, named); err != nil {
 		t.Errorf("a sound state is called damaged: %v", err)
 	}
-	if err := checkTables(gen.dir, manifest, func(uint64) bool { return true }); !errors.Is(err, ErrDamaged) {
+	if err := checkTables(ctx, gen.dir, manifest, func(uint64) bool { return true }); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a table that is cut to nothing: %v", err)
 	}
 	mustClose(t, s)

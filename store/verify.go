@@ -8,6 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store/lthash"
@@ -31,7 +32,7 @@ type Verified struct {
 // VerifyAll is slow, but it is safe for concurrent use, even while commands are applied.
 func (s *Store) VerifyAll(ctx context.Context) (Verified, error) {
 	var seen Verified
-	err := s.scanNewest(func(m *meta, txn *badger.Txn) error {
+	err := s.pacedScanNewest(ctx, func(ctx context.Context, m *meta, txn *badger.Txn) error {
 		v := verifier{ctx: ctx, meta: m, txn: txn, hasher: lthash.NewHasher(), keyedHasher: lthash.NewKeyedHasher()}
 		err := v.runAllChecks()
 		seen = v.seen
@@ -76,7 +77,7 @@ func (v *verifier) runAllChecks() error {
 // checkTableFiles verifies the tables on disk, bypassing badger's caches.
 func (v *verifier) checkTableFiles() error {
 	g := v.meta.gen
-	return checkFiles(g.dir, g.db.Opts())
+	return checkFiles(v.ctx, g.dir, g.db.Opts())
 }
 
 // checkStoredPosition verifies that the position on disk is the same as in memory.
@@ -105,7 +106,7 @@ func (v *verifier) startListingScan() (err error) {
 func (v *verifier) checkAllRecords() error {
 	for _, table := range tables {
 		err := walk(v.txn, []byte{table}, func(item *badger.Item) error {
-			if err := v.ctx.Err(); err != nil {
+			if err := pace.Step(v.ctx); err != nil {
 				return err
 			}
 			return item.Value(func(value []byte) error { return v.record(item, value) })
@@ -119,7 +120,7 @@ func (v *verifier) checkAllRecords() error {
 
 func (v *verifier) walk(prefix []byte, visit func(key, value []byte) error) error {
 	return walk(v.txn, prefix, func(item *badger.Item) error {
-		if err := v.ctx.Err(); err != nil {
+		if err := pace.Step(v.ctx); err != nil {
 			return err
 		}
 		raw, err := item.ValueCopy(nil)
@@ -213,7 +214,7 @@ func (v *verifier) checkTotals() error {
 	if bodies := v.scan.bodies.count() + v.scan.inlineBodies; bodies != v.seen.Bodies {
 		return damageErrorf("there are %d bodies for %d records that need a body", bodies, v.seen.Bodies)
 	}
-	return v.ctx.Err()
+	return pace.Step(v.ctx)
 }
 
 func (v *verifier) checkLinkSums() error {
@@ -230,11 +231,12 @@ func (v *verifier) checkDueIndex() error {
 	var index lthash.Multiset
 	err := walkDue(v.txn, func(due int64, key []byte) error {
 		index.Add(v.keyedHasher, dueKey(due, key))
-		return v.ctx.Err()
+		return pace.Step(v.ctx)
 	})
 	if err != nil || index == v.due {
 		return err
 	}
+	v.ctx = pace.FullSpeed(v.ctx) // the state is damaged
 	for _, table := range []byte{risk.TableListings, risk.TableCommandOutcomes} {
 		if err := v.walk([]byte{table}, v.checkIndexed); err != nil {
 			return err
@@ -317,7 +319,7 @@ func (v *verifier) checkLedgerLeaves() error {
 			}
 		}
 		v.seen.Leaves++
-		if err := v.ctx.Err(); err != nil {
+		if err := pace.Step(v.ctx); err != nil {
 			return err
 		}
 	}

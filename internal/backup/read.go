@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/pace"
 )
 
 // Backup is a backup that is open for reading.
@@ -193,7 +194,7 @@ func copyPart(ctx context.Context, to io.Writer, parts fs.FS, part *Part) (readE
 	defer file.Close()
 	hash, buffer := sha256.New(), make([]byte, min(part.Bytes, 1<<20))
 	for rest := part.Bytes; rest > 0; rest -= int64(len(buffer)) {
-		if err := ctx.Err(); err != nil {
+		if err := pace.Step(ctx); err != nil {
 			return err, nil
 		}
 		buffer = buffer[:min(rest, int64(len(buffer)))]

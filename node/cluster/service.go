@@ -70,7 +70,7 @@ func (s *Service) statusWithCount(ctx context.Context) *apiv1.NodeStatusResponse
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer func() { s.countTimedOut.Store(ctx.Err() != nil) }()
-	if n, isReady := s.state.CountInForce(ctx, s.Now().UnixMilli()); isReady {
+	if n, isReady := s.state.CountInForce(s.Pacer.Scan(ctx), s.Now().UnixMilli()); isReady {
 		nodeStatus.InForce = &n
 	}
 	return nodeStatus

@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/internal/owndata"
@@ -38,6 +39,8 @@ type Env struct {
 	// TrustedTime tells whether Now can be relied on for deleting; see [Env.DeletionTime]. If it is
 	// nil, Now is always trusted.
 	TrustedTime *trustedtime.Clock
+	// Pacer makes the scans that nobody waits for yield to checks. It may be nil.
+	Pacer *pace.Pacer
 	// OwnData is the registry in which a feature declares the data that it stores. It may be nil.
 	OwnData *owndata.Registry
 	// DownSiblings has the institution's nodes from which the last copy got no answer. It may be nil.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -27,11 +28,15 @@ const (
 type hubWatch struct {
 	changed            chan struct{} // has capacity 1
 	suspensionsChanged atomic.Bool
+	reputationsChanged atomic.Bool
 	scannedAt          time.Time          // the last scan for suspended listings
 	errors             map[risk.ID]uint64 // of each member, as of the last update
 }
 
 func (w *hubWatch) handleTransaction(transaction *store.TransactionChanges) {
+	if transaction.ReputationsChanged {
+		w.reputationsChanged.Store(true)
+	}
 	if transaction.SuspensionsChanged {
 		w.suspensionsChanged.Store(true)
 	} else if !transaction.ReputationsChanged {
@@ -47,10 +52,18 @@ func (k *Keeper) watchAsHub(ctx context.Context) {
 	schedule := loop.Schedule{Pause: updateInterval, Wake: k.hubWatch.changed}
 	for range schedule.Rounds(ctx) {
 		start := time.Now()
-		if err := k.updateHubEntries(ctx); err != nil && ctx.Err() == nil {
+		scanCtx := k.Pacer.ScanWith(ctx, func() { k.updateChangedMembers(ctx) })
+		if err := k.updateHubEntries(scanCtx); err != nil && ctx.Err() == nil {
 			k.Log.Warn("failed to update the hub's entries about suspensions and members; will retry", "error", err)
 		}
-		loop.Pause(ctx, hubPauseFactor*time.Since(start))
+		loop.Pause(ctx, hubPauseFactor*(time.Since(start)-pace.Paused(scanCtx)))
+	}
+}
+
+// updateChangedMembers keeps the entries about members current during a paced scan, which can take minutes.
+func (k *Keeper) updateChangedMembers(ctx context.Context) {
+	if !k.hubWatch.suspensionsChanged.Load() && k.hubWatch.reputationsChanged.Swap(false) {
+		_ = k.updateMemberEntries(ctx) // the update after the scan retries, and reports the error
 	}
 }
 
@@ -60,5 +73,5 @@ func (k *Keeper) updateHubEntries(ctx context.Context) error {
 	if err != nil || network == nil || network.Hub != k.reporterID() {
 		return err
 	}
-	return errors.Join(k.updateSuspensionEntries(ctx), k.updateMemberEntries(ctx))
+	return errors.Join(k.updateSuspensionEntries(ctx), k.updateMemberEntries(pace.FullSpeed(ctx)))
 }

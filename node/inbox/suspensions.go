@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,11 +32,13 @@ func suspensionEntryID(l *risk.Listing) string {
 
 func (k *Keeper) updateSuspensionEntries(ctx context.Context) error {
 	watch := &k.hubWatch
-	if !watch.suspensionsChanged.Swap(false) && k.Now().Sub(watch.scannedAt).Abs() < hubScanInterval {
+	if watch.suspensionsChanged.Swap(false) {
+		ctx = pace.FullSpeed(ctx) // the hub is waiting for the entry
+	} else if k.Now().Sub(watch.scannedAt).Abs() < hubScanInterval {
 		return nil
 	}
 	view := k.checker.Load()
-	suspensions, err := k.findSuspensions(ctx, view)
+	suspensions, err := k.findSuspensions(pace.HurryWhile(ctx, watch.suspensionsChanged.Load), view)
 	if err == nil {
 		err = k.putEvents(k.suspensionEvents(suspensions, ledgerRange{view.Head.Size, view.Head.Size})...)
 	}

@@ -26,6 +26,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
@@ -129,11 +130,17 @@ func (k *Keeper) Run(ctx context.Context) error {
 	updates, searches := time.NewTicker(updateInterval), time.NewTicker(searchInterval)
 	defer updates.Stop()
 	defer searches.Stop()
+	isSearchDue := false
 	for {
 		start := time.Now()
 		err := k.update()
-		if k.mustSearch.Swap(false) {
-			if searchErr := k.searchAll(ctx); searchErr != nil {
+		searchCtx, mustSearch := ctx, k.mustSearch.Swap(false)
+		if !mustSearch { // nobody waits for the periodic search
+			searchCtx = pace.HurryWhile(k.Pacer.Scan(ctx), func() bool { return len(k.wakeSignal) > 0 })
+		}
+		if mustSearch || isSearchDue {
+			isSearchDue = false
+			if searchErr := k.searchAll(searchCtx); searchErr != nil {
 				k.mustSearch.Store(true)
 				err = errors.Join(err, searchErr)
 			}
@@ -141,14 +148,15 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil && !errors.Is(err, check.ErrEmpty) && !errors.Is(err, check.ErrGone) {
 			k.Log.Warn("failed to update questions about merchants that changed acquirer; will retry", "error", err)
 		}
-		if len(k.onboardingQueue) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(start), updateInterval))) {
+		worked := time.Since(start) - pace.Paused(searchCtx)
+		if len(k.onboardingQueue) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*worked, updateInterval))) {
 			return nil
 		}
 		select {
 		case <-k.wakeSignal:
 		case <-updates.C:
 		case <-searches.C:
-			k.mustSearch.Store(true)
+			isSearchDue = true
 		case <-ctx.Done():
 			return nil
 		}

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -77,7 +78,7 @@ func isSuspectCreditCode(detail *risk.ListingDetail) bool {
 func (k *Keeper) searchAll(ctx context.Context) error {
 	questions, err := k.findQuestions(func(yield func(merchant) bool) {
 		for m := range k.allMerchants() {
-			if ctx.Err() != nil || !yield(m) {
+			if pace.Step(ctx) != nil || !yield(m) {
 				return
 			}
 		}

@@ -77,6 +77,11 @@ func (p *pass) endStep() error {
 	if isImporting {
 		env.Pause(p.ctx, min(importIdleTime, (importPauseFactor-1)*time.Since(p.stepStarted)))
 	}
+	if p.isDaily {
+		if err := p.yieldDaily(); err != nil {
+			return err
+		}
+	}
 	p.stepStarted = time.Now()
 	return p.ctx.Err()
 }

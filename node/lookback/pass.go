@@ -21,6 +21,7 @@ type pass struct {
 	collectedPairs []checklog.Pair // see collectPair
 
 	isUrgent    bool // an urgent pass neither pauses nor starts another
+	isDaily     bool // see searchDaily
 	stepStarted time.Time
 }
 

@@ -140,17 +140,18 @@ const (
 func (k *Keeper) searchChanges(ctx context.Context) {
 	schedule := loop.Schedule{Every: fullSearchInterval, WaitFirst: true, Wake: k.backlog.wake}
 	for cause := range schedule.Rounds(ctx) {
-		isFullSearchDue := cause == loop.Due
 		if cause == loop.Woken && !env.Pause(ctx, searchDelay) {
 			return
 		}
-		for k.checker.Age() > k.Config.Stale.MaxAge || k.writeError() != nil {
-			if !env.Pause(ctx, k.Config.Stale.AskEvery) {
-				return
-			}
+		if !k.awaitCurrentData(ctx) {
+			return
 		}
 		keys, examineAll, size := k.backlog.take()
-		if err := k.search(ctx, keys, examineAll || isFullSearchDue, size); err != nil && ctx.Err() == nil {
+		err := k.search(ctx, keys, examineAll, size)
+		if err == nil && cause == loop.Due && !examineAll {
+			err = k.searchDaily(ctx)
+		}
+		if err != nil && ctx.Err() == nil {
 			k.Log.Error("alarm", "error", err)
 			if !env.Pause(ctx, searchRetryDelay) {
 				return
@@ -158,6 +159,16 @@ func (k *Keeper) searchChanges(ctx context.Context) {
 			k.backlog.add(size, true)
 		}
 	}
+}
+
+// awaitCurrentData waits until the node is neither stale nor read-only. It returns false if ctx is done first.
+func (k *Keeper) awaitCurrentData(ctx context.Context) bool {
+	for k.checker.Age() > k.Config.Stale.MaxAge || k.writeError() != nil {
+		if !env.Pause(ctx, k.Config.Stale.AskEvery) {
+			return false
+		}
+	}
+	return true
 }
 
 // search examines the late checks, and the payments with the given tokens or all payments. Then it advances the

@@ -6,11 +6,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 )
 
 // Metrics holds the Prometheus metrics for checks.
 type Metrics struct {
+	// Pacer is notified of checks and Redis lookups. It is for this module's use, and may be nil.
+	Pacer *pace.Pacer
+
 	answersByAdvice     [risk.Deny + 1]prometheus.Counter
 	answersByPhase      [risk.Phases][risk.Deny + 1]prometheus.Counter
 	answersByCause      [len(causeNames)]prometheus.Counter // indexed like causeNames
@@ -118,12 +122,14 @@ func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration t
 		}
 	}
 	if total > 0 {
+		m.Pacer.NoteCheck()
 		m.redisLatency.Observe(duration.Seconds() / float64(total))
 	}
 }
 
 func (m *Metrics) observeLatency(elapsed time.Duration, checks int) {
 	if checks > 0 {
+		m.Pacer.NoteCheck()
 		m.latency.Observe(elapsed.Seconds() / float64(checks))
 	}
 }

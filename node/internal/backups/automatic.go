@@ -9,8 +9,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/backup"
-	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/pace"
 )
 
 const (
@@ -23,6 +23,9 @@ const (
 	// point at which its next write makes it read-only.
 	reserveMargin = 16 << 20
 )
+
+// maxPacedTime is how long a backup yields to checks. An unfinished backup protects nothing, and delays the next one.
+const maxPacedTime = ownDataInterval / 2
 
 // schedule holds the time between two attempts, during which nothing is due.
 type schedule struct{ from, until time.Time }
@@ -55,7 +58,8 @@ func (s *Service) tick(ctx context.Context, hasState bool) {
 	if !hasState || s.deps.Losses.IsUndecided() || !s.schedule.isDue(now) {
 		return
 	}
-	err := s.backUp(ctx)
+	pacing := after(now, maxPacedTime)
+	err := s.backUp(pace.HurryWhile(s.Pacer.Scan(ctx), func() bool { return pacing.isDue(s.Now()) }))
 	if ctx.Err() != nil {
 		return
 	}
@@ -77,8 +81,8 @@ func (s *Service) mayPrune() bool {
 
 // backUp makes a backup unless the folder has a recent one, and removes the old ones.
 func (s *Service) backUp(ctx context.Context) error {
-	cores.BeginWork()
-	defer cores.EndWork()
+	endWork := pace.BeginWork(ctx)
+	defer endWork()
 	folder, err := backup.LockFolder(s.Config.Backup.Dir)
 	if err != nil {
 		return fmt.Errorf("backup.dir: %w", err)

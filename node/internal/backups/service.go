@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/sys/cores"
+	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/wire"
@@ -83,8 +83,8 @@ const maxDataBytes = 256 << 10
 func (s *Service) sendOwnData(
 	ctx context.Context, req *apiv1.BackupOwnDataRequest, send func(*apiv1.OwnDataPart) error,
 ) error {
-	cores.BeginWork()
-	defer cores.EndWork()
+	endWork := pace.BeginWork(ctx)
+	defer endWork()
 	// A sibling that knows of this contact can later tell which records of this backup it has removed.
 	s.deps.Losses.MeetSiblings(ctx)
 	if err := send(&apiv1.OwnDataPart{Origin: s.deps.Losses.Origin()}); err != nil {
@@ -186,6 +186,9 @@ func (s *sender) Write(data []byte) (written int, err error) {
 			return written, err
 		}
 		written += size
+		if err := pace.Step(s.ctx); err != nil {
+			return written, err
+		}
 	}
 	return written, nil
 }
