@@ -13,10 +13,14 @@ import (
 )
 
 // stampedConn reads with recvmsg, which returns the kernel's timestamp with the data.
+//
+// Its system calls are raw, which means that Go's scheduler is not told of them. That is safe because the socket
+// never blocks. An ordinary call would wake the scheduler's monitor thread, which may hand the processor to another thread.
 type stampedConn struct {
 	net.Conn
 	raw     syscall.RawConn
 	arrived timestamp
+	write   rawWrite
 
 	// The fields below pass arguments and results, so that a read does not allocate.
 	mu      sync.Mutex
@@ -43,7 +47,7 @@ func withTimestamps(conn *net.TCPConn) net.Conn {
 		return conn
 	}
 	c := &stampedConn{Conn: conn, raw: raw}
-	c.receive = c.tryToReceive
+	c.receive, c.write.send = c.tryToReceive, c.write.tryToSend
 	c.message = unix.Msghdr{Iov: &c.buffer, Iovlen: 1, Control: (*byte)(unsafe.Pointer(&c.control))}
 	return c
 }
@@ -80,7 +84,7 @@ func (c *stampedConn) readError(cause error) error {
 func (c *stampedConn) tryToReceive(fd uintptr) (isDone bool) {
 	for c.errno = unix.EINTR; c.errno == unix.EINTR; {
 		c.message.SetControllen(int(unsafe.Sizeof(c.control)))
-		c.count, _, c.errno = unix.Syscall(unix.SYS_RECVMSG, fd, uintptr(unsafe.Pointer(&c.message)), 0)
+		c.count, _, c.errno = unix.RawSyscall(unix.SYS_RECVMSG, fd, uintptr(unsafe.Pointer(&c.message)), 0)
 	}
 	if c.errno != 0 {
 		return c.errno != unix.EAGAIN
