@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"mime"
 	"net"
@@ -27,7 +25,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
 	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
@@ -59,7 +56,8 @@ type method struct {
 	service                   any
 	path                      string
 	requestType, responseType protoreflect.MessageType
-	schema                    *jsonwire.Schema // of the request; nil unless the method answers checks
+	schema                    *jsonwire.Schema  // of the request; nil unless the method answers checks
+	encoder                   *jsonwire.Encoder // of the response; nil if schema is nil
 }
 
 // New returns an empty Handler. It implements [grpc.ServiceRegistrar].
@@ -78,6 +76,7 @@ func (h *Handler) RegisterService(desc *grpc.ServiceDesc, service any) {
 			requestType: messageType(methodDesc.Input()), responseType: messageType(methodDesc.Output())}
 		if desc.ServiceName == apiv1.Checks_ServiceDesc.ServiceName {
 			entry.schema = jsonwire.NewSchema(methodDesc.Input())
+			entry.encoder = jsonwire.NewEncoder(methodDesc.Output())
 		}
 		h.methods[entry.path] = entry
 	}
@@ -100,18 +99,28 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusNotFound, status.New(codes.Unimplemented, fmt.Sprintf("%s: this path is not a method; see /openapi.json", r.URL.Path)))
 		return
 	}
-	if !isJSON(r.Header.Get("Content-Type")) {
+	if !isJSON(firstValue(r.Header, "Content-Type")) {
 		w.Header().Set("Accept-Post", "application/json")
-		writeError(w, http.StatusUnsupportedMediaType, status.New(codes.InvalidArgument, fmt.Sprintf("Content-Type: %q is not supported; send application/json", r.Header.Get("Content-Type"))))
+		writeError(w, http.StatusUnsupportedMediaType, status.New(codes.InvalidArgument, fmt.Sprintf("Content-Type: %q is not supported; send application/json", firstValue(r.Header, "Content-Type"))))
 		return
 	}
-	body, err := h.call(w, r, m)
+	b := bufferPool.Get().(*buffers)
+	defer b.release()
+	body, err := h.call(w, r, m, b)
 	if err != nil {
 		h.writeCallError(w, status.Convert(err))
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
+	w.Header()["Content-Type"] = []string{"application/json"}
 	_, _ = w.Write(body)
+}
+
+// firstValue is like header.Get, but saves the time to convert a name that is already canonical.
+func firstValue(header http.Header, canonicalName string) string {
+	if values := header[canonicalName]; len(values) > 0 {
+		return values[0]
+	}
+	return ""
 }
 
 func isJSON(contentType string) bool {
@@ -122,7 +131,7 @@ func isJSON(contentType string) bool {
 	return err == nil && mediaType == "application/json"
 }
 
-func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method) ([]byte, error) {
+func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method, b *buffers) ([]byte, error) {
 	ctx, cancel, err := h.newContext(r)
 	if err != nil {
 		return nil, err
@@ -133,7 +142,7 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method) ([]byt
 			return nil, err
 		}
 	}
-	request, err := h.readRequest(w, r, m)
+	request, err := h.readRequest(w, r, m, b)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +151,7 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, m *method) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	return h.encodeResponse(m, response)
+	return h.encodeResponse(m, response, b)
 }
 
 // newContext returns a context that carries the caller's certificate and deadline, as gRPC would.
@@ -155,13 +164,13 @@ func (h *Handler) newContext(r *http.Request) (context.Context, context.CancelFu
 		known, _ := metadata.FromIncomingContext(ctx)
 		ctx = metadata.NewIncomingContext(ctx, metadata.Join(known, metadata.MD{"traceparent": trace}))
 	}
-	if version := r.Header.Get("Connect-Protocol-Version"); version != "" && version != "1" {
+	if version := firstValue(r.Header, "Connect-Protocol-Version"); version != "" && version != "1" {
 		return nil, nil, status.Errorf(codes.InvalidArgument, "Connect-Protocol-Version: %q is not supported; use version 1", version)
 	}
-	if r.Header.Get("Content-Encoding") != "" && r.Header.Get("Content-Encoding") != "identity" {
-		return nil, nil, status.Errorf(codes.Unimplemented, "Content-Encoding: %q is not supported; send the request uncompressed", r.Header.Get("Content-Encoding"))
+	if coding := firstValue(r.Header, "Content-Encoding"); coding != "" && coding != "identity" {
+		return nil, nil, status.Errorf(codes.Unimplemented, "Content-Encoding: %q is not supported; send the request uncompressed", coding)
 	}
-	timeoutHeader := r.Header.Get("Connect-Timeout-Ms")
+	timeoutHeader := firstValue(r.Header, "Connect-Timeout-Ms")
 	if timeoutHeader == "" {
 		return ctx, func() {}, nil
 	}
@@ -192,22 +201,17 @@ func (a address) String() string { return string(a) }
 
 var _ net.Addr = address("")
 
-// maxTrustedLength is the length up to which a body gets its memory before it has arrived.
-const maxTrustedLength = 16 << 10
-
-func (h *Handler) readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	if r.ContentLength <= 0 || r.ContentLength > min(maxTrustedLength, h.config.MaxBytes) {
-		return io.ReadAll(http.MaxBytesReader(w, r.Body, h.config.MaxBytes))
-	}
-	body := make([]byte, r.ContentLength)
-	_, err := io.ReadFull(r.Body, body)
-	return body, err
+// readBody grows the buffer only as the body arrives, so a false length costs no memory.
+func (h *Handler) readBody(w http.ResponseWriter, r *http.Request, buffer *bytes.Buffer) ([]byte, error) {
+	buffer.Reset()
+	_, err := buffer.ReadFrom(http.MaxBytesReader(w, r.Body, h.config.MaxBytes))
+	return buffer.Bytes(), err
 }
 
 // readRequest reads the JSON request and converts it to the binary form that the gRPC codec
 // expects.
-func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method) (mem.BufferSlice, error) {
-	body, err := h.readBody(w, r)
+func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method, b *buffers) (mem.BufferSlice, error) {
+	body, err := h.readBody(w, r, &b.body)
 	if _, isTooLong := errors.AsType[*http.MaxBytesError](err); isTooLong {
 		return nil, status.Errorf(codes.InvalidArgument, "request: the body is longer than %d bytes; send smaller requests, or raise the node's limits.message", h.config.MaxBytes)
 	}
@@ -218,13 +222,14 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, status.Error(codes.InvalidArgument, "request: the body is empty; send {} for a message without fields")
 	}
+	if m.schema != nil { // it converts no amount with a decimal point
+		if converted, ok := m.schema.Convert(b.wire[:0], body); ok {
+			b.wire, b.request = converted, bytes.Clone(converted)
+			return b.requestParts[:], nil
+		}
+	}
 	if err := rejectMajorUnits(m.path, body, m.requestType.Descriptor()); err != nil {
 		return nil, err
-	}
-	if m.schema != nil {
-		if wire, ok := m.schema.Convert(body); ok {
-			return mem.BufferSlice{mem.SliceBuffer(wire)}, nil
-		}
 	}
 	message := m.requestType.New().Interface()
 	if protojson.Unmarshal(body, message) != nil {
@@ -234,43 +239,4 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 		}
 	}
 	return h.config.Codec.Marshal(message)
-}
-
-// responseMessage decodes a response that a method has returned in its binary form. The feed returns
-// a part of its response so, as unknown fields.
-func (h *Handler) responseMessage(m *method, response any) (proto.Message, error) {
-	if message, isMessage := response.(proto.Message); isMessage && len(message.ProtoReflect().GetUnknown()) == 0 {
-		return message, nil
-	}
-	data, err := h.config.Codec.Marshal(response)
-	if err != nil {
-		return nil, err
-	}
-	defer data.Free()
-	message := m.responseType.New().Interface()
-	return message, proto.Unmarshal(data.Materialize(), message)
-}
-
-// encodeResponse encodes a response as compact JSON. It strips the whitespace that protojson
-// deliberately varies between builds.
-func (h *Handler) encodeResponse(m *method, response any) ([]byte, error) {
-	if answer, isAnswer := response.(*apiv1.CheckResponse); isAnswer {
-		if text := encodePlainAnswer(answer); text != nil {
-			return text, nil
-		}
-	}
-	message, err := h.responseMessage(m, response)
-	if err != nil {
-		return nil, err
-	}
-	encoded, err := protojson.Marshal(message)
-	if err != nil {
-		return nil, err
-	}
-	var compact bytes.Buffer
-	if err := json.Compact(&compact, encoded); err != nil {
-		return nil, err
-	}
-	compact.WriteByte('\n')
-	return compact.Bytes(), nil
 }

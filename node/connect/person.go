@@ -15,7 +15,7 @@ var personHeader = http.CanonicalHeaderKey(apiv1.PersonHeader)
 
 // withPerson passes on the person whom a caller names. As in gRPC, a binary header is in base64.
 func withPerson(ctx context.Context, header http.Header) (context.Context, error) {
-	encoded := header.Get(personHeader)
+	encoded := firstValue(header, personHeader)
 	if encoded == "" {
 		return ctx, nil
 	}

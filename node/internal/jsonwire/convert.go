@@ -1,63 +1,59 @@
 package jsonwire
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/binary"
-	"errors"
 	"hash/maphash"
-	"io"
 	"math"
 	"slices"
 	"strconv"
-	"unicode/utf8"
 
-	"github.com/go-faster/jx"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Convert returns the wire format of the message that protojson would read from text. It returns false if the text
+// Convert appends the wire format of the message that protojson would read from text. It returns false if the text
 // is unusual or wrong.
-func (s *Schema) Convert(text []byte) (wire []byte, ok bool) {
-	c := converter{in: jx.GetDecoder(), out: make([]byte, 0, len(text))}
-	defer jx.PutDecoder(c.in)
-	c.in.ResetBytes(text)
-	ok = c.convertFields(s) && c.isAtEnd()
-	return c.out, ok
+func (s *Schema) Convert(wire, text []byte) (_ []byte, ok bool) {
+	c := converter{scanner: scanner{text: text}, out: wire}
+	ok = c.convertFields(s)
+	c.peek()
+	return c.out, ok && c.at == len(text)
 }
 
 // converter's methods return false to give up.
 type converter struct {
-	in  *jx.Decoder
+	scanner
 	out []byte
 }
 
-func (c *converter) isAtEnd() bool {
-	return c.in.Next() == jx.Invalid && errors.Is(c.in.Skip(), io.EOF)
-}
-
 func (c *converter) convertFields(s *Schema) bool {
-	members, err := c.in.ObjIter()
-	if err != nil {
+	if !c.skip('{') {
 		return false
 	}
 	var seen uint64
-	for members.Next() {
-		f := s.find(members.Key())
-		if f == nil || seen>>f.number&1 == 1 || !c.convertField(f) {
+	for hasMore := c.peek() != '}'; hasMore; hasMore = c.skip(',') {
+		if !c.skip('"') {
+			return false
+		}
+		f := s.find(c.text[c.at:])
+		if f == nil || seen>>f.number&1 == 1 {
 			return false
 		}
 		seen |= 1 << f.number
+		c.at += len(f.name) + len(`"`)
+		if !c.skip(':') || !c.convertField(f) {
+			return false
+		}
 	}
-	return members.Err() == nil
+	return c.skip('}')
 }
 
 // convertField leaves out a zero value, as protobuf's encoders do.
 func (c *converter) convertField(f *field) bool {
 	switch {
-	case c.in.Next() == jx.Null:
-		return c.in.Null() == nil
+	case c.peek() == 'n':
+		return c.skipWord("null")
 	case f.isMap:
 		return c.convertMap(f)
 	case f.isList:
@@ -69,7 +65,8 @@ func (c *converter) convertField(f *field) bool {
 		c.writeUnlessEmpty(f.number, text)
 		return ok
 	case f.kind == protoreflect.BytesKind:
-		data, ok := c.readBase64()
+		var token [32]byte
+		data, ok := c.readBase64(token[:0])
 		c.writeUnlessEmpty(f.number, data)
 		return ok
 	}
@@ -88,16 +85,15 @@ func (c *converter) convertMessage(f *field) bool {
 }
 
 func (c *converter) convertList(f *field) bool {
-	elements, err := c.in.ArrIter()
-	if err != nil {
+	if !c.skip('[') {
 		return false
 	}
-	for elements.Next() {
+	for hasMore := c.peek() != ']'; hasMore; hasMore = c.skip(',') {
 		if !c.convertMessage(f) {
 			return false
 		}
 	}
-	return elements.Err() == nil
+	return c.skip(']')
 }
 
 // maxMapEntries bounds the search for a repeated key.
@@ -112,19 +108,19 @@ const (
 )
 
 func (c *converter) convertMap(f *field) bool {
-	members, err := c.in.ObjIter()
-	if err != nil {
+	if !c.skip('{') {
 		return false
 	}
 	seen := make([]uint64, 0, maxMapEntries)
-	for members.Next() {
-		hash := maphash.Bytes(keySeed, members.Key())
-		if len(seen) == maxMapEntries || slices.Contains(seen, hash) || !isSound(members.Key()) {
+	for hasMore := c.peek() != '}'; hasMore; hasMore = c.skip(',') {
+		key, ok := c.readText()
+		hash := maphash.Bytes(keySeed, key)
+		if !ok || !c.skip(':') || len(seen) == maxMapEntries || slices.Contains(seen, hash) {
 			return false
 		}
 		seen = append(seen, hash)
 		entry := c.beginMessage(f.number)
-		c.writeBytes(entryKey, members.Key())
+		c.writeBytes(entryKey, key)
 		value := c.beginMessage(entryValue)
 		if !c.convertValue() {
 			return false
@@ -132,21 +128,21 @@ func (c *converter) convertMap(f *field) bool {
 		c.endMessage(value)
 		c.endMessage(entry)
 	}
-	return members.Err() == nil
+	return c.skip('}')
 }
 
 // convertValue converts a google.protobuf.Value that is neither a list nor an object.
 func (c *converter) convertValue() bool {
-	switch c.in.Next() {
-	case jx.Null:
+	switch c.peek() {
+	case 'n':
 		c.writeVarint(nullValue, 0)
-		return c.in.Null() == nil
-	case jx.Number:
-		number, err := strconv.ParseFloat(string(c.readNumber()), 64)
+		return c.skipWord("null")
+	case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9':
+		number, err := strconv.ParseFloat(string(c.readRaw()), 64)
 		c.out = protowire.AppendTag(c.out, numberValue, protowire.Fixed64Type)
 		c.out = protowire.AppendFixed64(c.out, math.Float64bits(number))
 		return err == nil
-	case jx.String:
+	case '"':
 		text, ok := c.readText()
 		c.writeBytes(stringValue, text)
 		return ok
@@ -157,57 +153,26 @@ func (c *converter) convertValue() bool {
 	}
 }
 
-func (c *converter) readText() ([]byte, bool) {
-	text, err := c.in.StrBytes()
-	return text, err == nil && isSound(text)
-}
-
-// isSound reports whether a text is UTF-8, and the tokenizer has replaced no half of a surrogate pair in it.
-func isSound(text []byte) bool {
-	for _, c := range text {
-		if c >= utf8.RuneSelf {
-			return !bytes.ContainsRune(text, utf8.RuneError)
-		}
-	}
-	return true
-}
-
-func (c *converter) readBase64() ([]byte, bool) {
+func (c *converter) readBase64(buffer []byte) ([]byte, bool) {
 	text, ok := c.readText()
-	data, err := base64.StdEncoding.AppendDecode(nil, text)
+	data, err := base64.StdEncoding.AppendDecode(buffer, text)
 	return data, ok && err == nil && len(text)%4 == 0
-}
-
-// readNumber returns the text of a number, which may stand in quotation marks. It returns nil for anything else.
-func (c *converter) readNumber() (text []byte) {
-	switch c.in.Next() {
-	case jx.String:
-		text, _ = c.in.StrBytes()
-	case jx.Number:
-		text, _ = c.in.Raw()
-	default:
-	}
-	return text
 }
 
 func (c *converter) readVarint(kind protoreflect.Kind) (uint64, bool) {
 	switch kind {
 	case protoreflect.BoolKind:
-		flag, err := c.in.Bool()
-		return protowire.EncodeBool(flag), err == nil
+		if c.skipWord("true") {
+			return 1, true
+		}
+		return 0, c.skipWord("false")
 	case protoreflect.Int64Kind, protoreflect.Uint64Kind:
-		return parseDigits(c.readNumber(), math.MaxInt64)
+		return c.readDigits(math.MaxInt64)
 	case protoreflect.Uint32Kind:
-		return parseDigits(c.readNumber(), math.MaxUint32)
+		return c.readDigits(math.MaxUint32)
 	default:
 		return 0, false
 	}
-}
-
-// parseDigits accepts no sign, fraction, exponent or leading zero.
-func parseDigits(text []byte, largest uint64) (uint64, bool) {
-	number, err := strconv.ParseUint(string(text), 10, 64)
-	return number, err == nil && number <= largest && (text[0] != '0' || len(text) == 1)
 }
 
 func (c *converter) writeVarint(field protowire.Number, number uint64) {
@@ -216,8 +181,10 @@ func (c *converter) writeVarint(field protowire.Number, number uint64) {
 }
 
 func (c *converter) writeBytes(field protowire.Number, data []byte) {
-	c.out = protowire.AppendTag(c.out, field, protowire.BytesType)
-	c.out = protowire.AppendBytes(c.out, data)
+	// Unlike those of protowire, these calls are inlined.
+	out := binary.AppendUvarint(c.out, protowire.EncodeTag(field, protowire.BytesType))
+	out = binary.AppendUvarint(out, uint64(len(data)))
+	c.out = append(out, data...)
 }
 
 func (c *converter) writeUnlessEmpty(field protowire.Number, data []byte) {
@@ -233,6 +200,10 @@ func (c *converter) beginMessage(field protowire.Number) (start int) {
 }
 
 func (c *converter) endMessage(start int) {
+	if length := len(c.out) - start; length < 0x80 {
+		c.out[start-1] = byte(length)
+		return
+	}
 	var buffer [binary.MaxVarintLen64]byte
 	length := protowire.AppendVarint(buffer[:0], uint64(len(c.out)-start))
 	c.out[start-1] = length[0]

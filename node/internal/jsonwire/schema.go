@@ -1,21 +1,25 @@
-// Package jsonwire converts the JSON of a request straight to protobuf's wire format, without building the message.
+// Package jsonwire converts between JSON and protobuf's wire format, without building the message. A [Schema] reads
+// requests, and an [Encoder] writes responses.
 //
-// It takes only what programs usually send. The caller hands all other input to protojson, which also words the errors.
+// Both take only the usual input. The caller hands all other input to protojson, which also words the errors.
 package jsonwire
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // Schema holds the fields of a message that can be converted.
 type Schema struct {
-	fields []field
+	fields [initials][]field // by the first letter; a field appears once for each of its names
 }
 
-type field struct {
-	jsonName, protoName string
+const initials = 32
 
+type field struct {
+	name    string
 	number  protowire.Number
 	kind    protoreflect.Kind
 	isList  bool
@@ -34,23 +38,36 @@ func NewSchema(message protoreflect.MessageDescriptor) *Schema {
 		if !isSupported(d) {
 			continue
 		}
-		f := field{jsonName: d.JSONName(), protoName: d.TextName(), number: d.Number(), kind: d.Kind(), isList: d.IsList(), isMap: d.IsMap()}
+		f := field{number: d.Number(), kind: d.Kind(), isList: d.IsList(), isMap: d.IsMap()}
 		if d.Message() != nil && !d.IsMap() {
 			f.message = NewSchema(d.Message())
 		}
-		s.fields = append(s.fields, f)
+		for _, name := range slices.Compact([]string{d.JSONName(), d.TextName()}) {
+			f.name = name
+			s.fields[name[0]%initials] = append(s.fields[name[0]%initials], f)
+		}
 	}
 	return s
 }
 
-// find returns the field with a name, or nil. Messages have so few that a map would be slower.
-func (s *Schema) find(name []byte) *field {
-	for i := range s.fields {
-		if f := &s.fields[i]; f.jsonName == string(name) || f.protoName == string(name) {
+// find returns the field whose name and closing quotation mark are at the start of text, or nil.
+func (s *Schema) find(text []byte) *field {
+	if len(text) == 0 {
+		return nil
+	}
+	candidates := s.fields[text[0]%initials]
+	for i := range candidates {
+		f := &candidates[i]
+		if end := len(f.name); end < len(text) && text[end] == '"' && string(text[:end]) == f.name {
 			return f
 		}
 	}
 	return nil
+}
+
+// isWellKnown reports whether a message is one of protobuf's own, which have special forms in JSON.
+func isWellKnown(message protoreflect.MessageDescriptor) bool {
+	return message.FullName().Parent() == "google.protobuf"
 }
 
 func isSupported(d protoreflect.FieldDescriptor) bool {
@@ -60,8 +77,8 @@ func isSupported(d protoreflect.FieldDescriptor) bool {
 	case d.IsMap():
 		value := d.MapValue().Message()
 		return d.MapKey().Kind() == protoreflect.StringKind && value != nil && value.FullName() == "google.protobuf.Value"
-	case d.Message() != nil: // well-known types have a JSON of their own
-		return d.Message().FullName().Parent() != "google.protobuf"
+	case d.Message() != nil:
+		return !isWellKnown(d.Message())
 	}
 	return !d.IsList() && !d.HasPresence()
 }
