@@ -28,14 +28,16 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// usualCheckBytes is the size up to which a check in JSON takes the fast path.
+// usualCheckBytes is the size up to which a check or a batch in JSON takes the fast path. A larger batch takes
+// long enough that the node should notice a caller who hangs up.
 const usualCheckBytes = 64 << 10
 
 // serveHTTP serves health checks, metrics, the ledger and the JSON API over mutual TLS, until ctx
 // ends.
 func (n *Node) serveHTTP(ctx context.Context) error {
+	routes := n.routes()
 	server := &http.Server{
-		Handler:           n.routes().mux,
+		Handler:           routes.mux,
 		ConnContext:       withHTTPPeer,
 		ReadHeaderTimeout: identity.HandshakeTimeout,
 		ReadTimeout:       10 * time.Second,
@@ -49,7 +51,11 @@ func (n *Node) serveHTTP(ctx context.Context) error {
 		defer cancel()
 		_ = server.Shutdown(shutdownCtx)
 	})()
-	checks := keepalive.Route{Path: apiv1.Checks_Check_FullMethodName, MaxBodyBytes: min(usualCheckBytes, int64(n.cfg.Limits.Message))}
+	checks := keepalive.Route{
+		Paths:        []string{apiv1.Checks_Check_FullMethodName, apiv1.Checks_CheckBatch_FullMethodName},
+		Handler:      routes.handlers[jsonMethods],
+		MaxBodyBytes: min(usualCheckBytes, int64(n.cfg.Limits.Message)),
+	}
 	err := keepalive.Serve(server, tls.NewListener(n.listeners.http, n.creds.ServerTLS(httpListener)), checks)
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
@@ -62,15 +68,17 @@ type routes struct {
 	access   *access
 	mux      *http.ServeMux
 	patterns []string
+	handlers map[string]http.Handler // by pattern, including the authorization
 }
 
 func (r *routes) HandleFunc(pattern string, handle http.HandlerFunc) {
 	r.patterns = append(r.patterns, pattern)
-	r.mux.HandleFunc(pattern, r.access.authorizeHTTP(pattern, handle))
+	r.handlers[pattern] = r.access.authorizeHTTP(pattern, handle)
+	r.mux.Handle(pattern, r.handlers[pattern])
 }
 
 func (n *Node) routes() *routes {
-	r := &routes{access: n.access, mux: http.NewServeMux()}
+	r := &routes{access: n.access, mux: http.NewServeMux(), handlers: map[string]http.Handler{}}
 	r.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	r.HandleFunc("GET /readyz", n.readyz)
 	r.HandleFunc("GET /metrics", n.metrics.handler(n.access))

@@ -1,17 +1,20 @@
-// Package keepalive serves the short requests to one path with less work than an http.Server has with each.
+// Package keepalive serves the short requests to a few paths with less work than an http.Server has with each.
 //
 // A server starts a goroutine for each request, to notice a caller that hangs up. That, and its buffers and timers,
 // cost more than a check. So after a simple request, a loop takes over the connection. It parses with package http,
-// calls the server's handler, and keeps the server's timeouts. At the first request that is not simple, it gives the
+// calls the route's handler, and keeps the server's timeouts. At the first request that is not simple, it gives the
 // connection back to the server, with the bytes of that request.
 //
 // The handler must soon end by itself, because the context of a simple request outlasts a caller that hangs up.
+// It must not change or keep a request, because the loop reuses it. The handler runs for every request, so no
+// decision about access is reused.
 package keepalive
 
 import (
 	"context"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 
 	"golang.org/x/net/http/httpguts"
@@ -19,15 +22,16 @@ import (
 
 // Route describes the simple requests.
 type Route struct {
-	Path         string // to which they are posted
-	MaxBodyBytes int64  // at most 256 KiB, which is as much as a server reads for a handler that has not
+	Paths        []string     // to which they are posted
+	Handler      http.Handler // the one that the server's handler chooses for these paths
+	MaxBodyBytes int64        // at most 256 KiB, which is as much as a server reads for a handler that has not
 }
 
 // Serve is like server.Serve, for a listener from package tls. The server needs all of its timeouts.
 func Serve(server *http.Server, listener net.Listener, route Route) error {
 	ctx, stop := context.WithCancel(context.Background())
 	returned := &returnedConns{address: listener.Addr(), conns: make(chan net.Conn), ctx: ctx, stop: stop}
-	server.Handler = &dispatcher{Route: route, server: server, handler: server.Handler, returned: returned}
+	server.Handler = &dispatcher{Route: route, server: server, ordinary: server.Handler, returned: returned}
 	var second sync.WaitGroup
 	defer second.Wait()
 	defer stop()
@@ -39,28 +43,28 @@ func Serve(server *http.Server, listener net.Listener, route Route) error {
 type dispatcher struct {
 	Route
 	server   *http.Server
-	handler  http.Handler
+	ordinary http.Handler // for requests that are not simple
 	returned *returnedConns
 }
 
 func (d *dispatcher) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !d.isSimple(r) {
-		d.handler.ServeHTTP(w, r)
+		d.ordinary.ServeHTTP(w, r)
 		return
 	}
 	taken, buffers, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		panic(http.ErrAbortHandler) // the connection is broken
 	}
-	newLoop(d, taken, buffers).run(r)
+	newLoop(d, taken, buffers.Reader).run(r)
 }
 
 // isSimple reports whether a server would do nothing for a request but call its handler, and keep the connection.
 func (d *dispatcher) isSimple(r *http.Request) bool {
-	if r.Method != http.MethodPost || r.RequestURI != d.Path || r.Proto != "HTTP/1.1" || r.Close {
+	if r.Method != http.MethodPost || !slices.Contains(d.Paths, r.RequestURI) || r.Proto != "HTTP/1.1" || r.Close {
 		return false
 	}
-	if r.ContentLength <= 0 || r.ContentLength > d.MaxBodyBytes || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
+	if !d.hasShortBody(r) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return false
 	}
 	for name := range r.Header {
@@ -69,6 +73,10 @@ func (d *dispatcher) isSimple(r *http.Request) bool {
 		}
 	}
 	return true
+}
+
+func (d *dispatcher) hasShortBody(r *http.Request) bool {
+	return r.ContentLength > 0 && r.ContentLength <= d.MaxBodyBytes
 }
 
 // returnedConns is the listener from which the server gets its connections back. Its context ends when the server stops.

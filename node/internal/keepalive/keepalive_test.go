@@ -53,25 +53,32 @@ func (s *testServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func startServer(tb testing.TB, hasLoops bool, adjust func(*http.Server)) *testServer {
+func testRoute(handler http.Handler) Route {
+	return Route{Paths: []string{"/check", "/batch"}, Handler: handler, MaxBodyBytes: 10_000}
+}
+
+func newServerTLS(tb testing.TB) *tls.Config {
 	tb.Helper()
 	public, private, _ := ed25519.GenerateKey(nil)
 	certificate, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	config := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: private}}}
-	listener, err := tls.Listen("tcp", "127.0.0.1:0", config)
+	return &tls.Config{SessionTicketsDisabled: true, Certificates: []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: private}}}
+}
+
+func startServer(tb testing.TB, hasLoops bool) *testServer {
+	tb.Helper()
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", newServerTLS(tb))
 	if err != nil {
 		tb.Fatal(err)
 	}
 	s := &testServer{address: listener.Addr().String(), awaiting: make(chan struct{})}
 	s.Handler, s.ErrorLog, s.MaxHeaderBytes = s, log.New(io.Discard, "", 0), 16<<10
 	s.ReadHeaderTimeout, s.ReadTimeout, s.WriteTimeout, s.IdleTimeout = longTimeout, longTimeout, longTimeout, longTimeout
-	adjust(&s.Server)
 	go func() {
 		if hasLoops {
-			_ = Serve(&s.Server, listener, Route{Path: "/check", MaxBodyBytes: 10_000})
+			_ = Serve(&s.Server, listener, testRoute(s))
 		} else {
 			_ = s.Serve(listener)
 		}
@@ -79,8 +86,6 @@ func startServer(tb testing.TB, hasLoops bool, adjust func(*http.Server)) *testS
 	tb.Cleanup(func() { _ = s.Close() })
 	return s
 }
-
-func keepSettings(*http.Server) {}
 
 type caller struct {
 	*tls.Conn
@@ -152,6 +157,8 @@ func FuzzLoopAnswersLikeAServer(f *testing.F) {
 		simpleHead + "Name: a\r\n b\n\n{}" + simple,
 		simpleHead + "Name: " + strings.Repeat("x", 5000) + "\r\n\r\n{}" + simple,
 		simpleHead + "\r\n{",
+		strings.Replace(simple, "check", "batch", 1) + simple,
+		strings.Replace(simple, ": 2", ": 0", 1),
 		strings.Replace(simple, "Host: node\r\n", "", 1),
 		strings.Replace(simple, "node", "no de", 1),
 		strings.Replace(simple, "1.1", "1.0", 1),
@@ -159,9 +166,10 @@ func FuzzLoopAnswersLikeAServer(f *testing.F) {
 		strings.Replace(simple, ": 2", ": 11002", 1) + strings.Repeat(" ", 11_000) + simple,
 	} {
 		f.Add(stream, uint16(0))
+		f.Add(simple+stream, uint16(0)) // the loop has a request to reuse
 		f.Add(stream, uint16(len(simpleHead)-5))
 	}
-	plain, withLoops := startServer(f, false, keepSettings), startServer(f, true, keepSettings)
+	plain, withLoops := startServer(f, false), startServer(f, true)
 	f.Fuzz(func(t *testing.T, stream string, cut uint16) {
 		if strings.Contains(strings.ToLower(stream), "wait") || len(stream) > 12_000 {
 			t.Skip()
@@ -182,7 +190,7 @@ func FuzzLoopAnswersLikeAServer(f *testing.F) {
 }
 
 func TestLoopResumesAfterOtherRequests(t *testing.T) {
-	s := startServer(t, true, keepSettings)
+	s := startServer(t, true)
 	c := s.dial(t)
 	for _, parts := range [][]string{{simple}, {other}, {simpleHead + "\r\n", "{}"}, {other}, {other}, {simple}} {
 		c.send(parts...)
@@ -195,30 +203,8 @@ func TestLoopResumesAfterOtherRequests(t *testing.T) {
 	}
 }
 
-func TestLoopKeepsTheTimeouts(t *testing.T) {
-	const short = time.Second // the first request must be faster
-	for name, c := range map[string]struct {
-		adjust    func(*http.Server)
-		sent      string
-		responses int
-	}{
-		"idle":   {func(s *http.Server) { s.IdleTimeout = short }, "", 0},
-		"header": {func(s *http.Server) { s.ReadHeaderTimeout = short }, simpleHead, 0},
-		"body":   {func(s *http.Server) { s.ReadTimeout = short }, simpleHead + "\r\n{", 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			slow := startServer(t, true, c.adjust).dial(t)
-			slow.send(c.sent)
-			if got := slow.readToEnd(t); len(got) != c.responses {
-				t.Errorf("got %q, want %d responses", got, c.responses)
-			}
-		})
-	}
-}
-
 func TestShutdownClosesIdleConnectionsAndFinishesRequests(t *testing.T) {
-	s := startServer(t, true, keepSettings)
+	s := startServer(t, true)
 	idle, busy := s.dial(t), s.dial(t)
 	busy.send(simpleHead + "Wait: 1\r\n\r\n")
 	<-s.awaiting

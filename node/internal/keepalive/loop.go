@@ -35,19 +35,21 @@ type loop struct {
 	*dispatcher
 	conn     *rewoundConn
 	in       *bufio.Reader
-	out      *bufio.Writer
 	unparsed []byte // what in had buffered before the last request was parsed
 	body     body
-	response response
+	last     lastRequest
 	isIdle   atomic.Bool // it waits for a request
+
+	readDeadline, writeDeadline deadline
 }
 
-func newLoop(d *dispatcher, taken net.Conn, buffers *bufio.ReadWriter) *loop {
+func newLoop(d *dispatcher, taken net.Conn, in *bufio.Reader) *loop {
 	conn, wasReturned := taken.(*rewoundConn)
 	if !wasReturned {
 		conn = &rewoundConn{Conn: taken.(*tls.Conn)}
 	}
-	l := &loop{dispatcher: d, conn: conn, in: buffers.Reader, out: buffers.Writer, response: response{header: http.Header{}}}
+	l := &loop{dispatcher: d, conn: conn, in: in}
+	l.readDeadline.set, l.writeDeadline.set = conn.SetReadDeadline, conn.SetWriteDeadline
 	conn.rewind(l.buffered())
 	l.in.Reset(conn)
 	return l
@@ -67,13 +69,12 @@ func (l *loop) run(first *http.Request) {
 		}
 	}()
 	defer context.AfterFunc(l.returned.ctx, l.interruptIfIdle)()
-	for r := first; l.answer(r.WithContext(first.Context())) && l.awaitRequest(); {
-		if r = l.readSimpleRequest(); r == nil {
+	for r := first.WithContext(first.Context()); l.answer(r) && l.awaitRequest(); {
+		if r = l.readSimpleRequest(first); r == nil {
 			l.conn.rewind(l.unparsed)
 			isReturned = l.returned.give(l.conn)
 			return
 		}
-		r.TLS, r.RemoteAddr = first.TLS, first.RemoteAddr
 	}
 }
 
@@ -81,24 +82,25 @@ func (l *loop) run(first *http.Request) {
 func (l *loop) answer(r *http.Request) bool {
 	now := time.Now()
 	if int64(l.in.Buffered()) < r.ContentLength {
-		_ = l.conn.SetReadDeadline(now.Add(l.server.ReadTimeout))
+		l.readDeadline.start(now, l.server.ReadTimeout)
 	}
-	_ = l.conn.SetWriteDeadline(now.Add(l.server.WriteTimeout))
+	l.writeDeadline.start(now, l.server.WriteTimeout)
 	l.body = body{in: l.in, left: r.ContentLength}
 	r.Body = &l.body
-	l.response.reset()
-	l.handler.ServeHTTP(&l.response, r)
-	_, err := io.Copy(io.Discard, &l.body)
+	w := responsePool.Get().(*response)
+	defer w.release()
+	l.Handler.ServeHTTP(w, r)
+	_, err := l.in.Discard(int(l.body.left))
 	goesOn := err == nil && l.returned.ctx.Err() == nil
 	if !goesOn {
-		l.response.header.Set("Connection", "close")
+		w.header.Set("Connection", "close")
 	}
-	return l.response.send(l.out, now) == nil && goesOn
+	return w.send(l.conn, now) == nil && goesOn
 }
 
 // awaitRequest returns false if the connection ends, stays idle for too long, or the server stops.
 func (l *loop) awaitRequest() bool {
-	_ = l.conn.SetReadDeadline(time.Now().Add(l.server.IdleTimeout))
+	l.readDeadline.start(time.Now(), l.server.IdleTimeout)
 	l.isIdle.Store(true)
 	defer l.isIdle.Store(false)
 	if l.returned.ctx.Err() != nil {
@@ -121,7 +123,12 @@ func (l *loop) interruptIfIdle() {
 }
 
 // readSimpleRequest returns nil unless the whole header of a simple request has arrived. It never waits.
-func (l *loop) readSimpleRequest() *http.Request {
+// The request gets the context and the caller of first.
+func (l *loop) readSimpleRequest(first *http.Request) *http.Request {
+	if l.last.advance(l.buffered()) && l.hasShortBody(l.last.request) {
+		_, _ = l.in.Discard(len(l.last.head)) // cannot fail
+		return l.last.request
+	}
 	l.unparsed = append(l.unparsed[:0], l.buffered()...)
 	if !bytes.HasPrefix(l.unparsed, []byte("POST ")) || !bytes.Contains(l.unparsed, []byte("\r\n\r\n")) {
 		return nil
@@ -130,6 +137,9 @@ func (l *loop) readSimpleRequest() *http.Request {
 	if err != nil || !l.isSimple(r) {
 		return nil
 	}
+	r = r.WithContext(first.Context())
+	r.TLS, r.RemoteAddr = first.TLS, first.RemoteAddr
+	l.last.remember(r, l.unparsed[:len(l.unparsed)-l.in.Buffered()])
 	return r
 }
 

@@ -1,10 +1,14 @@
 package keepalive
 
 import (
-	"bufio"
+	"bytes"
 	"cmp"
+	"fmt"
+	"io"
 	"net/http"
+	"slices"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -13,11 +17,33 @@ type response struct {
 	header http.Header
 	status int
 	body   []byte
+
+	// message is what was sent last. Its first headBytes end before the value of Content-Length, and are sent
+	// again while the status, the date and the header stay the same.
+	message    bytes.Buffer
+	headBytes  int
+	sentStatus int
+	sentSecond int64
+	sentHeader []headerField
 }
 
-func (w *response) reset() {
+type headerField struct {
+	name   string
+	values []string
+}
+
+// maxPooledBytes keeps a rare large response from holding its memory while small ones follow.
+const maxPooledBytes = 256 << 10
+
+// responsePool is shared by all connections, so that an idle one holds no memory for a response.
+var responsePool = sync.Pool{New: func() any { return &response{header: http.Header{}} }}
+
+func (w *response) release() {
 	clear(w.header)
 	w.status, w.body = 0, w.body[:0]
+	if cap(w.body) <= maxPooledBytes {
+		responsePool.Put(w)
+	}
 }
 
 func (w *response) Header() http.Header { return w.header }
@@ -30,21 +56,37 @@ func (w *response) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// send writes the response. out remembers the first error.
-func (w *response) send(out *bufio.Writer, now time.Time) error {
+// send writes the response in one piece, because each piece would cost a system call.
+func (w *response) send(conn io.Writer, now time.Time) error {
 	w.WriteHeader(http.StatusOK)
-	head := append(out.AvailableBuffer(), "HTTP/1.1 "...)
-	head = strconv.AppendInt(head, int64(w.status), 10)
-	head = append(head, ' ')
-	head = append(head, http.StatusText(w.status)...)
-	head = append(head, "\r\nDate: "...)
-	head = now.UTC().AppendFormat(head, http.TimeFormat)
-	head = append(head, "\r\nContent-Length: "...)
-	head = strconv.AppendInt(head, int64(len(w.body)), 10)
-	head = append(head, "\r\n"...)
-	_, _ = out.Write(head)
-	_ = w.header.Write(out)
-	_, _ = out.WriteString("\r\n")
-	_, _ = out.Write(w.body)
-	return out.Flush()
+	if !w.hasSameHead(now) {
+		w.formatHead(now)
+	}
+	w.message.Truncate(w.headBytes)
+	length := strconv.AppendInt(w.message.AvailableBuffer(), int64(len(w.body)), 10)
+	w.message.Write(append(length, "\r\n\r\n"...))
+	w.message.Write(w.body)
+	_, err := conn.Write(w.message.Bytes())
+	return err
+}
+
+func (w *response) hasSameHead(now time.Time) bool {
+	for _, sent := range w.sentHeader {
+		if values, ok := w.header[sent.name]; !ok || !slices.Equal(values, sent.values) {
+			return false
+		}
+	}
+	return len(w.header) == len(w.sentHeader) && w.status == w.sentStatus && now.Unix() == w.sentSecond
+}
+
+func (w *response) formatHead(now time.Time) {
+	w.message.Reset()
+	fmt.Fprintf(&w.message, "HTTP/1.1 %d %s\r\nDate: %s\r\n", w.status, http.StatusText(w.status), now.UTC().Format(http.TimeFormat))
+	_ = w.header.Write(&w.message) // a buffer does not fail
+	w.message.WriteString("Content-Length: ")
+	w.headBytes, w.sentStatus, w.sentSecond = w.message.Len(), w.status, now.Unix()
+	w.sentHeader = w.sentHeader[:0]
+	for name, values := range w.header {
+		w.sentHeader = append(w.sentHeader, headerField{name, slices.Clone(values)})
+	}
 }
