@@ -14,7 +14,8 @@ payments = [
 ]
 client = Client(mode="enforce", nodes=[node], tls=tls, ca=ca, deadline=10)
 for payment in payments[:warm_up]:
-    client.check(payment)
+    if problem := client.check(payment).problem:
+        sys.exit(problem)
 
 start = time.process_time()
 results = [client.check(payment) for payment in payments[warm_up:]]

@@ -20,6 +20,7 @@ func suitesOf(o options) []suite {
 		{trials: []trial{growthTrial(o)}},
 		{trials: goTestTrials(o)},
 		{network: three, trials: three.manyTrials(o)},
+		scanSuite(o),
 		{trials: []trial{truthTrial(o)}},
 	}
 }
