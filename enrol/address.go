@@ -28,6 +28,9 @@ var dnsNamePattern = regexp.MustCompile(`^(?i)` + dnsLabelPattern + `(\.` + dnsL
 // dnsLabelPattern matches one dot-separated part of a DNS name.
 const dnsLabelPattern = `[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?`
 
+// isLocalHost is a variable so that tests need no DNS.
+var isLocalHost = identity.IsLocalHost
+
 // checkAddress validates a host:port address that other machines will dial.
 func checkAddress(field, address string) error {
 	if flaw := addressProblem(address); flaw != nil {
@@ -105,7 +108,8 @@ func hostsOf(r Request) []string {
 // address.
 //
 // A host used by another institution is also rejected, whatever the port. Certificates are issued
-// per host, so the new node could impersonate that institution's node.
+// per host, so the new node could impersonate that institution's node. The same goes for a host that
+// equals that node's name, which load balancers verify.
 func verifyAddressesUnused(network *apiv1.NetworkResponse, terms Terms, r Request) error {
 	for _, n := range network.Nodes {
 		if n.Name == terms.Name {
@@ -117,7 +121,9 @@ func verifyAddressesUnused(network *apiv1.NetworkResponse, terms Terms, r Reques
 					return problem.Errorf("%s: %s is already used by node %s; choose a different address", field, address, n.Name)
 				}
 				// Institutions may share a loopback host, as they do in a test network.
-				if host := hostOf(address); n.Institution != terms.Institution && host == hostOf(used) && !identity.IsLoopbackHost(host) {
+				host := hostOf(address)
+				isTaken := host == hostOf(used) || identity.IsSameHost(host, n.Name)
+				if n.Institution != terms.Institution && isTaken && !identity.IsLoopbackHost(host) {
 					return problem.Errorf("%s: host %s is already used by node %s (institution %s); choose a host that only %s uses", field, host, n.Name, n.Institution, terms.Institution)
 				}
 			}

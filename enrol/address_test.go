@@ -80,6 +80,7 @@ func TestHostOfAnotherInstitutionIsRefused(t *testing.T) {
 	for raft, want := range map[string]string{
 		"hub.example:9999":          "raft: host hub.example is already used by node n1 (institution hub); choose a host that only member-5 uses",
 		"[::ffff:10.0.0.1]:9999":    "raft: host 10.0.0.1 is already used by node n1 (institution hub); choose a host that only member-5 uses",
+		"N1:9999":                   "raft: host n1 is already used by node n1 (institution hub); choose a host that only member-5 uses",
 		"MEMBER-5.example:7001":     "raft: MEMBER-5.example:7001 is already used by node n2; choose a different address",
 		"[::ffff:127.0.0.1]:7003":   "raft: [::ffff:127.0.0.1]:7003 is already used by node n1; choose a different address",
 		"member-5.example:9999":     "", // the host belongs to the same institution

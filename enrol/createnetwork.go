@@ -31,7 +31,8 @@ type CreateNetworkOptions struct {
 	Dir         string // the directory to create
 	Institution string // the hub's name
 	Node        string // the first node's name
-	// Raft, API and HTTP are the addresses where the node listens and where others reach it.
+	// Raft, API and HTTP are the addresses where others reach the node. The node listens there too, or on
+	// ":PORT" if the host is not on this machine.
 	Raft, API, HTTP string
 	// Keys is the number of signing keys for the hub. Threshold is the number of keys that must
 	// sign a command that affects the whole network.
@@ -185,7 +186,7 @@ func (f *networkWriter) writeFirstNode() error {
 	cfg.Name, cfg.ID, cfg.Network, cfg.Reporter = f.Node, f.firstNodeID.String(), f.network.String(), f.hubID.String()
 	cfg.TokenKeys, cfg.LogKey, cfg.Founding = "token.keys", "log.key", "founding.bin"
 	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
-	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = f.Raft, f.API, f.HTTP
+	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = identity.ListenAddresses(isLocalHost, f.Raft, f.API, f.HTTP)
 	text, err := cfg.YAML()
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
@@ -178,6 +179,6 @@ func (j *joiner) buildConfig(a *admission) ([]byte, error) {
 	cfg.Name, cfg.ID, cfg.Network = j.terms.Name, a.Node, a.Network
 	cfg.TokenKeys, cfg.LogKey = "token.keys", "log.key"
 	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
-	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = j.options.Raft, j.options.API, j.options.HTTP
+	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = identity.ListenAddresses(isLocalHost, j.options.Raft, j.options.API, j.options.HTTP)
 	return cfg.YAML()
 }

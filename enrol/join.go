@@ -27,7 +27,8 @@ type JoinOptions struct {
 	Token Token
 	// Dir is the directory to create. `risknet node run --config DIR/node.yaml` then runs the node.
 	Dir string
-	// Raft, API and HTTP are the host:port addresses where the node listens and where others reach it.
+	// Raft, API and HTTP are the host:port addresses where others reach the node. The node listens there too,
+	// or on ":PORT" if the host is not on this machine.
 	Raft, API, HTTP string
 	// Tune, if set, is called to adjust the node's configuration before it is written.
 	Tune func(*node.Config)

@@ -41,7 +41,7 @@ func TestNodeJoins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if cfg.Name != "n6" || cfg.ID != (risk.ID{9}).String() || cfg.Network != (risk.Hash{7}).String() || cfg.Listen.Raft != o.Raft {
+	if cfg.Name != "n6" || cfg.ID != (risk.ID{9}).String() || cfg.Network != (risk.Hash{7}).String() || cfg.Listen.Raft != o.Raft || cfg.Listen.HTTP != ":7003" {
 		t.Errorf("configuration: %+v", cfg)
 	}
 	creds, err := node.LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)

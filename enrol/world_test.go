@@ -13,12 +13,16 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	isLocalHost = identity.IsLoopbackHost
+	goleak.VerifyTestMain(m)
+}
 
 // registry is a fake Registrar that records the nodes it is asked to register.
 type registry struct {

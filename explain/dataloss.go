@@ -9,6 +9,9 @@ import (
 
 // explainDataLoss explains an inbox entry about a node that has lost or restored its own data.
 func explainDataLoss(e *apiv1.InboxEntry) []Text {
+	if e.Reason == ownkinds.ReasonFirstCopy {
+		return explainFirstCopy(e)
+	}
 	loss, isRestored := e.Loss, e.What == "data_restored"
 	first := i18n.Textf("node %[1]s started without its own data", loss.Node)
 	if isRestored {
@@ -40,4 +43,17 @@ func explainDataLoss(e *apiv1.InboxEntry) []Text {
 		return append(texts, i18n.Textf("close this task to acknowledge the restore"))
 	}
 	return append(texts, i18n.Textf("restore a backup, or close this task to accept the loss"))
+}
+
+func explainFirstCopy(e *apiv1.InboxEntry) []Text {
+	first := i18n.Textf("node %[1]s is new, and could not copy your own rules, lists and exceptions from your other nodes", e.Loss.Node)
+	if e.State == "done" {
+		return []Text{first}
+	}
+	return []Text{
+		first,
+		i18n.Textf("without your own rules, lists and exceptions, the node is not ready and its decisions are marked stale"),
+		i18n.Textf("check that they are running, and that this node can reach their recorded addresses (behind NAT, record host names)"),
+		i18n.Textf("this task closes when the copy arrives; if you close it earlier, the node decides without the copy"),
+	}
 }

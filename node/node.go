@@ -241,7 +241,7 @@ func (n *Node) listen() error {
 		}
 		listener, err := n.env.Listen(l.address)
 		if err != nil {
-			return problem.Errorf("listen.%s: %w; use an address of this machine with a free port", l.name, err)
+			return problem.Errorf("listen.%s: %w; use an address of this machine with a free port. Behind NAT, use the inner address or only \":PORT\"", l.name, err)
 		}
 		if l.into == &n.listeners.http {
 			listener = socketwait.Listen(listener)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
@@ -21,9 +22,9 @@ const (
 	addressCheckInterval = 3 * time.Second
 	// alarmRepeatInterval is how often an unresolved alarm is repeated.
 	alarmRepeatInterval = 24 * time.Hour
-	// natGracePeriod is how long after startup a node tolerates different hosts in its record and
-	// its configuration. NAT can explain the difference, but if the node is still not ready by
-	// then, the recorded address is probably wrong.
+	// natGracePeriod is how long a node with different hosts in its record and its configuration waits
+	// for a running network to reach it. NAT can explain the difference, but if the node is still not
+	// ready by then, the recorded address is probably wrong.
 	natGracePeriod = 20 * time.Second
 )
 
@@ -35,7 +36,7 @@ func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() 
 	if r.cfg.Reporter == "" {
 		r.log.Error("alarm", "error", errNoReporter)
 	}
-	startedAt, lastAlarm, lastText := r.now(), time.Time{}, ""
+	waitingSince, lastAlarm, lastText := r.now(), time.Time{}, ""
 	peerClocks := map[nodeAddress]uint64{} // each peer's logical clock, as last read
 	for env.Pause(ctx, addressCheckInterval) {
 		if ready() != nil {
@@ -47,7 +48,10 @@ func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() 
 		if record == nil {
 			continue
 		}
-		addressErr := r.compareAddresses(ctx, record, r.now().Sub(startedAt), ready)
+		if !r.mayBeUnreachable(ctx, record, ready) {
+			waitingSince = r.now()
+		}
+		addressErr := r.compareAddresses(ctx, record, r.now().Sub(waitingSince), ready)
 		r.wrongAddress.Store(&addressErr)
 		err := errors.Join(addressErr, r.creds.CheckHosts(hostsOf(record)))
 		if err == nil || ctx.Err() != nil || err.Error() == lastText && r.now().Sub(lastAlarm) < alarmRepeatInterval {
@@ -62,33 +66,40 @@ func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() 
 var errNoReporter = alarmkind.ReporterMissing.Errorf("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; set reporter to the institution's reporting id (see `risknet institution list`) and restart the node")
 
 // compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
-func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord, uptime time.Duration, ready func() error) error {
+func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord, waited time.Duration, ready func() error) error {
 	var mismatches []string
 	moveCommand := "risknet node move --node " + record.Name
 	for _, port := range []struct{ key, listen, recorded string }{
 		{"raft", r.cfg.Listen.Raft, record.Raft}, {"api", r.cfg.Listen.API, record.API}, {"http", r.cfg.Listen.HTTP, record.HTTP},
 	} {
-		if port.listen == port.recorded || !sameHost(port.listen, port.recorded) && (uptime < natGracePeriod || ready() == nil) || r.isReachableAt(ctx, port.recorded) {
+		if port.listen == port.recorded || !sameHost(port.listen, port.recorded) && (waited < natGracePeriod || ready() == nil) || r.isReachableAt(ctx, port.recorded) {
 			continue
 		}
 		mismatches = append(mismatches, fmt.Sprintf("listen.%s is %s, but other nodes expect this node at %s", port.key, port.listen, port.recorded))
-		moveCommand += " --" + port.key + " " + dialableAddress(port.listen)
+		moveCommand += " --" + port.key + " " + identity.AddressToRecord(port.listen, port.recorded)
 	}
 	if len(mismatches) == 0 {
 		return nil
 	}
-	return alarmkind.Misplaced.Errorf("this node does not listen at the address in its record: %s; put the recorded address into node.yaml, or ask the hub to change the record: %s", strings.Join(mismatches, "; "), moveCommand)
+	return alarmkind.Misplaced.Errorf("this node does not listen at the address in its record: %s; put the recorded address into node.yaml (behind NAT, forward it to the listen address instead), or ask the hub to change the record: %s", strings.Join(mismatches, "; "), moveCommand)
 }
 
-// dialableAddress converts a listen address into an address to suggest to the operator. A wildcard
-// host is replaced with the placeholder HOST, because the node does not know which of its addresses
-// peers can reach.
-func dialableAddress(listen string) string {
-	host, port, err := net.SplitHostPort(listen)
-	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
-		return net.JoinHostPort("HOST", port)
+// mayBeUnreachable reports whether this node listens on other hosts than those in its record, and is not ready
+// although the network has a quorum. Dialing the recorded address proves little, because many NATs do not
+// translate connections from inside.
+func (r *recovery) mayBeUnreachable(ctx context.Context, record *risk.NodeRecord, ready func() error) bool {
+	listen := r.cfg.Listen
+	hasSameHosts := sameHost(listen.Raft, record.Raft) && sameHost(listen.API, record.API) && sameHost(listen.HTTP, record.HTTP)
+	if hasSameHosts || ready() == nil {
+		return false
 	}
-	return listen
+	replies, _ := gatherWitnessReplies(ctx, r.peers, r.id, r.peerDirectory.voterAddresses())
+	for _, reply := range replies {
+		if reply.Ready {
+			return true
+		}
+	}
+	return false
 }
 
 func sameHost(a, b string) bool {

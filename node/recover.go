@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -260,7 +261,7 @@ func (info *RecoverInfo) recoverAsOnlyVoter(cfg *Config, self incarnation, s *st
 	return consensus.Recover(consensus.RecoverConfig{
 		Dir:    raftDir,
 		Term:   readAnchoredPosition(cfg).Term,
-		Server: consensus.Server{ID: self.raftServerID(), Address: cfg.Listen.Raft, Voter: true},
+		Server: consensus.Server{ID: self.raftServerID(), Address: cmp.Or(info.Record.Raft, cfg.Listen.Raft), Voter: true},
 		Logger: log,
 	}, statemachine.New(s, func() {}, nil))
 }

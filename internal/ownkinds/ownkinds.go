@@ -50,3 +50,6 @@ func Text(kinds ...string) i18n.Text {
 	}
 	return i18n.Pair("%[1]s", "%[2]s", strings.Join(kinds, ", "), strings.Join(glossed, "、"))
 }
+
+// ReasonFirstCopy is the reason of an inbox entry data_lost if nothing was lost, but a new node is waiting for a copy.
+const ReasonFirstCopy = "first_copy"

@@ -32,7 +32,7 @@ func (r *Request) Grants(network string, terms Terms) ([]Grant, error) {
 	grant := func(role, name string, hosts ...string) Grant {
 		return Grant{identity.Identity{Network: network, Institution: terms.Institution, Role: role, Name: name}, normalHosts(hosts)}
 	}
-	forNode := grant(identity.RoleNode, terms.Node, hostsOf(r.Raft, r.API, r.HTTP)...)
+	forNode := grant(identity.RoleNode, terms.Node, append(hostsOf(r.Raft, r.API, r.HTTP), r.Hosts...)...)
 	switch r.Kind {
 	case NewInstitution:
 		return []Grant{forNode, grant(terms.Role, ProfileFolder), grant(terms.Role, PaymentsFolder)}, nil
@@ -108,6 +108,11 @@ func (r *Request) verifyCertificates(cas []byte) error {
 	grants, err := r.Grants(HolderOf(r.Certificates[0]).Network, r.Terms())
 	if err != nil {
 		return err
+	}
+	// A CA of v0.6.0 or earlier ignores a node's inner hosts. The node works without them.
+	recorded := normalHosts(hostsOf(r.Raft, r.API, r.HTTP))
+	if r.Kind.HasNode() && slices.Equal(GrantOf(r.Certificates[0]).Hosts, recorded) {
+		grants[0].Hosts = recorded
 	}
 	for i, certificate := range r.Certificates {
 		if err := verifyChain(certificate, cas, time.Now()); err != nil {

@@ -107,7 +107,7 @@ func (w *Welcome) writeNode() error {
 	cfg.Network, cfg.Reporter = w.answer.Network, w.answer.Reporter
 	cfg.TokenKeys, cfg.LogKey = "token.keys", "log.key"
 	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
-	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = w.Raft, w.API, w.HTTP
+	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = identity.ListenAddresses(identity.IsLocalHost, w.Raft, w.API, w.HTTP)
 	text, err := cfg.YAML()
 	if err != nil {
 		return err

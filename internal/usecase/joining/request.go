@@ -68,7 +68,7 @@ type Wish struct {
 	API         string   `json:"api,omitempty"`
 	HTTP        string   `json:"http,omitempty"`
 	Program     string   `json:"program,omitempty"`
-	Hosts       []string `json:"hosts,omitempty"`  // of a program that is a server
+	Hosts       []string `json:"hosts,omitempty"`  // a server's hosts, or a node's inner ones
 	Renews      []byte   `json:"renews,omitempty"` // a certificate in DER
 }
 

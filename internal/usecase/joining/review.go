@@ -56,9 +56,14 @@ func Review(ctx context.Context, hub *client.Client, openingsPath string, r *Req
 		return nil, err
 	}
 	if r.Kind.HasNode() {
-		return a, a.reviewNode(suffrage)
+		err = a.reviewNode(suffrage)
+	} else {
+		err = a.reviewCertificate()
 	}
-	return a, a.reviewCertificate()
+	if err != nil {
+		return a, err
+	}
+	return a, refuseForeignNames(a.network.Nodes, GrantOf(r.Certificates[0]))
 }
 
 // NetworkNodes returns the nodes that the network had at the review.
@@ -159,18 +164,9 @@ func (a *Approval) reviewCertificate() error {
 	if (grant.Role == identity.RoleHub || grant.Role == identity.RoleAuditor) && grant.Role != a.institution.Role {
 		return problem.Errorf("role: %s is not allowed a certificate with the role %s; destroy the signed file, and sign with another role", grant.Institution, grant.Role)
 	}
-	isRecorded := false
-	for _, n := range a.network.Nodes {
-		if n.Institution == grant.Institution {
-			isRecorded = isRecorded || n.Name == grant.Name
-			continue
-		}
-		for _, host := range normalHosts(hostsOf(n.Raft, n.Api, n.Http)) {
-			if slices.Contains(grant.Hosts, host) && !identity.IsLoopbackHost(host) {
-				return problem.Errorf("host: %s belongs to the node %s of %s; ask for a request with the institution's own host", host, n.Name, n.Institution)
-			}
-		}
-	}
+	isRecorded := slices.ContainsFunc(a.network.Nodes, func(n *apiv1.Node) bool {
+		return n.Institution == grant.Institution && n.Name == grant.Name
+	})
 	if grant.Role == identity.RoleNode && !isRecorded {
 		return problem.Errorf("node: %s was removed from the network; ask for a request for a new node", grant.Name)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/risknet/risknet/internal/readiness"
@@ -85,8 +86,9 @@ func (k *Keeper) refillFromBackup() {
 type offer int
 
 const (
-	offerNothing offer = iota // it has not answered, or has lost them too
-	offerAsNew                // it is new too
+	offerUnreachable offer = iota
+	offerNothing           // it has lost them too, or the copy failed
+	offerAsNew             // it is new too
 	offerComplete
 )
 
@@ -97,11 +99,13 @@ func (k *Keeper) refillFromSiblings(ctx context.Context, from []*risk.NodeRecord
 		return
 	}
 	offers := k.collectOffers(ctx, from)
+	k.recordUnreachable(from, offers)
+	areAllNew := !slices.ContainsFunc(offers, func(o offer) bool { return o != offerAsNew })
 	switch {
 	case state == controlsLost && slices.Contains(offers, offerComplete):
 		k.endLack(controlsRefilled)
 	case state == controlsLost:
-	case slices.Contains(offers, offerComplete), !slices.Contains(offers, offerNothing):
+	case slices.Contains(offers, offerComplete), areAllNew:
 		k.endLack(controlsIntact)
 	default:
 		k.reportLongWait()
@@ -109,19 +113,20 @@ func (k *Keeper) refillFromSiblings(ctx context.Context, from []*risk.NodeRecord
 }
 
 // collectOffers stops at the first complete offer, so that a hanging sibling delays nothing.
-func (k *Keeper) collectOffers(ctx context.Context, from []*risk.NodeRecord) (offers []offer) {
+func (k *Keeper) collectOffers(ctx context.Context, from []*risk.NodeRecord) []offer {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	results := make(chan offer)
-	for _, node := range from {
-		go func() { results <- k.copyControls(ctx, node) }()
+	offers := make([]offer, len(from))
+	var calls sync.WaitGroup
+	for i, node := range from {
+		calls.Go(func() {
+			offers[i] = k.copyControls(ctx, node)
+			if offers[i] == offerComplete {
+				cancel()
+			}
+		})
 	}
-	for range from {
-		offers = append(offers, <-results)
-		if slices.Contains(offers, offerComplete) {
-			cancel()
-		}
-	}
+	calls.Wait()
 	return offers
 }
 
@@ -130,7 +135,10 @@ func (k *Keeper) copyControls(ctx context.Context, from *risk.NodeRecord) offer 
 	meetCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	answer, err := k.meet(meetCtx, from)
-	if err != nil || answer.GetLacksControls() && !answer.GetIsNew() {
+	if err != nil {
+		return offerUnreachable
+	}
+	if answer.GetLacksControls() && !answer.GetIsNew() {
 		return offerNothing
 	}
 	for _, step := range k.OwnData.ControlSteps() {
@@ -198,6 +206,7 @@ func (k *Keeper) reportControls() {
 	k.mu.Lock()
 	i, state := k.state.Incident, k.state.Controls
 	report := Controls{MayBeOld: state == controlsRefilled && i != nil && !i.IsGivenBack}
+	cause, isCutOff := k.explainWait(), k.unreachable != ""
 	k.mu.Unlock()
 	switch {
 	case !state.areLacking():
@@ -205,6 +214,12 @@ func (k *Keeper) reportControls() {
 		report.Lack = errAwaitsControls
 	case k.deps.Inbox.Get(i.entryID(k.Config.Name)) == nil:
 		report.Lack = errors.New("this node lacks its own rules, lists or exceptions, and is asking the institution's other nodes")
+	case i.IsFirstStart:
+		report.Lack = fmt.Errorf("this node is new, lacks its own rules, lists or exceptions, and %w: %s. To go on without them, run `risknet inbox done %s`",
+			readiness.ErrNeedsOperator, cause, i.entryID(k.Config.Name))
+	case isCutOff:
+		report.Lack = fmt.Errorf("this node lacks its own rules, lists or exceptions, and %w: %s. If that node is lost too, "+
+			"restore a backup, or accept the loss with `risknet inbox done %s`", readiness.ErrNeedsOperator, cause, i.entryID(k.Config.Name))
 	default:
 		report.Lack = fmt.Errorf("this node lacks its own rules, lists or exceptions, and %w: start another node of "+
 			"the institution, restore a backup, or accept the loss with `risknet inbox done %s`",

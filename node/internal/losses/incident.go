@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/ownkinds"
 )
 
 // entryDone is the state of an inbox entry that a person has closed.
@@ -89,6 +90,9 @@ func (k *Keeper) updateEntry() error {
 		if i.BackupAtMs != 0 {
 			e.What = "data_restored"
 		}
+		if i.IsFirstStart {
+			e.Reason = ownkinds.ReasonFirstCopy
+		}
 		return isNew
 	}))...)
 }
@@ -150,6 +154,10 @@ func (k *Keeper) incidentAlarm() error {
 		return nil
 	}
 	acknowledge := "`risknet inbox done " + i.entryID(k.Config.Name) + "`"
+	if i.IsFirstStart {
+		return alarmkind.ExceptionsOld.Errorf("the own exceptions may be old: this node is new, and is waiting for its first copy: %s. "+
+			"To go on without a copy, run %s", k.explainWait(), acknowledge)
+	}
 	if i.BackupAtMs == 0 {
 		return alarmkind.OwnDataLost.Errorf("this node has lost own data: it started without them at %s; read its inbox entry, "+
 			"and restore a backup with `risknet node restore --own-only`, or accept the loss with %s",

@@ -75,6 +75,8 @@ type Keeper struct {
 	loss       *apiv1.DataLoss // of the incident, as last computed
 	waiting    []string        // kinds of a backup that wait for a sibling
 	failures   map[string]error
+	// unreachable lists the siblings that did not answer while the node lacked its controls.
+	unreachable string
 }
 
 // Open reads the state that [Prepare] has written. Call it before any kind registers.

@@ -207,7 +207,7 @@ func (g *Guard) Alarm() error {
 	}
 	return alarmkind.ExceptionsOld.Errorf("the own exceptions may be old: this node has no recent copy from %s of its institution, so it may "+
 		"lack their changes and payments, and its answers say so; start these nodes, check the connection to them, "+
-		"or have the hub remove them", strings.Join(silent, ", "))
+		"or have the hub remove them. Behind NAT, record host names (docs/deploy/firewall.md)", strings.Join(silent, ", "))
 }
 
 // alarmDelay gives nodes that start together the time to find each other.

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
@@ -61,6 +62,7 @@ keys offline.`,
 			if err != nil {
 				return problem.Usage.Wrap(err)
 			}
+			shared.NoteWildcardListeners(cmd, created.Config)
 			return cli.Emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile, created.Payments}, func(w io.Writer) {
 				cli.Printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n",
 					o.Name, created.Config, created.Profile)

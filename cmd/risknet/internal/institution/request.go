@@ -52,7 +52,7 @@ certificate. A renewal needs no profile until the old certificate has expired.`,
 	flags.StringVar(&o.wish.API, "api", "", "a new node's `host:port` for gRPC")
 	flags.StringVar(&o.wish.HTTP, "http", "", "a new node's `host:port` for JSON and metrics")
 	flags.StringVar(&o.wish.Program, "program", "", "ask for a certificate with this `name`, for a program, desk or person")
-	flags.StringArrayVar(&o.wish.Hosts, "host", nil, "with --program: a `host` at which it is a server; may be repeated")
+	flags.StringArrayVar(&o.wish.Hosts, "host", nil, "another `host` for the certificate, such as a node's inner address, or the host of a program that is a server; may be repeated")
 	flags.BoolVar(&o.renews, "renew", false, "ask to renew tls.pem in the directory, with the same key")
 	cli.RequireFlags(cmd, "dir")
 	return cmd
@@ -88,14 +88,14 @@ func (o *requestOptions) run(cmd *cobra.Command) (err error) {
 
 func (o *requestOptions) chooseKind(cmd *cobra.Command) error {
 	addresses := []string{"raft", "api", "http"}
-	allowed := addresses
+	allowed := slices.Concat(addresses, []string{"host"})
 	switch {
 	case o.renews:
 		o.wish.Kind, allowed = joining.Renewal, []string{"renew"}
 	case o.wish.Program != "":
 		o.wish.Kind, allowed = joining.NewProgram, []string{"program", "host"}
 	case o.wish.Institution != "":
-		o.wish.Kind, allowed = joining.NewInstitution, append([]string{"name", "signing-key"}, addresses...)
+		o.wish.Kind, allowed = joining.NewInstitution, append([]string{"name", "signing-key"}, allowed...)
 	default:
 		o.wish.Kind = joining.NewNode
 	}

@@ -152,6 +152,7 @@ func (o *IssueOptions) Issue(cmd *cobra.Command, now time.Time) (issuedCertifica
 	if err != nil {
 		return issuedCertificateJSON{}, err
 	}
+	shared.WarnOfDroppedHosts(cmd, o.CA, o.Identity, o.hosts)
 	return o.write(cmd, cert, key, now)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -33,8 +34,8 @@ func newNodeJoinCommand() *cobra.Command {
 keys, which never leave this machine, and gets certificates for them. It writes the keys, the
 certificates and a configuration file to DIR. Afterward, start the node with "risknet node run".
 
-The node will listen on the addresses that you pass to --raft, --api and --http. The other nodes
-must be able to reach these addresses.`,
+The other nodes must be able to reach the addresses that you pass to --raft, --api and --http. The
+node listens on them, or on all interfaces if their host is not on this machine, as behind NAT.`,
 		Example: "  risknet node join --token risknet-join-1.AbC… --dir n6 --raft n6.example:7001 --api n6.example:7002 --http n6.example:7003",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -56,6 +57,7 @@ must be able to reach these addresses.`,
 			if err != nil {
 				return err
 			}
+			shared.NoteWildcardListeners(cmd, e.Config)
 			if e.Reporter.IsZero() {
 				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node responds to checks as if your institution were already live",
 					e.Institution, e.Config)

@@ -33,8 +33,8 @@ func newNodeMoveCommand() *cobra.Command {
 Addresses that you leave out do not change. The hub runs this command, and needs only one of its
 signing keys.
 
-The node's operator must write the same addresses under "listen" in the node's configuration file.
-The node's certificate must be valid for the new host name or IP address.
+The new addresses must lead to those under "listen" in the node's configuration file, directly or
+through NAT. The node's certificate must be valid for the new host name or IP address.
 
 If the node is the only voter, run this command while the node still runs at its old addresses.
 Then stop the node, change its configuration and certificate, and start it again.

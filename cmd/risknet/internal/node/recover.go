@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 )
@@ -33,27 +35,41 @@ type recoverJSON struct {
 
 	ProvenExtraData  *missingLedgerDataJSON `json:"more,omitempty"`    // extra data on another node, with proof
 	ClaimedExtraData *missingLedgerDataJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
-	// MoveCommand is the command that the hub must run to update the node's addresses once the node is up.
+	// MoveCommand is the command that the hub must run if the recorded addresses no longer lead to the node.
+	// It may contain the placeholder HOST:PORT.
 	MoveCommand string `json:"moved,omitempty"`
 }
 
-// moveCommand returns the command line that updates the ledger with the addresses on which a node
-// actually listens. It returns "" if the addresses already match.
+// moveCommand returns the command line that updates the node's addresses in the ledger. It returns ""
+// if the node listens at the recorded addresses.
 func moveCommand(name string, info *node.RecoverInfo) string {
-	var flags string
+	flags, endpoint := "", info.Record.API
 	for _, at := range []struct{ flag, record, listen string }{
 		{"raft", info.Record.Raft, info.Listen.Raft},
 		{"api", info.Record.API, info.Listen.API},
 		{"http", info.Record.HTTP, info.Listen.HTTP},
 	} {
-		if at.record != "" && at.record != at.listen {
-			flags += fmt.Sprintf(" --%s %s", at.flag, at.listen)
+		if at.record == "" || coversAddress(at.listen, at.record) {
+			continue
+		}
+		address := identity.AddressToRecord(at.listen, at.record)
+		flags += fmt.Sprintf(" --%s %s", at.flag, address)
+		if at.flag == "api" {
+			endpoint = address
 		}
 	}
 	if flags == "" {
 		return ""
 	}
-	return fmt.Sprintf("risknet --endpoint %s node move --node %s%s", info.Listen.API, name, flags)
+	return fmt.Sprintf("risknet --endpoint %s node move --node %s%s", endpoint, name, flags)
+}
+
+// coversAddress reports whether listen is the recorded address, or its port on all interfaces.
+func coversAddress(listen, recorded string) bool {
+	host, port, _ := net.SplitHostPort(listen)
+	recordedHost, recordedPort, _ := net.SplitHostPort(recorded)
+	isWildcard := host == "" || net.ParseIP(host).IsUnspecified()
+	return port == recordedPort && (isWildcard || identity.IsSameHost(host, recordedHost))
 }
 
 type missingLedgerDataJSON struct {
@@ -131,7 +147,7 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	}
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.MoveCommand != "" {
-		cli.Printf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
+		cli.Printf(w, "This node's listen addresses differ from those in the ledger, which is normal behind NAT. If other nodes can still reach it at the addresses in the ledger, change nothing. Otherwise they cannot join. In that case, start this node, and have the hub record addresses that they can reach:\n  %s\n", out.MoveCommand)
 	}
 	if m := out.ClaimedExtraData; m != nil {
 		cli.Printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n",

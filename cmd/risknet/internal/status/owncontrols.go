@@ -44,10 +44,12 @@ func (s *statusJSON) warnOfOwnControls(cmd *cobra.Command) {
 	for _, n := range s.OwnNodes {
 		switch c := n.OwnControls; {
 		case c == nil:
+		case c.Missing && len(c.SilentNodes) > 0:
+			cli.Note(cmd, "warning: %s is missing your own rules, lists or exceptions and cannot sync with %s, so it is not ready and its decisions are marked as stale; start that node, or check the connection to its recorded address. Behind NAT, record host names (docs/deploy/firewall.md). If that node is lost, see the inbox", n.Name, strings.Join(c.SilentNodes, ", "))
 		case c.Missing:
 			cli.Note(cmd, "warning: %s is missing your own rules, lists or exceptions, so it is not ready and its decisions are marked as stale; start another of your nodes, restore a backup, or close its inbox entry", n.Name)
 		case len(c.SilentNodes) > 0:
-			cli.Note(cmd, "warning: %s has not recently synced with %s, so it may be missing own rules, lists, exceptions and payments, and its responses say so; start that node, or check the connection to it", n.Name, strings.Join(c.SilentNodes, ", "))
+			cli.Note(cmd, "warning: %s has not recently synced with %s, so it may be missing own rules, lists, exceptions and payments, and its responses say so; start that node, or check the connection to it. Behind NAT, record host names (docs/deploy/firewall.md)", n.Name, strings.Join(c.SilentNodes, ", "))
 		case c.Old:
 			cli.Note(cmd, "warning: %s may be missing the latest changes to your own rules, lists and exceptions, and its responses say so; repeat these changes, then close its inbox entry", n.Name)
 		}

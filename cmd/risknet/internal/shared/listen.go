@@ -1,0 +1,30 @@
+package shared
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+)
+
+// NoteWildcardListeners tells the user if a new node.yaml has listen addresses without a host.
+func NoteWildcardListeners(cmd *cobra.Command, configPath string) {
+	// node.LoadConfig would apply the environment, and create the data directory.
+	var file struct {
+		Listen struct{ Raft, API, HTTP string }
+	}
+	text, err := os.ReadFile(configPath)
+	if err != nil || yaml.Unmarshal(text, &file) != nil {
+		return // the node reports this when it starts
+	}
+	hasHost := func(address string) bool { return !strings.HasPrefix(address, ":") }
+	ports := slices.DeleteFunc([]string{file.Listen.Raft, file.Listen.API, file.Listen.HTTP}, hasHost)
+	if len(ports) > 0 {
+		cli.Note(cmd, "the node's host is not an address of this machine, so the node will listen on all interfaces (%s); to choose one, edit \"listen\" in %s. For NAT, see docs/deploy/firewall.md",
+			strings.Join(ports, ", "), configPath)
+	}
+}
