@@ -79,8 +79,8 @@ whose identifiers are already tokens.
 Latency is measured per call or message. Without --rate, each caller waits for a response before it
 sends the next check. A slow response therefore delays later checks, which hides part of the latency
 ("coordinated omission"). The reported latencies are corrected for this. With --rate, checks are
-scheduled at a fixed rate. Latency is then measured from the scheduled time, and needs no
-correction.
+scheduled at a fixed rate. Latency is then measured from the scheduled time. If the benchmark's own
+timer is late, up to 1 ms of that delay is left out.
 
 Some fields of the JSON output:
 
