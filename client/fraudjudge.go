@@ -301,7 +301,7 @@ func (j *fraudJudge) correctDates(c *fraudCase, v verdict) {
 	if c.current.VerifiesFromMs != 0 {
 		// An open complaint shortens the visible expiry. The network ignores a later expiry with the same
 		// source date, so this keeps the expiry that we reported.
-		record.Until = max(record.Until, record.MadeAt+j.lifetimes[j.codeOf(c)])
+		record.Until = max(record.Until, j.now+j.lifetimes[j.codeOf(c)])
 	}
 	j.addRecord(c, line, record)
 	line.setBlame(i18n.Textf("corrects the fraud dates of listing %s after confirmed_good", c.current.Id))
