@@ -18,10 +18,11 @@ func (s *Service) AnswersWithID(ctx context.Context, institution, transactionID 
 }
 
 // SearchTransaction is like AnswersWithID, but also reports whether every node has returned all its answers.
+// The context limits only the wait for other nodes, so a busy node still finds its own answers.
 func (s *Service) SearchTransaction(ctx context.Context, institution, transactionID string) (answers []*apiv1.Decision, isComplete bool, err error) {
 	isComplete = true
 	if s.Archive != nil {
-		found, err := s.Archive.FindPayments(ctx, []string{transactionID}, institution)
+		found, err := s.Archive.FindPayments(context.WithoutCancel(ctx), []string{transactionID}, institution)
 		if err != nil {
 			return nil, false, LookupError(err)
 		}
