@@ -29,6 +29,18 @@ func (n *network) truncateLog(name string) {
 	}
 }
 
+// killOnceAnchored waits until the anchor, which is saved in the background, has the node's ledger size.
+func (n *network) killOnceAnchored(name string) {
+	n.t.Helper()
+	size := n.Node(name).Head().Size
+	n.waitUntil(name+" has saved its anchor", func() bool {
+		text, _ := os.ReadFile(filepath.Join(n.dir(name), "anchor", "head")) // a missing file fails to parse
+		anchor, err := ledger.ParseAnchor(text)
+		return err == nil && anchor.Size >= size
+	})
+	n.must(n.Kill(name))
+}
+
 func (n *network) remove(name, path string) {
 	n.t.Helper()
 	n.must(os.RemoveAll(filepath.Join(n.dir(name), path)))
@@ -208,7 +220,7 @@ func TestMissingStateOrLogIsRebuiltFromPeers(t *testing.T) {
 	n.truncateLog("n3")
 	for _, lost := range []string{"data/state", "data/raft"} {
 		server := n.serverID("n3")
-		n.must(n.Kill("n3"))
+		n.killOnceAnchored("n3")
 		n.remove("n3", lost)
 		n.startAndAwaitReady("n3")
 		if n.serverID("n3") == server {
@@ -224,7 +236,7 @@ func TestRejoinWithUnreadableStateReportsLostCommands(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: shortElections})
 	n.awaitEqualRoots()
-	n.must(n.Kill("n1"))
+	n.killOnceAnchored("n1")
 	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 5)...)
 	n.must(n.Node("n2").AwaitSize(n.ctx, last.Size))
 	n.must(n.Node("n3").AwaitSize(n.ctx, last.Size))

@@ -19,6 +19,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/readiness"
 	"github.com/risknet/risknet/node"
@@ -137,8 +138,9 @@ func TestMemberDecidesForADayWithoutTheHub(t *testing.T) {
 	o.advance(23 * time.Hour)
 	for range 3 {
 		o.wantPayments(readiness.ModeLastGoodCopy)
-		if n2 := o.Node("n2"); !o.passesReadyz() || n2.Ready() == nil || n2.Status().Ready {
-			t.Error("n2 must pass /readyz, but must not be ready for monitoring or for other nodes")
+		o.waitUntil("n2 passes /readyz, once it has loaded its counters", o.passesReadyz)
+		if n2 := o.Node("n2"); n2.Ready() == nil || n2.Status().Ready {
+			t.Error("n2 must not be ready for monitoring or for other nodes")
 		}
 		question := &client.Question{MaxAge: time.Hour}
 		o.must(question.Set("ip", ordinaryIP))
@@ -173,9 +175,18 @@ func TestCutOffNodeLeavesPaymentsToACurrentSibling(t *testing.T) {
 	o := startOutage(t, 1, "hub", "member-1", "member-1")
 	o.blockHubAndN2()
 	o.advance(time.Minute)
+	prefersN3 := func() bool { return o.Node("n2").Status().Payments.CurrentSibling == "n3" }
 	for range 2 {
-		o.waitUntil("n2 prefers n3", func() bool { return o.Node("n2").Status().Payments.CurrentSibling == "n3" })
-		if answer := o.check("n2", "ip", ordinaryIP, 0); !answer.Stale {
+		// One late response from n3 ends the preference, so it must hold both before and after the check.
+		var answer *apiv1.CheckResponse
+		o.waitUntil("n2 prefers n3 throughout a check", func() bool {
+			if !prefersN3() {
+				return false
+			}
+			answer = o.check("n2", "ip", ordinaryIP, 0)
+			return prefersN3()
+		})
+		if !answer.Stale {
 			t.Errorf("beside a current sibling, n2 answers %v", answer)
 		}
 		o.crashAndStart("n2")
