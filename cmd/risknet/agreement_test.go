@@ -183,21 +183,16 @@ func (n *reportingNetwork) advanceClocks(to time.Time) {
 	n.must(wallclock.Advance(profiles, jump))
 	n.must(wallclock.Follow(profiles))
 	if jump > 24*time.Hour {
-		await.Condition(n.t, "all nodes have fresh data", n.hasFreshData)
+		n.awaitFreshData()
 	}
 }
 
-func (n *reportingNetwork) hasFreshData() bool {
-	hub, err := n.Client("hub", "")
-	n.must(err)
-	defer hub.Close()
-	rows, err := hub.Status(n.t.Context())
-	for _, row := range rows {
-		if row.Role == "down" || time.Duration(row.AgeMs)*time.Millisecond > time.Hour {
-			return false
-		}
+func (n *reportingNetwork) awaitFreshData() {
+	for _, planned := range n.Plan.Nodes {
+		await.Condition(n.t, planned.Name+" has fresh data", func() bool {
+			return n.Node(planned.Name).Status().AgeMs <= time.Hour.Milliseconds()
+		})
 	}
-	return err == nil
 }
 
 func (n *reportingNetwork) check(p labeledPayment) string {
