@@ -126,11 +126,12 @@ class Client:
     @property
     def _running(self) -> _Running:
         """A child process has none of its parent's threads, and must not use its connections."""
-        if os.getpid() not in self._by_process:
+        process = os.getpid()
+        if process not in self._by_process:
             started = self._start()
-            if self._by_process.setdefault(os.getpid(), started) is not started:  # another thread was first
+            if self._by_process.setdefault(process, started) is not started:  # another thread was first
                 started.close()
-        return self._by_process[os.getpid()]
+        return self._by_process[process]
 
     def check(self, payment: Payment) -> Result:
         """Checks a payment within the deadline, or in shadow at once. It raises nothing."""

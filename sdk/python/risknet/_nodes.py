@@ -6,6 +6,7 @@ import itertools
 import threading
 from collections.abc import Sequence
 from enum import IntEnum
+from operator import attrgetter
 from time import monotonic
 
 from ._pool import Pool
@@ -43,6 +44,9 @@ class Node:
         return is_worse
 
 
+_state_of = attrgetter("state")
+
+
 class Nodes:
     def __init__(self, addresses: Sequence[str], tls: Tls, deadline: float) -> None:
         self.all = [Node(Pool(address, tls)) for address in addresses]
@@ -58,10 +62,10 @@ class Nodes:
             threading.Thread(target=self._watch, args=[node], name="risknet-probe", daemon=True).start()
 
     def in_order(self) -> list[Node]:
-        return sorted(self.all, key=lambda node: node.state)
+        return sorted(self.all, key=_state_of)
 
     def best_state(self) -> NodeState:
-        return min(node.state for node in self.all)
+        return min(self.all, key=_state_of).state
 
     def earn(self, amount: int) -> None:
         with self._lock:

@@ -86,7 +86,8 @@ def check_request(payment: Payment, is_guest: bool) -> Request:
 def _encode_check(payment: Payment, is_guest: bool) -> Request:
     fields = _essentials(payment)
     for name in ("mcc", "channel", "scene", "country", "payer_country", "phase", "purpose"):
-        fields[name] = getattr(payment, name)
+        if (value := getattr(payment, name)) is not None:
+            fields[name] = value
     if payment.refund:  # a node of v0.4.0 refuses the field, even if it is false
         fields["refund"] = payment.refund
     if payment.time is not None:

@@ -1,7 +1,10 @@
 """The connections to one server.
 
 Each has a thread that takes calls from one queue. So no call waits for a handshake while another connection
-is free, and no caller blocks on a socket.
+is free. The connection that became idle last is used first, so that the spare ones time out after a burst.
+
+Waking a thread and being woken by it is expensive. So a caller that awaits nothing else borrows an idle
+connection. If the response is late, the connection's thread reads the rest, and the caller is free to hedge.
 """
 
 from __future__ import annotations
@@ -14,11 +17,11 @@ import threading
 from collections import deque
 from contextlib import ExitStack, closing
 from dataclasses import dataclass
-from http.client import BadStatusLine, HTTPException, HTTPSConnection
 from queue import Empty, SimpleQueue
 from time import monotonic, sleep
 from weakref import WeakSet
 
+from ._http import Connection, LateError
 from ._request import PROBE, Json, Request, RisknetError
 from ._tls import Tls
 
@@ -26,7 +29,7 @@ _MAX_CONNECTIONS = 64  # a node allows 512 for each certificate
 _MAX_HANDSHAKES = 8
 _IDLE_SECONDS = 30
 _MIN_READ_SECONDS = 2  # a late answer is still read, because a new connection would cost more
-_MAX_ANSWER_BYTES = 16 << 20
+_MAX_BORROWER_BYTES = 4096  # such a body fits into an idle socket's buffer, so writing it never blocks
 _EXIT_SECONDS = 1  # a thread that is busy for longer is blocked on a socket, which is harmless
 
 
@@ -42,11 +45,24 @@ class Call:
         self.replies.put((self, reply))
 
 
+class _Worker:
+    """An open connection and the state of its thread, which the pool's lock guards."""
+
+    def __init__(self, connection: Connection, born: int) -> None:
+        self.connection = connection
+        self.born = born  # the pool's generation
+        self.wakeups: SimpleQueue[None] = SimpleQueue()
+        self.idle_until = 0.0
+        self.is_lent = False
+        self.late_call: Call | None = None  # a borrower has sent it, and stopped waiting
+
+
 class Pool:
     def __init__(self, address: str, tls: Tls) -> None:
         self.address = address
         self._tls = tls
-        self._lock = threading.Condition()
+        self._lock = threading.RLock()
+        self._sleepers: dict[_Worker, None] = {}  # idle, and neither woken nor lent; the newest is last
         self._waiting: deque[Call] = deque()
         self._threads = self._connecting = self._idle = 0
         self._generation = 0  # a broken connection ends it, because the others are probably broken too
@@ -61,8 +77,24 @@ class Pool:
                 call.end(RisknetError(f"{self.address}: the client is closed"))
                 return
             self._waiting.append(call)
-            self._lock.notify()
+            self._wake_newest()
             self._grow()
+
+    def send_and_wait(self, call: Call, seconds: float) -> None:
+        """Is like send, but may block for this time if that saves work."""
+        worker = self._borrow() if seconds > 0 and len(call.request.body) <= _MAX_BORROWER_BYTES else None
+        if worker is None:
+            self.send(call)
+            return
+        try:
+            worker.connection.send(call.request, seconds)
+            call.end(self._receive(worker.connection, call.request, seconds))
+        except LateError:
+            worker.late_call = call
+        except (OSError, ValueError) as error:
+            self._repeat_after_break(call, worker.born, error)
+        finally:
+            self._give_back(worker)
 
     def call(self, request: Request, seconds: float) -> Json:
         call = Call(request, monotonic() + seconds, SimpleQueue())
@@ -80,11 +112,45 @@ class Pool:
     def close(self) -> None:
         with self._lock:
             self._is_closed = True
-            self._lock.notify_all()
+            self._wake_all()
 
     def is_busy(self) -> bool:
         """Reports whether a thread is working or about to end. A child has none of its parent's threads."""
         return self._process == os.getpid() and self._threads > (0 if self._is_closed else self._idle)
+
+    def _borrow(self) -> _Worker | None:
+        with self._lock:
+            if not self._sleepers:
+                return None
+            worker, _ = self._sleepers.popitem()
+            worker.is_lent = True
+            self._idle -= 1
+            return worker
+
+    def _give_back(self, worker: _Worker) -> None:
+        with self._lock:
+            worker.is_lent = False
+            self._idle += 1
+            worker.idle_until = monotonic() + _IDLE_SECONDS
+            if self._must_wake(worker):
+                worker.wakeups.put(None)
+            else:
+                self._sleepers[worker] = None
+
+    def _is_usable(self, worker: _Worker) -> bool:
+        return worker.connection.is_reusable and worker.born == self._generation
+
+    def _must_wake(self, worker: _Worker) -> bool:
+        return not self._is_usable(worker) or self._is_closed or self._count_waiting() > 0
+
+    def _wake_newest(self) -> None:
+        if self._sleepers:
+            worker, _ = self._sleepers.popitem()
+            worker.wakeups.put(None)
+
+    def _wake_all(self) -> None:
+        while self._sleepers:
+            self._wake_newest()
 
     def _count_waiting(self) -> int:
         while self._waiting and self._waiting[0].is_cancelled:
@@ -109,14 +175,18 @@ class Pool:
             try:
                 connection = cleanup.enter_context(closing(self._tls.connect(self.address)))
                 # In TLS 1.3, only the first answer shows whether the server accepts the certificate.
-                self._exchange(connection, PROBE, _MIN_READ_SECONDS)
+                connection.send(PROBE, _MIN_READ_SECONDS)
+                connection.receive(_MIN_READ_SECONDS)
+                if not connection.is_reusable:  # a proxy may allow only one request on a connection
+                    connection.close()
+                    connection = cleanup.enter_context(closing(self._tls.connect(self.address)))
             except Exception as error:
                 self._fail_to_open(error)
                 return
             with self._lock:
                 self._connecting -= 1
-                born = self._generation
-            self._serve(connection, born)
+                worker = _Worker(connection, self._generation)
+            self._serve(worker)
         with self._lock:
             self._threads -= 1
             self._grow()
@@ -128,69 +198,80 @@ class Pool:
             while self._waiting and self._threads == self._connecting:  # no connection will take them
                 self._waiting.popleft().end(self._explain(error))
 
-    def _serve(self, connection: HTTPSConnection, born: int) -> None:
-        while connection.sock and (call := self._take(born)):
+    def _serve(self, worker: _Worker) -> None:
+        while call := self._take(worker):
+            seconds = max(call.deadline - monotonic(), _MIN_READ_SECONDS)
             try:
-                call.end(
-                    self._exchange(
-                        connection, call.request, max(call.deadline - monotonic(), _MIN_READ_SECONDS)
-                    )
-                )
-            except (OSError, ValueError, HTTPException) as error:
-                self._repeat_after_break(call, born, error)
+                if call is not worker.late_call:
+                    worker.connection.send(call.request, seconds)
+                worker.late_call = None
+                call.end(self._receive(worker.connection, call.request, seconds))
+            except (OSError, ValueError) as error:
+                self._repeat_after_break(call, worker.born, error)
                 return
 
-    def _take(self, born: int) -> Call | None:
+    def _take(self, worker: _Worker) -> Call | None:
         """Returns None if the connection should end."""
         with self._lock:
             self._idle += 1
-            self._lock.wait_for(
-                lambda: self._count_waiting() or self._is_closed or born != self._generation, _IDLE_SECONDS
-            )
+            self._wait_for_work(worker)
             self._idle -= 1
-            if born != self._generation or not self._waiting:
-                return None
-            call = self._waiting.popleft()
-            self._grow()
+            call = worker.late_call
+            if call is None and self._is_usable(worker) and self._waiting:
+                call = self._waiting.popleft()
+            if call:
+                self._grow()
             return call
+
+    def _wait_for_work(self, worker: _Worker) -> None:
+        worker.idle_until = monotonic() + _IDLE_SECONDS
+        while not self._must_wake(worker) and (seconds := worker.idle_until - monotonic()) > 0:
+            self._sleepers.setdefault(worker)  # it keeps its place if a borrower has extended its time
+            self._sleep(worker, seconds)
+            while worker.is_lent:
+                self._sleep(worker, _IDLE_SECONDS)
+        self._sleepers.pop(worker, None)
+
+    def _sleep(self, worker: _Worker, seconds: float) -> None:
+        """Releases the lock meanwhile, like Condition.wait, whose notify would wake the oldest thread."""
+        self._lock.release()
+        try:
+            worker.wakeups.get(timeout=seconds)
+        except Empty:
+            pass
+        finally:
+            self._lock.acquire()
 
     def _repeat_after_break(self, call: Call, born: int, error: Exception) -> None:
         """A call gets one more try, because a server that restarts closes idle connections."""
         with self._lock:
             self._generation = max(self._generation, born + 1)
-            self._lock.notify_all()
+            self._wake_all()
             if call.is_repeated:
                 call.end(self._explain(error))
             else:
                 call.is_repeated = True
                 self._waiting.appendleft(call)
 
-    def _exchange(self, connection: HTTPSConnection, request: Request, seconds: float) -> Json | RisknetError:
-        """Follows no redirect. It raises an error only if the connection is broken."""
-        connection.sock.settimeout(seconds)
-        connection.request(
-            "GET" if request.body is None else "POST", request.path, request.body, request.headers
-        )
-        response = connection.getresponse()
-        body = response.read(_MAX_ANSWER_BYTES)
+    def _receive(self, connection: Connection, request: Request, seconds: float) -> Json | RisknetError:
+        """Raises an error only if the connection is broken."""
+        status, body = connection.receive(seconds)
         if request is PROBE:
-            return {"ready": response.status == 200}
+            return {"ready": status == 200}
         try:
             answer = json.loads(body)
-        except ValueError:
+        except (ValueError, RecursionError):
             answer = None
         if not isinstance(answer, dict):
-            return RisknetError(f"{self.address}: HTTP {response.status} without JSON")
-        if response.status != 200:
+            return RisknetError(f"{self.address}: HTTP {status} without JSON")
+        if status != 200:
             message = request.without_identifiers(str(answer.get("message")))
             return RisknetError(f"{self.address}: {message}", str(answer.get("code")))
         return answer
 
     def _explain(self, error: Exception) -> RisknetError:
         text = str(error)
-        if isinstance(error, BadStatusLine):
-            text = "no HTTP answer; check that this is a running node's listen.http, not listen.api"
-        elif isinstance(error, (ssl.SSLError, BrokenPipeError, ConnectionResetError)):
+        if isinstance(error, (ssl.SSLError, BrokenPipeError, ConnectionResetError)):
             # A server that refuses the certificate may hang up before its TLS alert is read.
             text += f"; check the CA, the address, and that {self._tls.certificate} is still valid"
         return RisknetError(f"{self.address}: {text}")

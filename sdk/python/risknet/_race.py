@@ -28,11 +28,10 @@ class Race:
         allowed = nodes.deadline
         if nodes.best_state() == NodeState.DOWN:
             allowed = min(allowed, _DOWN_SECONDS * len(nodes.all))
-        self._alarm = monotonic()
-        self._deadline = self._alarm + allowed
+        self._alarm = self._deadline = monotonic() + allowed
 
     def run(self) -> Result:
-        result = None
+        result = self._on_alarm()
         while result is None:
             try:
                 reply = self._replies.get(timeout=max(0, min(self._alarm, self._deadline) - monotonic()))
@@ -48,8 +47,12 @@ class Race:
         call = Call(self._request, self._deadline, self._replies)
         self._asked[call] = node
         self._problems.setdefault(node, f"{node.pool.address}: no answer in time")
-        self._alarm = monotonic() + self._nodes.slow
-        node.pool.send(call)
+        now = monotonic()
+        self._alarm = now + self._nodes.slow
+        if len(self._asked) == 1:  # no other node's reply can arrive meanwhile
+            node.pool.send_and_wait(call, min(self._nodes.slow, self._deadline - now))
+        else:
+            node.pool.send(call)
 
     def _on_alarm(self) -> Result | None:
         if monotonic() >= self._deadline:

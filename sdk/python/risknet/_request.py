@@ -6,7 +6,9 @@ import json
 import logging
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Any
+from urllib.parse import quote
 
 Json = dict[str, Any]
 
@@ -21,6 +23,8 @@ _REFUSALS = (
     "not_recorded",
 )
 _SHORTEST_IDENTIFIER = 4
+_TRACEPARENT = re.compile("[0-9a-f-]{55}")
+_ENCODER = json.JSONEncoder(default=str, ensure_ascii=False, separators=(",", ":"))
 
 
 class RisknetError(Exception):
@@ -36,19 +40,25 @@ class RisknetError(Exception):
         return self.code in _REFUSALS
 
 
+@lru_cache
+def _request_line(method: str) -> bytes:
+    """Escapes the method, so that a line break in it cannot start a header or another request."""
+    if not method:
+        return b"GET /readyz HTTP/1.1\r\n"
+    return f"POST /risknet.v1.{quote(method)} HTTP/1.1\r\n".encode()
+
+
 class Request:
     def __init__(
         self, method: str, body: Json | None, subjects: Sequence[Json] = (), traceparent: str | None = None
     ) -> None:
-        self.path = f"/risknet.v1.{method}" if method else "/readyz"
-        self.body = (
-            None
-            if body is None
-            else json.dumps(body, default=str, ensure_ascii=False).encode(errors="replace")
-        )
-        self.headers = {"Content-Type": "application/json"}
-        if isinstance(traceparent, str) and re.fullmatch("[0-9a-f-]{55}", traceparent):
-            self.headers["traceparent"] = traceparent
+        self.head = _request_line(method)  # the connection adds its own headers, and the empty line
+        self.body = b""
+        if body is not None:
+            self.body = _ENCODER.encode(body).encode("utf-8", "replace")
+            self.head += b"Content-Type: application/json\r\nContent-Length: %d\r\n" % len(self.body)
+        if isinstance(traceparent, str) and _TRACEPARENT.fullmatch(traceparent):
+            self.head += b"traceparent: %b\r\n" % traceparent.encode()
         self._subjects = subjects
 
     def without_identifiers(self, text: str) -> str:

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
+from ._http import Connection
 from ._request import RisknetError
 
 _CONNECT_SECONDS = 3
@@ -88,18 +89,17 @@ class Tls:
             )
         return own
 
-    def connect(self, address: str) -> HTTPSConnection:
+    def connect(self, address: str) -> Connection:
         context, own = self.load()
         connection = HTTPSConnection(address, timeout=_CONNECT_SECONDS, context=context)
-        connection.auto_open = 0  # a connection that reopens itself would not be verified
         try:
             connection.connect()
             assert isinstance(connection.sock, ssl.SSLSocket)
             self._verify(connection.sock.getpeercert(), own)
+            return Connection(connection.sock, connection.host, connection.port)
         except BaseException:
             connection.close()
             raise
-        return connection
 
     def _verify(self, certificate: Any, own: _Identity | None) -> None:
         """The network's CA also signs for competitors, and for their programs."""

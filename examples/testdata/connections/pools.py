@@ -1,0 +1,165 @@
+"""Plays the server for the library's pool, on socket pairs and a fake clock."""
+
+import faulthandler
+import http.client
+import socket
+import time
+import unittest
+from queue import SimpleQueue
+from unittest import mock
+
+from risknet import _pool
+from risknet._http import Connection
+from risknet._pool import Call, Pool
+from risknet._request import Request, RisknetError
+
+NEVER = 600  # seconds
+SOON = 0.001
+
+
+def response(number, headers=b""):
+    return b'HTTP/1.1 200 OK\r\n%bContent-Length: 7\r\n\r\n{"n":%d}' % (headers, number)
+
+
+def wait_until(condition):
+    while not condition():
+        time.sleep(SOON)
+
+
+class Server:
+    """The other end of one connection."""
+
+    def __init__(self, end):
+        self.write, self.shutdown, self.stream = end.sendall, end.shutdown, end.makefile("rb")
+
+    def read(self):
+        """Returns the body of the next request, or None at the end of the connection."""
+        if not self.stream.readline():
+            return None
+        return self.stream.read(int(http.client.parse_headers(self.stream).get("Content-Length", 0)))
+
+    def answer(self, number):
+        assert self.read() == b'{"n":%d}' % number
+        self.write(response(number))
+
+
+class Pools(unittest.TestCase):
+    certificate = "tls.pem"
+
+    def setUp(self):
+        self.now = 0
+        _pool.monotonic = lambda: self.now
+        _pool._MIN_READ_SECONDS = _pool._IDLE_SECONDS = NEVER
+        self.servers = SimpleQueue()
+        self.pool = Pool("node:1", self)
+
+    def tearDown(self):
+        self.pool.close()
+        wait_until(lambda: not self.pool.is_busy())
+        self.assertEqual((self.pool._idle, self.pool._sleepers), (0, {}))
+
+    def connect(self, _):
+        ours, theirs = socket.socketpair()
+        self.servers.put(Server(theirs))
+        return Connection(ours, "node", 1)
+
+    def accept(self, headers=b""):
+        server = self.servers.get()
+        server.read()
+        server.write(response(0, headers))
+        return server
+
+    def send(self, number, seconds=0):
+        call = Call(Request("A/B", {"n": number}), 0, SimpleQueue())
+        self.pool.send_and_wait(call, seconds)
+        return call
+
+    def want(self, call, number):
+        self.assertEqual(call.replies.get()[1], {"n": number})
+
+    def wait_for_idle(self, count):
+        def is_reached():
+            with self.pool._lock:
+                return len(self.pool._sleepers) == count
+
+        wait_until(is_reached)
+
+    def burst(self, count):
+        """Returns the servers in the order in which their connections became idle."""
+        servers = []
+        for _ in range(count):
+            self.send(0)
+            servers.append(self.accept())
+            servers[-1].read()
+        for idle, server in enumerate(servers, 1):
+            server.write(response(0))
+            self.wait_for_idle(idle)
+        return servers
+
+    def test_spare_connections_end_while_calls_go_on(self):
+        *spare, newest = self.burst(4)
+        self.now = NEVER - 1
+        for seconds in [0, NEVER] * 4:
+            newest.write(response(1))
+            self.want(self.send(1, seconds), 1)
+            self.wait_for_idle(4)
+        self.now = NEVER
+        for worker in list(self.pool._sleepers):
+            worker.wakeups.put(None)  # as its timeout would
+        self.assertEqual([server.read() for server in spare], [None] * 3)
+        self.wait_for_idle(1)
+
+    def test_a_late_response_reaches_its_own_call_and_keeps_the_connection(self):
+        (server,) = self.burst(1)
+        for end in range(len(response(0))):
+            number = end % 10
+            server.write(response(number)[:end])
+            call = self.send(number, SOON)
+            self.assertEqual(server.read(), b'{"n":%d}' % number)
+            server.write(response(number)[end:])
+            self.want(call, number)
+            self.wait_for_idle(1)
+
+    def test_no_call_waits_behind_a_late_one(self):
+        (server,) = self.burst(1)
+        late, other = self.send(1, SOON), self.send(2, NEVER)
+        self.accept().answer(2)
+        self.want(other, 2)
+        server.answer(1)
+        self.want(late, 1)
+
+    def test_a_truncated_response_is_retried_once(self):
+        def truncate(server):
+            server.write(response(1).replace(b"7", b"8"))
+            server.shutdown(socket.SHUT_WR)
+
+        (first,) = self.burst(1)
+        truncate(first)
+        call = self.send(1, NEVER)
+        second = self.accept()
+        self.assertEqual(second.read(), b'{"n":1}')
+        truncate(second)
+        self.assertIsInstance(call.replies.get()[1], RisknetError)
+
+    def test_an_interrupted_caller_leaves_its_response_to_nobody(self):
+        (server,) = self.burst(1)
+        with mock.patch.object(Connection, "receive", side_effect=KeyboardInterrupt):
+            self.assertRaises(KeyboardInterrupt, self.send, 1, NEVER)
+        self.assertEqual([server.read(), server.read()], [b'{"n":1}', None])
+
+    def test_closing_ends_a_lent_connection_when_it_is_back(self):
+        (server,) = self.burst(1)
+        worker = self.pool._borrow()
+        self.pool.close()
+        self.pool._give_back(worker)
+        self.assertIsNone(server.read())
+
+    def test_a_proxy_without_keep_alive_is_usable(self):
+        call = self.send(1)
+        self.accept(b"Connection: close\r\n")
+        self.servers.get().answer(1)
+        self.want(call, 1)
+
+
+faulthandler.dump_traceback_later(120, exit=True)
+unittest.main(warnings="ignore")
