@@ -30,7 +30,8 @@ const (
 	// connectTimeout bounds one connection attempt, which may outlive the request that started it.
 	connectTimeout = 3 * time.Second
 	// idleTimeout is when we close an idle connection. It is shorter than the node's idle timeout.
-	idleTimeout    = time.Minute
+	// net/http reuses the newest idle connection first, so the spare ones time out after a burst.
+	idleTimeout    = 30 * time.Second
 	maxAnswerBytes = 16 << 20
 )
 

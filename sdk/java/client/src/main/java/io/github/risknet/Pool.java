@@ -14,17 +14,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLException;
 
 /**
  * The connections to one server. Each has a thread that takes calls from one queue. So no call
- * waits for a handshake while another connection is free, and no caller blocks on a socket.
+ * waits for a handshake while another connection is free, and no caller blocks on a socket. The
+ * connection that became idle last is used first, so that the spare ones time out after a burst.
  */
 final class Pool {
   private static final int MAX_CONNECTIONS = 64; // a node allows 512 for each certificate
   private static final int MAX_HANDSHAKES = 8;
   private static final int MAX_WAITING = 10_000;
-  private static final long IDLE_MILLIS = 30_000;
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
   /** A late answer is still read, because a new connection would cost more. */
   private static final long MIN_READ_MILLIS = 2000;
 
@@ -36,7 +38,10 @@ final class Pool {
 
   final String address;
   private final Tls tls;
+  private final Duration idleTimeout;
   private final Deque<Call> waiting = new ArrayDeque<>();
+  /** The idle threads that have not been woken, with the newest first. */
+  private final Deque<Thread> sleepers = new ArrayDeque<>();
   private int threads;
   private int connecting;
   private int idle;
@@ -45,8 +50,13 @@ final class Pool {
   private boolean isClosed;
 
   Pool(String address, Tls tls) {
+    this(address, tls, IDLE_TIMEOUT);
+  }
+
+  Pool(String address, Tls tls, Duration idleTimeout) {
     this.address = address;
     this.tls = tls;
+    this.idleTimeout = idleTimeout;
   }
 
   /** Queues a call. The caller keeps its own time, and cancels the future when it gives up. */
@@ -60,7 +70,7 @@ final class Pool {
       call.completeExceptionally(RisknetException.unavailable(address + why));
     } else {
       waiting.add(call);
-      notify();
+      wakeNewest();
       RisknetException failure = grow();
       if (failure != null) {
         call.completeExceptionally(failure);
@@ -88,7 +98,19 @@ final class Pool {
 
   synchronized void close() {
     isClosed = true;
-    notifyAll();
+    wakeAll();
+  }
+
+  private void wakeNewest() {
+    if (!sleepers.isEmpty()) {
+      LockSupport.unpark(sleepers.pop());
+    }
+  }
+
+  private void wakeAll() {
+    while (!sleepers.isEmpty()) {
+      wakeNewest();
+    }
   }
 
   private void dropCancelled() {
@@ -120,7 +142,7 @@ final class Pool {
       if (failure == null) {
         serve(connection, opened());
       }
-    } catch (IOException | InterruptedException expected) {
+    } catch (IOException expected) {
       // The connection has ended in any case.
     } finally {
       for (Call call : ended(failure != null)) {
@@ -161,7 +183,7 @@ final class Pool {
     return failed;
   }
 
-  private void serve(Connection connection, int born) throws InterruptedException {
+  private void serve(Connection connection, int born) {
     for (Call call = take(born); call != null; call = take(born)) {
       long millisLeft = TimeUnit.NANOSECONDS.toMillis(call.deadline - System.nanoTime());
       int timeout = (int) Math.max(millisLeft, MIN_READ_MILLIS);
@@ -179,32 +201,36 @@ final class Pool {
   }
 
   /** Returns null if the connection should end. */
-  private synchronized Call take(int born) throws InterruptedException {
-    long idleUntil = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(IDLE_MILLIS);
-    while (born == generation) {
-      dropCancelled();
-      if (!waiting.isEmpty()) {
-        Call call = waiting.remove();
-        grow();
-        return call;
+  private Call take(int born) {
+    Thread self = Thread.currentThread();
+    long idleUntil = System.nanoTime() + idleTimeout.toNanos();
+    for (boolean hasSlept = false; ; hasSlept = true) {
+      long nanosLeft = idleUntil - System.nanoTime();
+      synchronized (this) {
+        if (hasSlept) {
+          idle--;
+          sleepers.remove(self);
+        }
+        dropCancelled();
+        if (born == generation && !waiting.isEmpty()) {
+          Call call = waiting.remove();
+          grow();
+          return call;
+        }
+        if (born != generation || isClosed || nanosLeft <= 0 || self.isInterrupted()) {
+          return null;
+        }
+        idle++;
+        sleepers.push(self);
       }
-      if (isClosed || System.nanoTime() - idleUntil >= 0) {
-        break;
-      }
-      idle++;
-      try {
-        TimeUnit.NANOSECONDS.timedWait(this, idleUntil - System.nanoTime());
-      } finally {
-        idle--;
-      }
+      LockSupport.parkNanos(this, nanosLeft); // Object.notify would wake the oldest thread
     }
-    return null;
   }
 
   /** A call gets one more try, because a server that restarts closes idle connections. */
   private synchronized boolean repeatAfterBreak(Call call, int born) {
     generation = Math.max(generation, born + 1);
-    notifyAll();
+    wakeAll();
     if (call.isRepeated) {
       return false;
     }
