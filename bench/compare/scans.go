@@ -21,7 +21,9 @@ const (
 	restartGrace = 30 * time.Second
 	// The verification begins verifyDelayFactor times --for after the restart. By then, the scans after the restart
 	// must have finished, and the usual rate must have been measured.
-	verifyDelayFactor = 40
+	verifyDelayFactor = 32
+	// gapPerListing sets the time between two pairs during the verification, which takes 9 to 27 µs per listing.
+	gapPerListing = 700 * time.Nanosecond
 	// minScanningCores separates a node that scans without load from an idle one.
 	minScanningCores = 0.08
 )
@@ -50,7 +52,10 @@ func (n *network) measureScans(ctx context.Context, o options, reference *networ
 		return nil, err
 	}
 	verifyDelay, restartedAt := verifyDelayFactor*o.runDuration, time.Now()
-	n.environment = []string{"RISKNET_NODE_DISK_VERIFY_EVERY=" + verifyDelay.String()}
+	n.environment = []string{
+		"RISKNET_NODE_DISK_VERIFY_EVERY=" + verifyDelay.String(),
+		"RISKNET_NODE_LISTEN_REDIS=", "RISKNET_NODE_REDIS_PLAIN=false", // the defaults, which a test network changes
+	}
 	if err := errors.Join(n.testnet(ctx, "restart"), n.load()); err != nil {
 		return nil, err
 	}
@@ -69,9 +74,9 @@ func (n *network) measureScans(ctx context.Context, o options, reference *networ
 	pause(ctx, time.Until(verifyingBy))
 	// Between two pairs, the verification advances at full speed, so that the pairs sample several of its phases.
 	verifying, err := n.relativeRate(ctx, reference, verifyRateRow, func() error {
-		used, err := n.share(ctx, o.runDuration)
+		used, err := n.share(ctx, time.Duration(o.largeListingCount)*gapPerListing)
 		if err == nil && used < minScanningCores {
-			return errors.New("the verification ended before the last pair; lower --for, or raise --many")
+			return errors.New("the verification ended before the last pair; raise --many")
 		}
 		return err
 	})
