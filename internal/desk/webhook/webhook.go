@@ -23,6 +23,8 @@ const (
 	placeholder = "{{text}}"
 	// minPause is the least time between two messages.
 	minPause = time.Minute
+	// maxPause limits the pause between retries, because a hold request expires after two hours.
+	maxPause = 15 * time.Minute
 	timeout  = 10 * time.Second
 )
 
@@ -73,9 +75,15 @@ type Poster struct {
 	// Origin is the desk's URL.
 	Origin string
 
-	announced map[string]bool
-	triedAt   time.Time
-	err       atomic.Pointer[error]
+	deliveries map[string]delivery // by the key of each waiting item
+	triedAt    time.Time
+	err        atomic.Pointer[error]
+}
+
+// delivery is the state of one item. The zero value means that no message has named it yet.
+type delivery struct {
+	hasArrived bool
+	pause      time.Duration // before the next retry
 }
 
 // Err returns the error of the last message.
@@ -87,24 +95,29 @@ func (p *Poster) Err() error {
 }
 
 // Announce posts those of the waiting items that are new, unless it has tried within the last minute. They stay new
-// until a message has arrived.
+// until a message has arrived. Each failure doubles an item's pause, and the shortest pause applies, so earlier
+// failures do not delay a new item.
 func (p *Poster) Announce(ctx context.Context, waiting []Item, now time.Time) {
 	var news []Item
-	announced := map[string]bool{}
+	deliveries, pause := map[string]delivery{}, maxPause
 	for _, item := range waiting {
-		if announced[item.key] = p.announced[item.key]; !announced[item.key] {
+		state := p.deliveries[item.key]
+		deliveries[item.key] = state
+		if !state.hasArrived {
 			news = append(news, item)
+			pause = min(pause, state.pause)
 		}
 	}
-	p.announced = announced
-	if len(news) == 0 || now.Sub(p.triedAt).Abs() < minPause {
+	p.deliveries = deliveries
+	if len(news) == 0 || now.Sub(p.triedAt).Abs() < max(pause, minPause) {
 		return
 	}
 	p.triedAt = now
 	err := p.post(ctx, message(news, p.Origin, p.Language == "zh-CN"))
 	p.err.Store(&err)
 	for _, item := range news {
-		announced[item.key] = err == nil
+		doubled := max(2*deliveries[item.key].pause, minPause)
+		deliveries[item.key] = delivery{hasArrived: err == nil, pause: min(doubled, maxPause)}
 	}
 }
 
