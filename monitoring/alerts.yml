@@ -125,6 +125,15 @@ groups:
           summary: "{{ $labels.instance }} is receiving more checks than it can process in time."
           description: "Send some checks to another node, or add CPU cores."
           runbook: docs/reference/metrics.md#alerts
+      - alert: RisknetRefusesConnections
+        # Port scanners cause not_tls and timeout.
+        expr: sum by (job, instance, cause) (increase(risknet_connections_refused_total{cause!~"not_tls|timeout"}[5m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing connections, so some payments may go unchecked."
+          description: "Search its log for “refused connections” to find the caller."
+          runbook: docs/operate/monitor.md#refused-connections
       - alert: RisknetUnenforced
         expr: risknet_unenforced == 1
         for: 10m

@@ -19,6 +19,7 @@ tests:
       - {series: 'risknet_answers_stale_total{instance="n1"}', values: 7x180} # long ago
       - {series: 'risknet_check_notes_total{instance="n1", field="payment.channel"}', values: 7x180}
       - {series: 'risknet_checks_refused_total{instance="n1", why="late"}', values: 0x60 9x120} # one burst
+      - {series: 'risknet_connections_refused_total{instance="n1", listener="api", cause="not_tls"}', values: 0+1x180} # a port scanner
       - {series: 'risknet_unenforced{instance="n1"}', values: 0x180}
       - {series: 'risknet_stops_unusual{job="risknet", instance="n1"}', values: 0x180}
       - {series: 'risknet_journal_dropped_total{instance="n1"}', values: 0x180}
@@ -126,6 +127,7 @@ tests:
       - {series: 'risknet_check_notes_total{instance="n1", field="payment.scene"}', values: _x9 1x20} # the first one ever
       - {series: 'risknet_check_notes_total{instance="n1", field="payment.channel"}', values: 4x9 4+1x20}
       - {series: 'risknet_checks_refused_total{instance="n1", why="door"}', values: 0x9 1+5x20}
+      - {series: 'risknet_connections_refused_total{instance="n1", listener="http", cause="certificate_limit"}', values: 0x9 1+5x20}
       - {series: 'risknet_unenforced{instance="n1"}', values: 1x30}
       - {series: 'risknet_stops_unusual{job="risknet", instance="n1"}', values: 0x9 1x20} # both nodes of the institution say so
       - {series: 'risknet_stops_unusual{job="risknet", instance="n2"}', values: 0x9 1x20}
@@ -143,6 +145,7 @@ tests:
           - {labels: '{alertname="RisknetUnreadableFields", field="payment.channel"}', value: 1}
           - {labels: '{alertname="RisknetStopsUnusual"}', value: 1}
           - {labels: '{alertname="RisknetRefusesChecks"}', value: 1}
+          - {labels: '{alertname="RisknetRefusesConnections"}', value: 1}
           - {labels: '{alertname="RisknetUnenforced"}', value: 1}
           - {labels: '{alertname="RisknetRulesOff"}', value: 1}
           - {labels: '{alertname="RisknetJournalDrops"}', value: 1}

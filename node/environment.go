@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/node/internal/descriptors"
 	"github.com/risknet/risknet/node/system"
@@ -32,6 +34,8 @@ type Environment struct {
 	// descriptors returns the number of open file descriptors and their limit, or zeros if they are
 	// not known. It is nil if Listen is substituted, because such connections may need no descriptors.
 	descriptors func() (open, limit int)
+	// refusals counts refused connections. The node shares it with the probe server, which outlasts it.
+	refusals *prometheus.CounterVec
 }
 
 func (e Environment) withDefaults() Environment {
@@ -53,6 +57,9 @@ func (e Environment) withDefaults() Environment {
 	}
 	if e.Memory == nil {
 		e.Memory = system.Memory
+	}
+	if e.refusals == nil {
+		e.refusals = newRefusalCounter()
 	}
 	if e.Synced == nil {
 		e.Synced = func() {}

@@ -56,7 +56,7 @@ func (n *Node) serveHTTP(ctx context.Context) error {
 		Handler:      routes.handlers[jsonMethods],
 		MaxBodyBytes: min(usualCheckBytes, int64(n.cfg.Limits.Message)),
 	}
-	err := keepalive.Serve(server, tls.NewListener(n.listeners.http, n.creds.ServerTLS(httpListener)), checks)
+	err := keepalive.Serve(server, identity.NewTLSListener(n.listeners.http, n.creds.ServerTLS(httpListener)), checks)
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -201,6 +201,8 @@ func openProbes(address string, env Environment, log *slog.Logger) (*probes, err
 	if err != nil {
 		return nil, problem.Errorf("listen.probe: %w; use an address of this machine with a free port", err)
 	}
+	listener = new(identity.Credentials).Listen(listener, maxProbes)
+	watchRefusals(listener, "probe", env, log)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", p.readyz)
@@ -211,7 +213,7 @@ func openProbes(address string, env Environment, log *slog.Logger) (*probes, err
 	p.server.SetKeepAlivesEnabled(false)
 	go func() {
 		defer close(p.done)
-		if err := p.server.Serve(new(identity.Credentials).Listen(listener, maxProbes)); !errors.Is(err, http.ErrServerClosed) {
+		if err := p.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			log.Error("the health probe server has stopped", "error", err)
 		}
 	}()

@@ -247,6 +247,7 @@ func (n *Node) listen() error {
 			listener = socketwait.Listen(listener)
 		}
 		*l.into = n.disk.descriptors.listeners.Listen(n.creds, listener, n.cfg.Limits.Connections)
+		watchRefusals(*l.into, l.name, n.env, n.log)
 	}
 	n.warnOfLowLimits(&n.disk.descriptors)
 	return nil

@@ -20,7 +20,7 @@ func openTestProbes(t *testing.T) (*probes, string) {
 		}
 		return l, err
 	}}
-	p, err := openProbes("127.0.0.1:7005", env, slog.New(slog.DiscardHandler))
+	p, err := openProbes("127.0.0.1:7005", env.withDefaults(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/statemachine"
 	"github.com/risknet/risknet/risk"
 )
@@ -23,7 +24,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 		ID:                r.recovery.self.raftServerID(),
 		Advertise:         r.cfg.Listen.Raft,
 		Dir:               filepath.Join(r.cfg.Data, "raft"),
-		Listener:          tls.NewListener(listener, acceptProcessIDs(r.creds.ServerTLS(raftListener))), // callers send a process id, which reveals clones
+		Listener:          identity.NewTLSListener(listener, acceptProcessIDs(r.creds.ServerTLS(raftListener))), // callers send a process id, which reveals clones
 		Dial:              r.dialRaft,
 		Gate:              &r.gate,
 		Now:               r.now,

@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -32,6 +33,7 @@ func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer
 	for {
 		if secure, ok := conn.(*tls.Conn); ok {
 			if err := secure.HandshakeContext(ctx); err != nil {
+				identity.ReportHandshake(secure.NetConn(), err) // the listener cannot see that ctx has expired
 				return nil, err
 			}
 			state := secure.ConnectionState()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/node/serving"
 )
 
@@ -17,7 +18,7 @@ func (n *Node) serveRedis(ctx context.Context) error {
 	}
 	open := n.listeners.redis
 	if !n.cfg.Redis.Plain {
-		open = tls.NewListener(open, n.creds.ServerTLS(redisListener))
+		open = identity.NewTLSListener(open, n.creds.ServerTLS(redisListener))
 	}
 	if err := n.newRedis().Serve(ctx, open); err != nil {
 		return fmt.Errorf("redis: %w", err)

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/node/env"
@@ -86,6 +87,7 @@ type callerCredentials struct {
 func (c *callerCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	conn, info, err := c.TransportCredentials.ServerHandshake(raw)
 	if err != nil {
+		identity.ReportHandshake(raw, err)
 		return nil, nil, err
 	}
 	return conn, newCallerInfo(c.creds, info.(credentials.TLSInfo).State), nil

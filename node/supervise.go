@@ -22,6 +22,7 @@ var errReopen = errors.New("the node must be reopened")
 // Serve opens a node and runs it until ctx is done or the node fails. It reopens the node after a
 // recoverable failure. If onOpen is not nil, Serve calls it each time the node has been opened.
 func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, onOpen func(*Node)) error {
+	env.refusals = newRefusalCounter()
 	log = alarms.RecordAlarms(log, env.withDefaults().Now)
 	probes, err := openProbes(cfg.Listen.Probe, env.withDefaults(), log)
 	if err != nil {

@@ -2,12 +2,14 @@ package identity
 
 import (
 	"crypto/sha256"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -41,6 +43,10 @@ type trackedConn struct {
 	registry *connRegistry
 	release  func() // called once when the connection is closed; may be nil
 	inbound  bool
+
+	onRefusal func(Refusal) // nil if the connection is outbound
+	isRefused atomic.Bool
+	secure    atomic.Pointer[tls.Conn] // set by NewTLSListener
 
 	fingerprint        Fingerprint        // registry.mu guards these five fields
 	caller             *CallerCertificate // nil if the connection is outbound
@@ -130,7 +136,11 @@ func (c *trackedConn) Close() error {
 	if isFirstClose && c.release != nil {
 		c.release()
 	}
-	return c.Conn.Close()
+	err := c.Conn.Close()
+	if isFirstClose {
+		c.reportFailedHandshake()
+	}
+	return err
 }
 
 func (r *connRegistry) removeInbound(fingerprint Fingerprint) {

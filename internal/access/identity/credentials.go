@@ -2,6 +2,7 @@ package identity
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -74,6 +75,9 @@ func (c *Credentials) ServerTLS(listener Listener) *tls.Config {
 	roles := c.roles(listener)
 	return &tls.Config{MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			if !slices.Contains(hello.SupportedVersions, tls.VersionTLS13) {
+				reportRefusal(hello.Conn, oldTLSVersion) // package tls then sends the alert
+			}
 			bundle := c.current.Load()
 			cas := bundle.CAs
 			if acceptsPrograms(roles) {
@@ -86,24 +90,36 @@ func (c *Credentials) ServerTLS(listener Listener) *tls.Config {
 				ClientAuth:             tls.RequireAndVerifyClientCert,
 				ClientCAs:              cas,
 				VerifyConnection: func(state tls.ConnectionState) error {
-					// programChains is set if the caller is a client program certified by the
-					// institution's own CA.
-					peer, programChains, err := c.identifyCaller(bundle, state)
-					if err == nil {
-						err = validateRole(peer, listener, roles)
-					}
+					cause, err := c.admitCaller(hello.Conn, bundle, state, listener)
 					if err != nil {
-						return err
+						reportRefusal(hello.Conn, Refusal{Cause: cause, Err: err, Caller: callerName(state.PeerCertificates[0])})
 					}
-					leaf := state.PeerCertificates[0]
-					if err := c.conns.register(hello.Conn, leaf, programChains); err != nil {
-						return err
-					}
-					c.recordCaller(hello.Conn, newCallerCertificate(peer, leaf, programChains))
-					return nil
+					return err
 				},
 			}, nil
 		}}
+}
+
+// admitCaller registers a connection whose certificate chain has been verified, or returns why it is refused.
+func (c *Credentials) admitCaller(conn net.Conn, bundle *Bundle, state tls.ConnectionState, listener Listener) (RefusalCause, error) {
+	// programChains is set if the caller is a client program certified by the institution's own CA.
+	peer, programChains, err := c.identifyCaller(bundle, state)
+	if err != nil {
+		return RefusedUntrusted, err
+	}
+	if err := validateRole(peer, listener, c.roles(listener)); err != nil {
+		return RefusedRole, err
+	}
+	leaf := state.PeerCertificates[0]
+	err = c.conns.register(conn, leaf, programChains)
+	if errors.Is(err, errRevoked) || errors.Is(err, errProgramRevoked) {
+		return RefusedRevoked, err
+	}
+	if err != nil {
+		return RefusedCertificateLimit, err
+	}
+	c.recordCaller(conn, newCallerCertificate(peer, leaf, programChains))
+	return "", nil
 }
 
 // ClientTLS returns the TLS configuration for one connection to a node. If expected is not empty,

@@ -21,9 +21,10 @@ const acceptRetryInterval = 50 * time.Millisecond
 // are identified, it closes the new one. Only one goroutine may call Accept.
 type limitListener struct {
 	net.Listener
-	registry *connRegistry
-	group    *ListenerGroup
-	limit    int
+	registry  *connRegistry
+	group     *ListenerGroup
+	limit     int
+	onRefusal func(Refusal) // see WatchRefusals
 
 	mu           sync.Mutex
 	open         map[*trackedConn]uint64 // the value is the order of arrival
@@ -61,6 +62,7 @@ func (l *limitListener) countConnections() int {
 func (l *limitListener) add(conn net.Conn) *trackedConn {
 	var c *trackedConn
 	c = l.registry.trackAccepted(conn, func() { l.remove(c) })
+	c.onRefusal = l.onRefusal
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.unidentified) > 2*l.prunedLength+16 {
@@ -79,8 +81,8 @@ func (l *limitListener) remove(c *trackedConn) {
 	delete(l.open, c)
 }
 
-// closeNewest closes the newest connection, if there is one. The connections of other nodes are
-// usually older.
+// closeNewest closes the newest connection, if there is one, because the group is full. The
+// connections of other nodes are usually older.
 func (l *limitListener) closeNewest() {
 	var newest *trackedConn
 	l.mu.Lock()
@@ -91,16 +93,18 @@ func (l *limitListener) closeNewest() {
 	}
 	l.mu.Unlock()
 	if newest != nil {
+		reportRefusal(newest, groupFull)
 		_ = newest.Close()
 	}
 }
 
 // closeUnidentified closes the oldest unidentified connection, and reports whether there was one.
-func (l *limitListener) closeUnidentified() bool {
+func (l *limitListener) closeUnidentified(why Refusal) bool {
 	oldest := l.removeOldestUnidentified()
 	if oldest == nil {
 		return false
 	}
+	reportRefusal(oldest, why)
 	_ = oldest.Close()
 	return true
 }
@@ -122,7 +126,8 @@ func (l *limitListener) removeOldestUnidentified() *trackedConn {
 // for their handshakes to time out.
 func (l *limitListener) Close() error {
 	err := l.Listener.Close()
-	for l.closeUnidentified() {
+	for c := l.removeOldestUnidentified(); c != nil; c = l.removeOldestUnidentified() {
+		_ = c.Close()
 	}
 	return err
 }

@@ -22,7 +22,7 @@ func (g *ListenerGroup) Listen(c *Credentials, l net.Listener, limit int) net.Li
 	defer g.mu.Unlock()
 	listener := &limitListener{
 		Listener: l, registry: &c.conns, group: g, limit: limit,
-		open: map[*trackedConn]uint64{},
+		open: map[*trackedConn]uint64{}, onRefusal: func(Refusal) {},
 	}
 	g.listeners = append(g.listeners, listener)
 	return listener
@@ -48,7 +48,7 @@ func (g *ListenerGroup) SetLimit(limit int) {
 	defer g.mu.Unlock()
 	g.limit = limit
 	for limit > 0 && g.countConnections() > limit {
-		if busiest := g.busiest(); !busiest.closeUnidentified() {
+		if busiest := g.busiest(); !busiest.closeUnidentified(groupFull) {
 			busiest.closeNewest()
 		}
 	}
@@ -64,27 +64,34 @@ func (g *ListenerGroup) busiest() *limitListener {
 func (g *ListenerGroup) admit(l *limitListener, conn net.Conn) net.Conn {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.makeRoom(l) {
+	var refusal Refusal
+	var hasRoom bool
+	if l.countConnections() >= l.limit {
+		refusal, hasRoom = listenerFull, l.closeUnidentified(listenerFull)
+	} else {
+		refusal, hasRoom = groupFull, g.makeRoom(l)
+	}
+	if !hasRoom {
+		refusal.Address = conn.RemoteAddr()
+		l.onRefusal(refusal)
 		return nil
 	}
 	return l.add(conn)
 }
 
-// makeRoom reports whether l may have one more connection. It closes another one if necessary.
+// makeRoom reports whether the group's limit allows l one more connection. It closes another one if
+// necessary.
 func (g *ListenerGroup) makeRoom(l *limitListener) bool {
-	if l.countConnections() >= l.limit {
-		return l.closeUnidentified()
-	}
 	if g.limit == 0 || g.countConnections() < g.limit {
 		return true
 	}
 	busiest := g.busiest()
-	if busiest.closeUnidentified() {
+	if busiest.closeUnidentified(groupFull) {
 		return true
 	}
 	if busiest.countConnections() > l.countConnections()+1 {
 		busiest.closeNewest()
 		return true
 	}
-	return l.closeUnidentified()
+	return l.closeUnidentified(groupFull)
 }
