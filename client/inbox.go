@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 )
 
-// Inbox calls visit for each inbox entry that changed after the cursor.
+// Inbox calls visit once for each inbox entry that changed after the cursor. From protocol 11, a node
+// that did not issue the cursor starts from the beginning, so a failover skips nothing.
 func (c *Client) Inbox(ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error) error {
 	fetch := func(after uint64) ([]*apiv1.InboxEntry, bool, error) {
 		page, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListInboxResponse, error) {
@@ -23,7 +23,7 @@ func (c *Client) Inbox(ctx context.Context, after uint64, states []string, visit
 		})
 		return page.GetEntries(), page.GetMore(), err
 	}
-	return loop.Items(after, (*apiv1.InboxEntry).GetCursor, fetch, visit)
+	return visitChanges(after, fetch, visit)
 }
 
 // FollowInbox is like [Client.Inbox], but then waits for new entries until ctx is done. It

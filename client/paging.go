@@ -47,6 +47,34 @@ func oncePerID[Item interface{ GetId() string }](visit func(Item) error) func(It
 	}
 }
 
+// changingItem gets a new cursor with each change.
+type changingItem interface {
+	GetId() string
+	GetCursor() uint64
+}
+
+// visitChanges visits the newest version of each item that changed after a cursor, oldest change first.
+// It reads all pages first, because a later page repeats an item after a change or a failover. If
+// that version were dropped instead, a caller that saves the last cursor would never see the change.
+func visitChanges[Item changingItem](after uint64, fetch func(after uint64) ([]Item, bool, error), visit func(Item) error) error {
+	var items []Item
+	lastIndex := map[string]int{}
+	fetchErr := loop.Items(after, Item.GetCursor, fetch, func(item Item) error {
+		lastIndex[item.GetId()] = len(items)
+		items = append(items, item)
+		return nil
+	})
+	for i, item := range items {
+		if lastIndex[item.GetId()] != i {
+			continue
+		}
+		if err := visit(item); err != nil {
+			return err
+		}
+	}
+	return fetchErr
+}
+
 // cursorReader reads a resumable stream of items, such as alerts. Cursors are specific to a node,
 // so it never fails over.
 type cursorReader[T any] struct {

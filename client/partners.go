@@ -85,7 +85,10 @@ func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visi
 		})
 		return page.GetHolds(), page.GetMore(), err
 	}
-	return loop.Items(request.After, (*apiv1.Hold).GetCursor, fetch, oncePerID(visit))
+	if request.NewestFirst {
+		return loop.Items(request.After, (*apiv1.Hold).GetCursor, fetch, oncePerID(visit))
+	}
+	return visitChanges(request.After, fetch, visit)
 }
 
 // FollowHolds is like [Client.Holds], but then waits for changes until ctx is done. It reconnects
@@ -143,7 +146,10 @@ func (c *Client) Warnings(
 		})
 		return page.GetWarnings(), page.GetMore(), err
 	}
-	return loop.Items(request.After, (*apiv1.OrderWarning).GetCursor, fetch, oncePerID(visit))
+	if request.NewestFirst {
+		return loop.Items(request.After, (*apiv1.OrderWarning).GetCursor, fetch, oncePerID(visit))
+	}
+	return visitChanges(request.After, fetch, visit)
 }
 
 // Partners returns the other institutions that run a node, with the number of requests exchanged

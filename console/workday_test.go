@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
@@ -178,6 +179,20 @@ func TestManyEntriesLeaveOutThoseOfOthersAndNewOnes(t *testing.T) {
 	if got := node.handledEntries; len(got) != 1 || got[0].Id != "a" || got[0].By != "Wang" {
 		t.Errorf("handled %v", got)
 	}
+}
+
+func TestAllEntriesOfAnotherNodeAreNotClosedUnseen(t *testing.T) {
+	shown, current := loop.NewCursorTag("n2"), loop.NewCursorTag("n3")
+	node := &fakeNode{}
+	node.inbox = []*apiv1.InboxEntry{{Id: "unseen", Cursor: current.Cursor(1), What: "subject_listed", State: "new"}}
+	web := openConsole(t, node, "")
+	page := web.post(400, "inbox-many?what=customers", "all_until", fmt.Sprint(shown.Cursor(40)), "state", "done")
+	wantTexts(t, page, "reload the inbox")
+	if len(node.handledEntries) > 0 {
+		t.Errorf("handled %v", node.handledEntries)
+	}
+	page = web.post(200, "inbox-many?what=customers", "all_until", fmt.Sprint(current.Cursor(1)), "state", "done")
+	wantTexts(t, web.finished(page), "Tasks updated: 1.")
 }
 
 func TestAnEscrowIsStartedFilledAndDecided(t *testing.T) {

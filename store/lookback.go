@@ -266,6 +266,9 @@ func (j *Journal) Changed() <-chan struct{} {
 	return j.changed
 }
 
+// NextAlertCursor returns a number above the cursors of all alerts that readers can see.
+func (j *Journal) NextAlertCursor() uint64 { return j.visibleAlertsEnd.Load() }
+
 // Alerts returns up to limit alerts that follow the cursor, in order. lost counts the alerts that
 // were skipped because they had been removed or could not be read.
 func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, err error) {

@@ -18,6 +18,7 @@
 // - movedlistings.go: finds the subjects and imports whose listings have moved to a new token
 // - settlement.go: adds settlement advice to the entries of listed subjects
 // - owndata.go: puts the read positions into backups
+// - cursor.go: converts cursors for API clients
 // - service.go: the API with which people and programs read and close entries
 //
 // An entry tracks a single matter, such as a complaint, and is updated as the matter develops. Each
@@ -89,6 +90,7 @@ type Box struct {
 	file           *recordfile.File             // persists ledgerSize and alertCursor
 	ledgerSize     uint64                       // read position in the ledger
 	alertCursor    uint64                       // read position in the alerts
+	lastPosition   uint64                       // the highest cursor of any record
 	entries        map[string]*storedEntry      // by id
 	paymentsByNode map[string]map[string]uint32 // number of payments found, by entry id and node
 	changed        chan struct{}                // closed on the next change

@@ -31,6 +31,7 @@ func (b *Box) paymentCountRecord(id string, payments uint32, endsAt int64) share
 }
 
 func (b *Box) applyRecord(r *shared.Record) {
+	b.lastPosition = max(b.lastPosition, r.Cursor)
 	content := &apiv1.InboxRecord{}
 	if err := content.UnmarshalVT([]byte(r.Value)); err != nil {
 		return // written by a newer version

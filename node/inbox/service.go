@@ -32,7 +32,11 @@ func (k *Keeper) ListInbox(ctx context.Context, req *apiv1.ListInboxRequest) (*a
 		limit = maxEntriesPerResponse
 	}
 	response := &apiv1.ListInboxResponse{}
-	response.Entries, response.More = k.After(req.After, limit, req.States)
+	response.Entries, response.More = k.After(k.positionOf(req.After), limit, req.States)
+	tag := k.cursorTag()
+	for i, e := range response.Entries {
+		response.Entries[i] = withCursorTag(e, tag)
+	}
 	return response, nil
 }
 
@@ -49,14 +53,14 @@ func (k *Keeper) WatchInbox(req *apiv1.ListInboxRequest, stream grpc.ServerStrea
 	if err := validateStates(req.States); err != nil {
 		return err
 	}
-	lastSent := req.After
+	lastSent := k.positionOf(req.After)
 	read := func(after uint64) ([]*apiv1.InboxEntry, bool, error) {
 		entries, hasMore := k.After(after, maxEntriesPerResponse, req.States)
 		return entries, hasMore, nil
 	}
 	send := func(e *apiv1.InboxEntry) error {
 		lastSent = e.Cursor
-		return stream.Send(e)
+		return stream.Send(withCursorTag(e, k.cursorTag()))
 	}
 	err := loop.Watch(stream.Context(), k.Closing, func() (<-chan struct{}, error) {
 		changed := k.Changed()
@@ -100,7 +104,7 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	return e, nil
+	return withCursorTag(e, k.cursorTag()), nil
 }
 
 // validateResult validates req.Result and replaces it with its canonical name. Valid results are

@@ -37,7 +37,13 @@ func (inbox *testInbox) MoreAlerts() <-chan struct{} { return nil }
 // newTestInbox returns the inbox of the institution selected by ownID.
 func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInbox {
 	t.Helper()
+	return newTestInboxUnder(t, risk.ProtocolVersion, ownID)
+}
+
+func newTestInboxUnder(t *testing.T, protocol uint32, ownID func(*ledgertest.Ledger) risk.ID) *testInbox {
+	t.Helper()
 	inbox := &testInbox{t: t, Ledger: ledgertest.New(t)}
+	inbox.Protocol = protocol
 	now := func() time.Time { return inbox.At }
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)

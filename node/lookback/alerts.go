@@ -58,7 +58,7 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 	if s.keeper == nil {
 		return errNoJournal
 	}
-	lastSent := req.After
+	lastSent := s.positionOf(req.After)
 	send := func(alert *apiv1.Alert) error {
 		lastSent = alert.Cursor
 		return stream.Send(alert)

@@ -34,6 +34,16 @@ func splitCursor(cursor, node string) (after uint64, others []string, err error)
 	return after, others, nil
 }
 
+// positionOf returns the alert after which a reader resumes. A journal numbers its alerts from the
+// microsecond of its creation, so another journal's cursor lies below or above them all. In both
+// cases, the reader starts from the beginning.
+func (s *Service) positionOf(cursor uint64) uint64 {
+	if cursor >= s.keeper.journal.NextAlertCursor() {
+		return 0
+	}
+	return cursor
+}
+
 // ListAlerts returns a page of this node's alerts.
 func (s *Service) ListAlerts(_ context.Context, req *apiv1.ListAlertsRequest) (*apiv1.ListAlertsResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
@@ -47,6 +57,7 @@ func (s *Service) ListAlerts(_ context.Context, req *apiv1.ListAlertsRequest) (*
 	if err != nil {
 		return nil, err
 	}
+	after = s.positionOf(after)
 	response := &apiv1.ListAlertsResponse{Node: s.keeper.Config.Name}
 	if response.Alerts, response.More, err = s.alertsAfter(after); err != nil {
 		return nil, err

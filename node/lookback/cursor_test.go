@@ -22,3 +22,18 @@ func FuzzCursorKeepsThePartsOfOtherNodes(f *testing.F) {
 		}
 	})
 }
+
+func TestCursorOfAnotherJournalSkipsNoAlert(t *testing.T) {
+	const alert, microsPerSecond = "listed T-1 allow step_up", 1_000_000
+	node := newTestNode(t)
+	node.checkPayment("member", "T-1", phone)
+	node.reportPhones(node.Members[0], 1, phone)
+	node.searchListingChanges()
+	cursor := node.wantAlerts(0, alert)
+	node.wantAlerts(cursor)
+	for _, foreign := range []uint64{cursor - microsPerSecond, cursor + microsPerSecond} {
+		if got := node.alerts(foreign); len(got) != 1 || got[0].Cursor != cursor {
+			t.Errorf("after %d: got %v, want the alert %d", foreign, got, cursor)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/console/internal/tasks"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -65,6 +66,9 @@ func (h *Handlers) chosenEntries(pc *web.Page) ([]*apiv1.InboxEntry, error) {
 	}
 	// "All" leaves out entries that are newer than the page or have changed, because nobody has seen them.
 	newestShown, _ := strconv.ParseUint(pc.PostForm.Get("all_until"), 10, 64)
+	if pc.PostForm.Has("all_until") && !haveTagOf(newestShown, entries) {
+		return nil, web.Errorf("entry: this list came from another node or is out of date, so no task was changed; reload the inbox, then select the tasks again")
+	}
 	filter := pc.URL.Query().Get("what")
 	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool {
 		isOneOfAll := pc.PostForm.Has("all_until") && e.Cursor <= newestShown && h.isInList(e, filter, false)
@@ -74,6 +78,17 @@ func (h *Handlers) chosenEntries(pc *web.Page) ([]*apiv1.InboxEntry, error) {
 		return nil, web.Errorf("entry: no open task is selected; select the tasks, then click the button")
 	}
 	return entries, nil
+}
+
+// haveTagOf reports whether the entries' cursors can be compared with cursor. After a failover, they cannot.
+func haveTagOf(cursor uint64, entries []*apiv1.InboxEntry) bool {
+	want, _ := loop.SplitCursor(cursor)
+	for _, e := range entries {
+		if tag, _ := loop.SplitCursor(e.Cursor); tag != want {
+			return false
+		}
+	}
+	return true
 }
 
 func (h *Handlers) handleOneOfMany(

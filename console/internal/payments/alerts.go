@@ -319,7 +319,14 @@ type alertCache struct {
 	mu         sync.Mutex
 	lastCursor uint64 // cursor of the last alert that was read
 	alerts     []*apiv1.Alert
+	isCached   map[alertKey]bool
 	lostAlerts uint64 // number of alerts the node dropped before they were read
+}
+
+// alertKey identifies an alert. A node repeats its alerts after a load balancer has switched nodes.
+type alertKey struct {
+	cursor   uint64
+	atMillis int64
 }
 
 // Read fetches new alerts from the node and returns all cached alerts. To keep the page responsive,
@@ -329,10 +336,18 @@ func (c *alertCache) Read(
 ) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.isCached == nil {
+		c.isCached = map[alertKey]bool{}
+	}
 	start := time.Now()
 	err = node.WatchAlerts(ctx, c.lastCursor, false, func(a *apiv1.Alert) error {
-		c.alerts = append(c.alerts, a)
 		c.lastCursor = a.Cursor
+		key := alertKey{a.Cursor, a.AtMs}
+		if c.isCached[key] {
+			return nil
+		}
+		c.isCached[key] = true
+		c.alerts = append(c.alerts, a)
 		c.lostAlerts += a.Lost
 		if len(c.alerts)%1000 == 0 && time.Since(start) > web.SlowDataTimeout {
 			return web.ErrTimeBudgetExceeded
@@ -340,6 +355,9 @@ func (c *alertCache) Read(
 		return nil
 	})
 	if excess := len(c.alerts) - maxAlerts; excess > 0 {
+		for _, a := range c.alerts[:excess] {
+			delete(c.isCached, alertKey{a.Cursor, a.AtMs})
+		}
 		c.alerts = slices.Clone(c.alerts[excess:])
 	}
 	isComplete = !errors.Is(err, web.ErrTimeBudgetExceeded)

@@ -94,6 +94,7 @@ func Open(e *env.Env) (*Keeper, error) {
 	if err := k.save(); err != nil {
 		return nil, err
 	}
+	e.OwnData.Generation = k.state.Generation
 	e.OwnData.OnRegister = k.restoreAtRegistration
 	k.registerContacts()
 	return k, nil

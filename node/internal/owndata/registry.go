@@ -54,6 +54,8 @@ type CopyStep struct {
 // Registry holds the kinds of one node. It is safe for concurrent use. A nil Registry ignores all
 // kinds, so that a feature can be tested without one.
 type Registry struct {
+	// Generation changes when the node starts without some of its own data. It is set before any kind registers.
+	Generation string
 	// OnRegister, if not nil, is called with each new kind. Set it before the first call of Register.
 	OnRegister func(*Kind)
 	// OnControlSaved and OnCopied, if not nil, are called by SetVersion and RecordCopy. Set them before

@@ -274,9 +274,9 @@ Each merchant has one entry. When something else happens to the merchant, that e
 new again.
 
 To resume after an interruption, use --after with the "cursor" field of the last entry that you
-handled. All nodes of your institution have the same entries, but a cursor works only on the node
-that it came from.`,
-		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 17 --follow -o ndjson | ./handle",
+handled. All nodes of your institution have the same entries. From protocol 11, a cursor from
+another node may repeat entries, but never skips any.`,
+		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 4503599645613107 --follow -o ndjson | ./handle",
 		Args:    cobra.NoArgs,
 	}
 	after := cmd.Flags().Uint64("after", 0,

@@ -182,7 +182,7 @@ func (f *holdFilter) buildRequest(ctx context.Context, c *client.Client) (*apiv1
 		req.Order = number
 	}
 	name, err := resolvePartnerFilter(ctx, c, req.Partner, func() (bool, error) {
-		return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner})
+		return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner, NewestFirst: true})
 	})
 	if err != nil {
 		return nil, err
