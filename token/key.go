@@ -69,6 +69,7 @@ type state struct {
 	sum [sha256.Size]byte
 
 	short *short // nil if the library does not support it
+	lanes *lanes // may be nil
 }
 
 // NewHasher returns the hasher of a key.
@@ -78,6 +79,7 @@ func NewHasher(key Key) *Hasher {
 		secret := key.Secret()
 		s := &state{mac: hmac.New(sha256.New, secret[:]), msg: make([]byte, 0, 128)}
 		s.short = newShort(secret, s.mac)
+		s.lanes = newLanes(s.short)
 		return s
 	}
 	return h
@@ -89,12 +91,16 @@ func (h *Hasher) Token(kind risk.Kind, value string) risk.Token { return hashed(
 // hashed is Token for a string or a buffer.
 func hashed[T string | []byte](h *Hasher, kind risk.Kind, value T) risk.Token {
 	s := h.states.Get().(*state)
+	token := hashedWith(s, kind, value)
+	h.states.Put(s)
+	return token
+}
+
+func hashedWith[T string | []byte](s *state, kind risk.Kind, value T) risk.Token {
 	if len(value) <= maxShort && s.short != nil {
-		s.short.begin(kind, len(value))
+		writeHead(&s.short.block, kind, len(value))
 		copy(s.short.block[head:], value)
-		token := s.short.token(head + len(value))
-		h.states.Put(s)
-		return token
+		return s.short.token(head + len(value))
 	}
 	s.msg = append(s.msg[:0], Version, byte(kind))
 	s.msg = binary.BigEndian.AppendUint16(s.msg, uint16(len(value)))
@@ -106,6 +112,5 @@ func hashed[T string | []byte](h *Hasher, kind risk.Kind, value T) risk.Token {
 	// buffer of the HMAC, Reset does this.
 	s.mac.Reset()
 	clear(s.msg)
-	h.states.Put(s)
 	return token
 }

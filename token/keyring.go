@@ -18,6 +18,9 @@ type Keyring struct {
 	newForms        bool      // listings use the new normal forms
 	listsPlainForms bool      // listings can have the token of a plain form
 	codes           *Codes    // the directory of institution codes, or nil
+
+	// borrowed holds a state of each hasher. It is set only in the private copy that AppendManyLookups uses.
+	borrowed [risk.MaxLiveEpochs]*state
 }
 
 // NewKeyring returns a keyring with one or two keys, in any order.
@@ -193,7 +196,7 @@ func (r *Keyring) appendNormalTokens(dst []risk.TokenLookup, s *Subject, inUse *
 	dst = r.appendValueTokens(dst, s.Kind, s.Value, inUse)
 	if s.Former != "" {
 		from := len(dst)
-		dst = removeDuplicates(r.appendValueTokens(dst, s.Kind, s.Former, inUse), first, from)
+		dst = r.removeDuplicates(r.appendValueTokens(dst, s.Kind, s.Former, inUse), first, from)
 	}
 	if !hasEarlierForms[s.Kind] {
 		return dst
@@ -213,7 +216,8 @@ func (r *Keyring) appendNormalTokens(dst []risk.TokenLookup, s *Subject, inUse *
 // removeDuplicates removes the tokens in lookups[mid:] that appear earlier in lookups[start:].
 // Duplicates arise when two spellings of a mailbox share a domain. The tokens before start belong
 // to other subjects.
-func removeDuplicates(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup {
+func (r *Keyring) removeDuplicates(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup {
+	r.finishTokens(lookups)
 	kept := mid
 	for _, a := range lookups[mid:] {
 		if !slices.Contains(lookups[start:kept], a) {
@@ -278,9 +282,20 @@ func (r *Keyring) appendDomainTokens(dst []risk.TokenLookup, name string, inUse 
 	}
 }
 
+// appendTokens appends a lookup for each epoch. Within AppendManyLookups, its token may be left to finishTokens.
 func appendTokens[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind risk.Kind, scope risk.Scope, value T) []risk.TokenLookup {
-	for _, h := range r.hashers {
-		dst = append(dst, risk.TokenLookup{Kind: kind, Scope: scope, Epoch: h.epoch, Token: hashed(h, kind, value)})
+	for i, h := range r.hashers {
+		dst = append(dst, risk.TokenLookup{})
+		lookup := &dst[len(dst)-1]
+		lookup.Kind, lookup.Scope, lookup.Epoch = kind, scope, h.epoch
+		switch s := r.borrowed[i]; {
+		case s == nil:
+			lookup.Token = hashed(h, kind, value)
+		case s.lanes == nil || len(value) > maxShort:
+			lookup.Token = hashedWith(s, kind, value)
+		default:
+			copy(s.lanes.add(dst, kind, len(value)), value)
+		}
 	}
 	return dst
 }

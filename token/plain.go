@@ -63,7 +63,7 @@ func (r *Keyring) appendSpellingTokens(dst []risk.TokenLookup, s *Subject, inUse
 	if len(dst) == from {
 		return dst
 	}
-	return removeDuplicates(dst, first, from)
+	return r.removeDuplicates(dst, first, from)
 }
 
 // PlainTokens returns the tokens of the plain form of s, under which a new listing, protection or

@@ -49,7 +49,7 @@ func newShort(secret [32]byte, mac hash.Hash) *short {
 		return nil
 	}
 	for _, probe := range []string{"", "probe", string(bytes.Repeat([]byte{0xa5}, maxShort))} {
-		s.begin(risk.KindDevice, len(probe))
+		writeHead(&s.block, risk.KindDevice, len(probe))
 		copy(s.block[head:], probe)
 		got := s.token(head + len(probe))
 		mac.Reset()
@@ -80,10 +80,13 @@ func (s *short) keyed(secret [32]byte, pad byte) []byte {
 	return state
 }
 
-// begin writes the bytes before the value.
-func (s *short) begin(kind risk.Kind, length int) {
-	s.block[0], s.block[1], s.block[2], s.block[3] = Version, byte(kind), 0, byte(length)
+// writeHead writes the bytes before the value.
+func writeHead(block *[sha256.BlockSize]byte, kind risk.Kind, length int) {
+	block[0], block[1], block[2], block[3] = Version, byte(kind), 0, byte(length)
 }
+
+// bitsWithKey returns the length of a message that has n bytes after the key's block.
+func bitsWithKey(n int) uint32 { return uint32(sha256.BlockSize+n) * 8 }
 
 // token computes the token for the first n bytes of the block, and then overwrites them.
 func (s *short) token(n int) risk.Token {
@@ -97,9 +100,9 @@ func (s *short) token(n int) risk.Token {
 // hash computes the hash of a message that ends with the first n bytes of the block. The state has
 // hashed the first block of the message.
 func (s *short) hash(state []byte, n int) {
-	s.block[n] = 0x80
+	s.block[n] = endMarker
 	clear(s.block[n+1 : lengthAt])
-	binary.BigEndian.PutUint64(s.block[lengthAt:], uint64(sha256.BlockSize+n)*8)
+	binary.BigEndian.PutUint64(s.block[lengthAt:], uint64(bitsWithKey(n)))
 	_ = s.from.UnmarshalBinary(state) // cannot fail, because the library has encoded this state
 	s.digest.Write(s.block[:])
 	s.now, _ = s.to.AppendBinary(s.now[:0])

@@ -123,6 +123,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	// Keys.NonIdentifyingNote and Keys.Products read the raw identifiers through q.Origin.
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
+	scratch.identifiers = scratch.identifiers[:0]
 	q.Institution, q.IsPast = scratch.caller.Institution, decoded.isPast
 	scratch.isAdvisoryOnly = scratch.usage.IsAdvisoryOnly()
 	q.IsSuspended = scratch.isAdvisoryOnly && scratch.usage.keepsOwnControls.Load()
@@ -168,17 +169,14 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 		return nil, subject.unreadableError()
 	case subject.value == "" && subject.tokenEnd == subject.tokenStart && (decoded.scopesVersion == 0 || !keys.mayHaveNoTokens(subject.kind)):
 		return nil, errEmptySubject
-	case subject.value != "" && !subject.unreadable:
+	case subject.isRaw():
 		if !scratch.mayUseRaw {
 			if err := s.config.MaySendRaw(scratch.caller); err != nil {
 				return nil, rpcerror.Errorf(problem.Forbidden, "subjects: %w; send tokens", err)
 			}
 			scratch.mayUseRaw = true
 		}
-		start := len(scratch.tokens)
-		var err error
-		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.checkScopes)
-		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
+		return scratch.rawTokens(subject, keys)
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.coversAllScopes(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, rpcerror.Errorf(problem.WrongState, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:

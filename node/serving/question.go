@@ -51,6 +51,7 @@ type requestSubject struct {
 	value                string
 	acquirer             string // code of the acquirer, if a merchant was sent as tokens
 	tokenStart, tokenEnd int
+	rawIndex             int // in checkScratch.identifiers
 }
 
 // maxUnreadableReasonBytes is the maximum length of the field "unread", in which a caller explains why it
@@ -191,8 +192,9 @@ func (q *decodedRequest) completePayment() (err error) {
 func (q *decodedRequest) readSubject(data []byte) error {
 	subject := requestSubject{role: risk.RoleOther, tokenStart: len(q.tokens)}
 	var unreadReason string
-	kind, data := shortText(data, 1) // most clients write these two fields first
+	kind, data := shortText(data, 1) // most clients write the fields in order
 	role, data := shortText(data, 2)
+	subject.value, data = shortText(data, 3)
 	data = q.readShortTokens(data)
 	var fields fieldReader
 	fields.start("Subject", data)

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // Config holds the dependencies of a [Service].
@@ -80,6 +81,7 @@ type checkScratch struct {
 	verdict         risk.Verdict
 	foreign         check.ForeignDetails // data for the answer to another institution
 	tokens          []risk.TokenLookup
+	identifiers     []token.Identifier  // the raw subjects of the check; empty until rawTokens is called
 	tokenStates     []check.TokenStatus // which tokens are listed, for Redis clients
 	reply           reply
 	recorderState   decisions.RequestState // per-request state of Config.Decisions
