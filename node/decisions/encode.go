@@ -203,11 +203,14 @@ func (e *encoder) maskInputReasons(answer *apiv1.CheckResponse) {
 	}
 }
 
+// noCounters is faster to compare with than a literal, which would be cleared each time.
+var noCounters rules.Velocity
+
 // writeFacts writes the facts that the rules saw about a payment's subjects. The name argument is
 // the role or kind of those subjects. Nothing is written if the subjects are not listed and their
 // payment counters (facts.Moves) are all zero.
 func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
-	if !facts.Listed && len(facts.Lists) == 0 && facts.Moves == (rules.Velocity{}) {
+	if !facts.Listed && len(facts.Lists) == 0 && facts.Moves == noCounters {
 		return
 	}
 	start := e.beginMessage(9)
@@ -247,7 +250,7 @@ func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	e.writeNumber(24, uint64(counters.StolenCardSigns)) // recent payments that suggest a stolen card
 	e.writeNumber(25, uint64(counters.PaidCountToday))
 	e.writeNumber(26, uint64(counters.PaidAmountToday))
-	if setbacks := &counters.Setbacks; *setbacks != (rules.Setbacks{}) {
+	if setbacks := &counters.Setbacks; *setbacks != noCounters.Setbacks {
 		e.writeNumbers(27, setbacks.DeclinedCount[:])
 		e.writeNumbers(28, setbacks.FraudCount[:])
 		e.writeNumbers(29, setbacks.RefundCount[:])

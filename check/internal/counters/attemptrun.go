@@ -37,7 +37,7 @@ func (r *attemptRun) match(c *Check, now int64) (m match) {
 			if tag != uint16(c.Order) {
 				continue
 			}
-			if a := &r.attempts[set*attemptsPerSet+i]; a.order == c.Order && a.isOfLastDay(now) {
+			if a := r.at(set, i); a != nil && a.order == c.Order && a.isOfLastDay(now) {
 				m.add(a, c)
 			}
 		}
@@ -53,7 +53,7 @@ func (r *attemptRun) find(order, hash uint64, now int64) *attempt {
 			if tag != uint16(order) {
 				continue
 			}
-			if a := &r.attempts[set*attemptsPerSet+i]; a.order == order && a.hash == hash && a.isOfLastDay(now) {
+			if a := r.at(set, i); a != nil && a.order == order && a.hash == hash && a.isOfLastDay(now) {
 				return a
 			}
 		}
@@ -64,14 +64,14 @@ func (r *attemptRun) find(order, hash uint64, now int64) *attempt {
 // oldest returns the position and the age in seconds of the oldest attempt. A free entry and an attempt from
 // a wrong clock count as old.
 func (h *attemptHead) oldest(now int64) (position int, oldestAge int64) {
-	oldestAge = -1
-	for i, began := range h.seconds {
-		age := now/second - int64(began)
-		if age = max(age, -age); age > oldestAge {
-			position, oldestAge = i, age
-		}
+	// Each age carries its position in the low bits, because branches would be unpredictable. The first one wins a tie.
+	const last = attemptsPerSet - 1
+	nowSeconds, best := now/second, int64(0)
+	for i, began := range &h.seconds {
+		age := nowSeconds - int64(began)
+		best = max(best, max(age, -age)*attemptsPerSet+int64(last-i))
 	}
-	return position, oldestAge
+	return last - int(best%attemptsPerSet), best / attemptsPerSet
 }
 
 // isCrowded reports whether a full set has overflow from another, or several attempts of one order.
@@ -84,9 +84,16 @@ func (h *attemptHead) isCrowded() bool {
 	return h.displaced != 0
 }
 
-func (r *attemptRun) prefetchOldest(now int64) {
+// prefetchVictim loads the memory that a new attempt will probably take.
+func (r *attemptRun) prefetchVictim(now int64) {
 	position, _ := r.heads[r.home].oldest(now)
-	prefetch.Line(&r.attempts[r.home*attemptsPerSet+position].order)
+	a := r.at(r.home, position)
+	if a == nil {
+		a = r.nextFree()
+	}
+	if a != nil {
+		prefetch.Line(a)
+	}
 }
 
 // victim returns the index of the entry that a new attempt takes. That is the oldest of the home set. If that is still
@@ -108,7 +115,8 @@ func (r *attemptRun) victim(now int64) (index int, isFree bool) {
 
 func (r *attemptRun) put(index int, a *attempt) *attempt {
 	set, position := index/attemptsPerSet, index%attemptsPerSet
-	r.attempts[index] = *a
+	stored := r.claim(set, position)
+	*stored = *a
 	head, home := &r.heads[set], &r.heads[r.home]
 	head.seconds[position], head.tags[position] = a.second, uint16(a.order)
 	head.unsaved |= 1 << position
@@ -121,7 +129,7 @@ func (r *attemptRun) put(index int, a *attempt) *attempt {
 	for home.reach > 0 && r.heads[r.setAfter(home.reach)].displaced == 0 {
 		home.reach--
 	}
-	return &r.attempts[index]
+	return stored
 }
 
 // replace stores a new version of an attempt of the run, and reports whether it differs.
@@ -130,8 +138,8 @@ func (r *attemptRun) replace(a, next *attempt) bool {
 		return false
 	}
 	index := r.home * attemptsPerSet
-	for a != &r.attempts[index] {
-		index = (index + 1) % len(r.attempts)
+	for a != r.at(index/attemptsPerSet, index%attemptsPerSet) {
+		index = (index + 1) % (len(r.heads) * attemptsPerSet)
 	}
 	r.put(index, next)
 	return true

@@ -226,7 +226,7 @@ func (s *Store) Identify(c *Check) Amounts {
 	defer set.unlock()
 	m := set.match(c, c.Now)
 	if m.repeated == nil {
-		set.prefetchOldest(c.Now)
+		set.prefetchVictim(c.Now)
 	}
 	return m.identify(c)
 }

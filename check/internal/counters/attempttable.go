@@ -14,15 +14,16 @@ type attemptTable struct {
 	segments []attemptSegment
 	maxSets  int // of a segment
 
-	headMemory    hugepages.Slab[attemptHead]
-	attemptMemory hugepages.Slab[attempt]
+	headMemory  hugepages.Slab[attemptHead]
+	chunkMemory hugepages.Slab[attemptChunk]
 }
 
 // attemptSegment is a range of sets that is locked, grown and saved together.
 type attemptSegment struct {
 	mu         sync.Mutex
 	heads      []attemptHead
-	attempts   []attempt // attemptsPerSet for each head
+	chunks     []*attemptChunk // see attemptplaces.go
+	used       uint16          // places in the chunks
 	hasUnsaved bool
 	hasEvicted bool // the last new attempt replaced one of the last day
 }
@@ -31,10 +32,10 @@ type attemptSegment struct {
 type attemptHead struct {
 	seconds   [attemptsPerSet]uint32 // as in the attempts; 0 for a free entry
 	tags      [attemptsPerSet]uint16 // the low bits of their orders
-	unsaved   uint8                  // a bit for each attempt
-	displaced uint8                  // a bit for each attempt that has overflowed from an earlier set
-	reach     uint8                  // how many following sets may hold attempts of this one
-	_         [13]byte
+	places    slotPlaces
+	unsaved   uint8 // a bit for each attempt
+	displaced uint8 // a bit for each attempt that has overflowed from an earlier set
+	reach     uint8 // how many following sets may hold attempts of this one
 }
 
 const (
@@ -53,9 +54,16 @@ func newAttemptTable(payments, maxPayments int) *attemptTable {
 	segments := divideUp(maxPayments, paymentsPerSet*maxSegmentSets)
 	t := &attemptTable{segments: make([]attemptSegment, segments), maxSets: divideUp(maxPayments, paymentsPerSet*segments)}
 	sets := divideUp(payments, paymentsPerSet*segments)
-	heads, attempts := hugepages.Make[attemptHead](segments*sets), hugepages.Make[attempt](segments*sets*attemptsPerSet)
+	chunks, maxChunks := divideUp(sets*attemptsPerSet, attemptsPerChunk), divideUp(t.maxSets*attemptsPerSet, attemptsPerChunk)
+	heads, memory := hugepages.Make[attemptHead](segments*sets), hugepages.Make[attemptChunk](segments*chunks)
+	pointers := make([]*attemptChunk, segments*maxChunks)
 	for i := range t.segments {
-		t.segments[i] = attemptSegment{heads: heads[i*sets:][:sets], attempts: attempts[i*sets*attemptsPerSet:][:sets*attemptsPerSet]}
+		g := &t.segments[i]
+		g.heads = heads[i*sets:][:sets]
+		g.chunks = pointers[i*maxChunks:][:0:maxChunks]
+		for j := range chunks {
+			g.chunks = append(g.chunks, &memory[i*chunks+j])
+		}
 	}
 	return t
 }
@@ -76,9 +84,10 @@ func (t *attemptTable) runIn(g *attemptSegment, order uint64) attemptRun {
 	return attemptRun{g, t, int(home)}
 }
 
-func (t *attemptTable) prefetch(order uint64) {
+func (t *attemptTable) addLines(lines *prefetch.List, order uint64) {
 	r := t.lock(order)
-	prefetch.Line(&r.heads[r.home])
+	prefetch.Add(lines, &r.heads[r.home])
+	prefetch.Add(lines, &r.chunks[len(r.chunks)-1])
 	r.unlock()
 }
 
@@ -94,18 +103,21 @@ func (r *attemptRun) makeRoom(order uint64, now int64) int {
 	return index
 }
 
+// grow links the attempts of the last day into more heads. They move down into the places of expired attempts.
 func (t *attemptTable) grow(g *attemptSegment, now int64) {
-	heads, attempts := g.heads, g.attempts
-	g.heads = t.headMemory.Make(grownSize(len(heads), t.maxSets))
-	g.attempts = t.attemptMemory.Make(len(g.heads) * attemptsPerSet)
-	for i := range attempts {
-		if a := &attempts[i]; a.order != 0 && a.isOfLastDay(now) {
+	used, isUnsaved := int(g.used), g.unsavedPlaces()
+	g.heads = t.headMemory.Make(grownSize(len(g.heads), t.maxSets))
+	g.used = 0
+	for place := range used {
+		if a := g.atPlace(place); a.isOfLastDay(now) {
 			r := t.runIn(g, a.order)
 			index, _ := r.victim(now)
 			r.put(index, a)
-			isSaved := heads[i/attemptsPerSet].unsaved>>(i%attemptsPerSet)&1 == 0
-			g.heads[index/attemptsPerSet].unsaved &^= byteOf(isSaved) << (index % attemptsPerSet)
+			g.heads[index/attemptsPerSet].unsaved &^= byteOf(!isUnsaved[place]) << (index % attemptsPerSet)
 		}
+	}
+	for place := int(g.used); place < used; place++ {
+		*g.atPlace(place) = attempt{}
 	}
 }
 
@@ -139,7 +151,7 @@ func (r *attemptRun) end(a *attempt, isApproved bool) bool {
 func (r *attemptRun) restore(saved *attempt, now int64, isCopy bool) {
 	known := r.find(saved.order, saved.hash, now)
 	if known == nil {
-		if index := r.makeRoom(saved.order, now); r.attempts[index].second <= saved.second {
+		if index := r.makeRoom(saved.order, now); r.heads[index/attemptsPerSet].seconds[index%attemptsPerSet] <= saved.second {
 			r.put(index, saved)
 		}
 		return

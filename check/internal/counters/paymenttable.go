@@ -27,7 +27,16 @@ type paymentTable struct {
 	newest    atomic.Int64 // when the newest restored payment was counted
 }
 
+// entryLine is a cache line of entries. It fills from the front.
 type entryLine [entriesPerLine]uint64
+
+// used returns the number of entries, by a binary search without branches.
+func (l *entryLine) used() uint64 {
+	n := 4 * byteOf(l[3] != 0)
+	n += 2 * byteOf(l[n+1] != 0)
+	n += byteOf(l[n] != 0)
+	return uint64(n + byteOf(l[7] != 0))
+}
 
 // paymentSegment is a range of sets that is locked, grown and saved together.
 type paymentSegment struct {
@@ -79,22 +88,20 @@ func (t *paymentTable) lock(set uint64) (*paymentSegment, uint64) {
 }
 
 // linesFor returns the two lines of a set that can hold a key. It uses only the stored bits that hold no time.
-func (g *paymentSegment) linesFor(set, key uint64) [2]uint64 {
+func (g *paymentSegment) linesFor(set, key uint64) (first, second uint64) {
 	width, hash := uint64(g.width), mixBits(key&^timeMask<<hashShift)
-	first := hash >> 32 * width >> 32
-	second := first + 1 + uint64(uint32(hash))*(width-1)>>32
-	if second >= width {
-		second -= width
-	}
-	return [2]uint64{set*width + first, set*width + second}
+	first = hash >> 32 * width >> 32
+	second = first + 1 + uint64(uint32(hash))*(width-1)>>32
+	second -= width * uint64(byteOf(second >= width)) // a branch would be unpredictable
+	return set*width + first, set*width + second
 }
 
-func (t *paymentTable) prefetch(key uint64) {
+func (t *paymentTable) addLines(list *prefetch.List, key uint64) {
 	g, set := t.lock(t.setOf(key))
-	lines := g.linesFor(set, key)
-	prefetch.Line(&g.lines[lines[0]])
-	prefetch.Line(&g.lines[lines[1]])
-	prefetch.Line(&g.unsaved[lines[0]])
+	first, second := g.linesFor(set, key)
+	prefetch.Add(list, &g.lines[first])
+	prefetch.Add(list, &g.lines[second])
+	prefetch.Add(list, &g.unsaved[first])
 	g.mu.Unlock()
 }
 
@@ -115,7 +122,8 @@ func (t *paymentTable) find(p *Payment) countedPayment {
 	}
 	g, set := t.lock(t.setOf(p.Key))
 	defer g.mu.Unlock()
-	for _, line := range g.linesFor(set, p.Key) {
+	first, second := g.linesFor(set, p.Key)
+	for _, line := range &[...]uint64{first, second} {
 		for _, entry := range &g.lines[line] {
 			if (entry^wanted)&compared == 0 && matchesWithNearbyTime(entry, p.Key) && distance(entry, p.Now/tickMillis) <= maxEntryAge {
 				return countedPayment{t, entry, true}
@@ -137,14 +145,11 @@ func (g *paymentSegment) put(at slot, entry uint64, isUnsaved bool) {
 // victim returns the slot for a new entry, and the age of the entry there. That is a free slot in the emptier
 // of its lines, or else the oldest entry.
 func (g *paymentSegment) victim(set, entry uint64, tick int64) (oldest slot, age int64) {
-	lines := g.linesFor(set, entry>>hashShift)
-	a, b := &g.lines[lines[0]], &g.lines[lines[1]]
-	if a[entriesPerLine-1] == 0 || b[entriesPerLine-1] == 0 { // lines fill from the front
-		var usedA, usedB uint64
-		for i := range entriesPerLine {
-			usedA += uint64(byteOf(a[i] != 0))
-			usedB += uint64(byteOf(b[i] != 0))
-		}
+	first, second := g.linesFor(set, entry>>hashShift)
+	lines := [2]uint64{first, second}
+	a, b := &g.lines[first], &g.lines[second]
+	if a[entriesPerLine-1] == 0 || b[entriesPerLine-1] == 0 {
+		usedA, usedB := a.used(), b.used()
 		return slot{lines[byteOf(usedB < usedA)], min(usedA, usedB)}, distance(0, tick)
 	}
 	// Each age carries its position in the low bits, because branches would be unpredictable. Among equal ages,
@@ -218,7 +223,8 @@ func (t *paymentTable) add(set, entry uint64, tick int64) {
 func (t *paymentTable) replace(key, old, next uint64) {
 	g, set := t.lock(t.setOf(key))
 	defer g.mu.Unlock()
-	for _, line := range g.linesFor(set, key) {
+	first, second := g.linesFor(set, key)
+	for _, line := range &[...]uint64{first, second} {
 		for i, entry := range &g.lines[line] {
 			if entry == old {
 				g.put(slot{line, uint64(i)}, next, true)
@@ -231,7 +237,8 @@ func (t *paymentTable) replace(key, old, next uint64) {
 func (t *paymentTable) restore(set, entry uint64, tick int64, isUnsaved bool) bool {
 	g, set := t.lock(set)
 	defer g.mu.Unlock()
-	for _, line := range g.linesFor(set, entry>>hashShift) {
+	first, second := g.linesFor(set, entry>>hashShift)
+	for _, line := range &[...]uint64{first, second} {
 		for i, known := range &g.lines[line] {
 			if known>>hashShift == entry>>hashShift && distance(known, tick) <= maxEntryAge {
 				if marks(entry).isApproved() && !marks(known).isApproved() {

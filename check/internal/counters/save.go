@@ -285,8 +285,9 @@ func (w *portionWriter) writePayments(t *paymentTable, segment int) {
 		}
 		if wanted != 0 {
 			set := firstSet + uint64(uint32(line)/g.width)
-			w.writeEntries(set, &g.lines[line], wanted, false)
-			w.writeEntries(set, &g.lines[line], wanted, true)
+			if approved := w.writeEntries(set, &g.lines[line], wanted, false); approved != 0 {
+				w.writeEntries(set, &g.lines[line], approved, true)
+			}
 		}
 	}
 	if !w.isCopy {
@@ -295,14 +296,16 @@ func (w *portionWriter) writePayments(t *paymentTable, segment int) {
 	}
 }
 
-// writeEntries writes those of the wanted entries that are approved, or those that are not.
-func (w *portionWriter) writeEntries(set uint64, line *entryLine, wanted uint8, areApproved bool) {
+// writeEntries writes those of the wanted entries that are approved, or those that are not. It returns the others.
+func (w *portionWriter) writeEntries(set uint64, line *entryLine, wanted uint8, areApproved bool) (others uint8) {
 	data := flagVarint(binary.AppendUvarint(w.data, set-w.previousSet), areApproved)
 	bitmap, tick := len(data), w.now/tickMillis
 	data = append(data, 0)
 	for ; wanted != 0; wanted &= wanted - 1 {
 		i := bits.TrailingZeros8(wanted)
-		if entry, isApproved := savedEntry(line[i]); isApproved == areApproved && distance(entry, tick) <= maxEntryAge {
+		if entry, isApproved := savedEntry(line[i]); isApproved != areApproved {
+			others |= 1 << i
+		} else if distance(entry, tick) <= maxEntryAge {
 			data[bitmap] |= 1 << i
 			data = byteOrder.AppendUint64(data, entry)
 		}
@@ -310,6 +313,7 @@ func (w *portionWriter) writeEntries(set uint64, line *entryLine, wanted uint8, 
 	if data[bitmap] != 0 {
 		w.data, w.previousSet = data, set
 	}
+	return others
 }
 
 // writeAttempts writes the changed attempts of a segment, or all of the last day.
@@ -319,17 +323,22 @@ func (w *portionWriter) writeAttempts(g *attemptSegment) {
 	if !g.hasUnsaved && !w.isWhole {
 		return
 	}
-	for set := range g.heads {
-		head := &g.heads[set]
-		for i, began := range head.seconds {
-			isWanted := w.isWhole && began != 0 || head.unsaved>>i&1 == 1
-			if a := &g.attempts[set*attemptsPerSet+i]; isWanted && a.isOfLastDay(w.now) {
-				w.data = a.appendTo(w.data, w.now)
-			}
+	isUnsaved := g.unsavedPlaces()
+	for place := range int(g.used) {
+		if !w.isWhole && !isUnsaved[place] {
+			continue
 		}
-		if !w.isCopy && head.unsaved != 0 {
+		if a := g.atPlace(place); a.isOfLastDay(w.now) {
+			w.data = a.appendTo(w.data, w.now)
+		}
+	}
+	if w.isCopy {
+		return
+	}
+	for set := range g.heads {
+		if head := &g.heads[set]; head.unsaved != 0 {
 			head.unsaved = 0
 		}
 	}
-	g.hasUnsaved = g.hasUnsaved && w.isCopy
+	g.hasUnsaved = false
 }

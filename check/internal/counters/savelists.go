@@ -1,6 +1,10 @@
 package counters
 
-import "math"
+import (
+	"math"
+
+	"github.com/risknet/risknet/internal/sys/prefetch"
+)
 
 // Blocks move, so a group of lists is a range of hashes. Its size has no limit, and a portion can end within it.
 
@@ -65,7 +69,8 @@ func (w *portionWriter) writeLoss(sh *shard, lostUntil int64, mustRepeat bool) {
 }
 
 func (w *portionWriter) writeChains(t *subjectTable, heads []blockRef) (isFinished bool) {
-	const lookAhead = 24
+	const lookAhead = 64
+	var lines prefetch.List
 	isWanted := func(head blockRef) bool { return head&unsavedChain != 0 || w.isWhole && head != 0 }
 	scale := maxHeadsPerGroup / len(heads)
 	if w.cursor.version != t.version {
@@ -74,7 +79,10 @@ func (w *portionWriter) writeChains(t *subjectTable, heads []blockRef) (isFinish
 	first := w.cursor.head / scale
 	for i := first - lookAhead; i < len(heads); i++ {
 		if ahead := i + lookAhead; ahead < len(heads) && isWanted(heads[ahead]) {
-			t.prefetch(heads[ahead])
+			t.addLines(&lines, heads[ahead])
+		}
+		if i%(lookAhead/2) == 0 {
+			lines.Flush()
 		}
 		if i < first {
 			continue

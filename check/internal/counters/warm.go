@@ -17,70 +17,93 @@ const lineBytes = 64
 
 // chainWalk follows the chains of one subject. The entries that it points to are being loaded.
 type chainWalk struct {
-	shard *shard // locked; nil when the walk is over
-	habit *habit // nil at the end of its chain
-	block *block // likewise
+	subject uint64
+	shard   *shard // locked
+	habit   *habit // nil at the end of its chain
+	block   *block // likewise
 }
 
 // Warm loads the entries for some subjects, keys and orders into the processor's cache. It changes no fact.
 // It holds several locks of shards, so it must not wait for one, and leaves out a subject whose shard is in use.
 func (s *Store) Warm(subjects, keys, orders []uint64) {
+	var lines prefetch.List
+	s.addLockLines(&lines, subjects, keys, orders)
+	lines.Flush()
+
 	var buffer [MaxWarmed]chainWalk
-	walks := buffer[:len(subjects)]
+	walks := buffer[:0]
 	for _, subject := range subjects {
-		sh := s.shardOf(subject)
-		prefetch.Range(unsafe.Pointer(sh), int(unsafe.Offsetof(sh.counts))+2*lineBytes)
-	}
-	for _, key := range keys {
-		prefetch.Line(s.payments.segmentOf(s.payments.setOf(key)))
-	}
-	for _, order := range orders {
-		prefetch.Line(s.attempts.segmentOf(order))
-	}
-	for i, subject := range subjects {
 		if sh := s.shardOf(subject); sh.mu.TryLock() {
-			walks[i].shard = sh
-			prefetch.Line(sh.habits.head(subject))
-			sh.counts.prefetchHead(subject)
-			sh.habits.prefetchChunks()
+			walks = append(walks, chainWalk{subject: subject, shard: sh})
+			prefetch.Add(&lines, sh.habits.head(subject))
+			prefetch.Add(&lines, sh.counts.head(subject))
+			sh.habits.addChunkLines(&lines)
 		}
 	}
 	for _, key := range keys {
-		s.payments.prefetch(key)
+		s.payments.addLines(&lines, key)
 	}
 	for _, order := range orders {
-		s.attempts.prefetch(order)
+		s.attempts.addLines(&lines, order)
+	}
+	lines.Flush()
+
+	for i := range walks {
+		walks[i].start(&lines)
+	}
+	for lines.Flush() {
+		for i := range walks {
+			walks[i].step(&lines)
+		}
 	}
 	for i := range walks {
-		if w, subject := &walks[i], subjects[i]; w.shard != nil {
-			w.habit, w.block = w.shard.habits.prefetch(*w.shard.habits.head(subject)), w.shard.counts.prefetch(*w.shard.counts.head(subject))
-		}
+		walks[i].shard.mu.Unlock()
 	}
-	for goesOn := true; goesOn; {
-		goesOn = false
-		for i := range walks {
-			if walks[i].shard != nil {
-				walks[i].step(subjects[i])
-				goesOn = true
-			}
-		}
+}
+
+// addLockLines adds the shards and segments, whose addresses are known without a lock.
+func (s *Store) addLockLines(lines *prefetch.List, subjects, keys, orders []uint64) {
+	for _, subject := range subjects {
+		sh := s.shardOf(subject)
+		lines.AddRange(unsafe.Pointer(sh), int(unsafe.Offsetof(sh.counts))+2*lineBytes)
+		prefetch.Add(lines, &sh.counts.busyCount)
+	}
+	for _, key := range keys {
+		prefetch.Add(lines, s.payments.segmentOf(s.payments.setOf(key)))
+	}
+	for _, order := range orders {
+		prefetch.Add(lines, s.attempts.segmentOf(order))
+	}
+}
+
+func (w *chainWalk) start(lines *prefetch.List) {
+	w.habit = w.shard.habits.addLines(lines, *w.shard.habits.head(w.subject))
+	w.followBlock(lines, *w.shard.counts.head(w.subject))
+}
+
+func (w *chainWalk) followBlock(lines *prefetch.List, r blockRef) {
+	t := &w.shard.counts
+	w.block = t.addLines(lines, r)
+	if w.block == nil { // Add may take a new block
+		t.addLines(lines, t.free[smallestClass].first)
 	}
 }
 
 // step follows one link of each chain.
-func (w *chainWalk) step(subject uint64) {
+func (w *chainWalk) step(lines *prefetch.List) {
 	if w.habit != nil {
-		w.habit = w.shard.habits.prefetch(w.habit.next)
+		w.habit = w.shard.habits.addLines(lines, w.habit.next)
 	}
-	if b, t := w.block, &w.shard.counts; b != nil {
-		if b.subject == subject && b.class < largestClass && b.length == capacities[b.class] {
-			t.prefetch(t.free[b.class+1].first) // Add will move it there
+	b, t := w.block, &w.shard.counts
+	switch {
+	case b == nil:
+	case b.subject != w.subject:
+		w.followBlock(lines, b.next)
+	default:
+		if b.class < largestClass && b.length == capacities[b.class] {
+			t.addLines(lines, t.free[b.class+1].first) // Add will move it there
 		}
-		w.block = t.prefetch(b.next)
-	}
-	if w.habit == nil && w.block == nil {
-		w.shard.mu.Unlock()
-		w.shard = nil
+		w.block = t.addLines(lines, b.next)
 	}
 }
 
@@ -103,49 +126,40 @@ func (t *subjectTable) prefetchHead(subject uint64) { prefetch.Line(t.head(subje
 // maxPrefetchedBytes of a block are enough for the processor to go on by itself.
 const maxPrefetchedBytes = 20 * lineBytes
 
-// prefetch loads a block. It returns nil at the end of a chain.
-func (t *subjectTable) prefetch(r blockRef) *block {
+// addLines adds a block. It returns nil at the end of a chain.
+func (t *subjectTable) addLines(lines *prefetch.List, r blockRef) *block {
 	if r.isNil() {
 		return nil
 	}
 	b := t.pool.at(r)
-	prefetch.Range(unsafe.Pointer(b), min(maxPrefetchedBytes, r.class().bytes()))
+	lines.AddRange(unsafe.Pointer(b), min(maxPrefetchedBytes, r.class().bytes()))
 	if r.class() == busyClass {
-		(*busySubject)(b.body()).prefetch()
+		(*busySubject)(b.body()).addLines(lines)
 	}
 	return b
 }
 
-// prefetchChunks loads the numbers of the chunks, unless they take many cache lines.
-func (t *habitTable) prefetchChunks() {
+// addChunkLines adds the numbers of the chunks, unless they take many cache lines.
+func (t *habitTable) addChunkLines(lines *prefetch.List) {
 	if bytes := len(t.chunks) * 4; 0 < bytes && bytes <= 4*lineBytes {
-		prefetch.Range(unsafe.Pointer(&t.chunks[0]), bytes)
+		lines.AddRange(unsafe.Pointer(&t.chunks[0]), bytes)
 	}
 }
 
-// prefetch loads the habit to which a link leads. It returns nil at the end of a chain.
-func (t *habitTable) prefetch(link uint32) *habit {
+// addLines adds the habit to which a link leads. It returns nil at the end of a chain.
+func (t *habitTable) addLines(lines *prefetch.List, link uint32) *habit {
 	if link == 0 {
 		return nil
 	}
 	h := t.at(int(link - 1))
-	prefetch.Line(&h.subject)
-	prefetch.Line(&h.flags)
+	lines.AddRange(unsafe.Pointer(h), int(unsafe.Sizeof(*h)))
 	return h
 }
 
-// prefetch loads the buckets of the first currency, and the start of the counterparties.
-func (b *busySubject) prefetch() {
-	for i := 0; i < allBuckets; i += 16 {
-		prefetch.Line(&b.numbers[i])
-		prefetch.Line(&b.counts[i])
-	}
-	for i := 0; i < allBuckets; i += 8 {
-		prefetch.Line(&b.currencies[0].amounts[i])
-	}
-	for i := 0; i < len(b.parties.newest); i += 5 {
-		prefetch.Line(&b.parties.newest[i])
-	}
-	prefetch.Line(&b.parties.tallies[0])
-	prefetch.Line(&b.parties.latestStamp)
+// addLines adds the buckets of the first currency, and the start of the counterparties.
+func (b *busySubject) addLines(lines *prefetch.List) {
+	start := unsafe.Pointer(b) // &b.parties would wait for the memory, in its test for nil
+	lines.AddRange(start, int(unsafe.Offsetof(b.totals.currencies)+unsafe.Sizeof(b.currencies[0])))
+	paidDay := unsafe.Offsetof(b.totals.paidDay)
+	lines.AddRange(unsafe.Add(start, paidDay), int(unsafe.Offsetof(b.parties)+unsafe.Offsetof(b.parties.cells)-paidDay))
 }

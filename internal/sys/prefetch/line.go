@@ -8,3 +8,8 @@ import "unsafe"
 //
 //go:noescape
 func line(address unsafe.Pointer)
+
+// lines is like line for an array of at least one address.
+//
+//go:noescape
+func lines(addresses *uintptr, count int)

@@ -1,6 +1,10 @@
 package recordlog
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/risknet/risknet/internal/sys/prefetch"
+)
 
 // chunkBytes is the maximum size of a chunk, the unit of writing. A record, including its header,
 // must fit into one chunk.
@@ -45,7 +49,9 @@ func (q *queue) add(timestamp int64, keys [2]uint64, data []byte) bool {
 	q.chunk = q.chunk[:begin+frameLength]
 	encodeFrame(q.chunk[begin:], timestamp, keys, data)
 	wasEmpty := begin == 0 && len(q.full) == 0
+	rest := q.chunk[len(q.chunk):cap(q.chunk)]
 	q.mu.Unlock()
+	prefetch.Bytes(rest[:min(len(rest), frameLength)]) // or the next record would wait for memory while it holds the lock
 	if wasEmpty {
 		select {
 		case q.wake <- struct{}{}:
