@@ -105,6 +105,17 @@ func (t *paymentTable) addLines(list *prefetch.List, key uint64) {
 	g.mu.Unlock()
 }
 
+// warmUnsaved loads the lines with unsaved entries into the processor's cache.
+func (g *paymentSegment) warmUnsaved() {
+	var list prefetch.List
+	for line, unsaved := range g.unsaved {
+		if unsaved != 0 {
+			prefetch.Add(&list, &g.lines[line])
+		}
+	}
+	list.Flush()
+}
+
 // distance returns how many ticks an entry is away from a time. A free entry is the farthest.
 func distance(entry uint64, tick int64) int64 {
 	age := ticksSince(entry, tick)

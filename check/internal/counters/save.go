@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 
 // The tables are saved in groups, which are ranges of entries. The groups of the lists come first,
@@ -13,7 +15,7 @@ import (
 const (
 	maxHeadsPerGroup = 1024
 	busyPerGroup     = 4
-	habitsPerGroup   = 1024
+	habitsPerGroup   = 8 * chunkEntries
 
 	// MaxPortion is the maximum length of a portion, in bytes.
 	MaxPortion = 1 << 17
@@ -233,8 +235,19 @@ func (s *Store) writeGroup(w *portionWriter, t table, index int) {
 		}
 		return
 	}
-	for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, sh.habits.length); i++ {
-		w.writeHabit(&sh.habits, i)
+	for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, sh.habits.length); i += chunkEntries {
+		w.writeHabitChunk(&sh.habits, i)
+	}
+}
+
+// writeHabitChunk writes the habits of the chunk that starts at a position.
+func (w *portionWriter) writeHabitChunk(t *habitTable, first int) {
+	habits := t.memory.chunk(t.chunks[first/chunkEntries])[:min(chunkEntries, t.length-first)]
+	prefetch.Slice(habits)
+	for i := range habits {
+		if h := &habits[i]; w.isWhole || h.flags&habitUnsaved != 0 || w.bounds.isIdle(h.lastUntil()) {
+			w.writeHabit(t, first+i)
+		}
 	}
 }
 
@@ -279,6 +292,7 @@ func (w *portionWriter) writePayments(t *paymentTable, segment int) {
 	if !g.hasUnsaved && !w.isWhole {
 		return
 	}
+	g.warmUnsaved()
 	for line, wanted := range g.unsaved {
 		if w.isWhole {
 			wanted = math.MaxUint8

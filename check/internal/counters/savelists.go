@@ -2,8 +2,7 @@ package counters
 
 import (
 	"math"
-
-	"github.com/risknet/risknet/internal/sys/prefetch"
+	"slices"
 )
 
 // Blocks move, so a group of lists is a range of hashes. Its size has no limit, and a portion can end within it.
@@ -68,33 +67,45 @@ func (w *portionWriter) writeLoss(sh *shard, lostUntil int64, mustRepeat bool) {
 	}
 }
 
+// chainsPerStep chains are loaded into the processor's cache together.
+const chainsPerStep = 32
+
 func (w *portionWriter) writeChains(t *subjectTable, heads []blockRef) (isFinished bool) {
-	const lookAhead = 64
-	var lines prefetch.List
-	isWanted := func(head blockRef) bool { return head&unsavedChain != 0 || w.isWhole && head != 0 }
 	scale := maxHeadsPerGroup / len(heads)
 	if w.cursor.version != t.version {
 		w.cursor.large = 0
 	}
-	first := w.cursor.head / scale
-	for i := first - lookAhead; i < len(heads); i++ {
-		if ahead := i + lookAhead; ahead < len(heads) && isWanted(heads[ahead]) {
-			t.addLines(&lines, heads[ahead])
+	var buffer [maxHeadsPerGroup]uint16
+	for step := range slices.Chunk(w.wantedChains(&buffer, heads, w.cursor.head/scale), chainsPerStep) {
+		t.warmChains(heads, step)
+		for _, i := range step {
+			if w.isFull() || !w.writeChain(t, &heads[i]) {
+				w.cursor.head, w.cursor.version = int(i)*scale, t.version
+				return false
+			}
+			w.cursor.large = 0
 		}
-		if i%(lookAhead/2) == 0 {
-			lines.Flush()
-		}
-		if i < first {
-			continue
-		}
-		if (isWanted(heads[i]) || w.cursor.large > 0) && (w.isFull() || !w.writeChain(t, &heads[i])) {
-			w.cursor.head, w.cursor.version = i*scale, t.version
-			return false
-		}
-		w.cursor.large = 0
 	}
 	w.cursor = listCursor{}
 	return true
+}
+
+// wantedChains returns the indexes of the heads to write, from first on. It avoids branches, which would be unpredictable.
+func (w *portionWriter) wantedChains(buffer *[maxHeadsPerGroup]uint16, heads []blockRef, first int) []uint16 {
+	mask, count := unsavedChain, 0
+	if w.isWhole {
+		mask = math.MaxUint32
+	}
+	if w.cursor.large > 0 { // the last portion has ended within this chain
+		buffer[0] = uint16(first)
+		count++
+		first++
+	}
+	for i := first; i < len(heads); i++ {
+		buffer[count] = uint16(i)
+		count += int(byteOf(heads[i]&mask != 0))
+	}
+	return buffer[:count]
 }
 
 func (w *portionWriter) writeChain(t *subjectTable, head *blockRef) (isFinished bool) {

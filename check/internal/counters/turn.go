@@ -9,6 +9,8 @@ import (
 // turnLocks is the number of locks over which the hashes of turns are spread.
 const turnLocks = 1024
 
+func turnLockOf(hash uint64) uint16 { return uint16(mixBits(hash) % turnLocks) }
+
 // Turn makes reading and counting one step. While a check has its turn, no other check with one of the same hashes
 // has. Its locks are taken in order, and before any other lock of the store.
 type Turn struct {
@@ -18,7 +20,7 @@ type Turn struct {
 
 // Add adds the hash of a subject or of an order.
 func (t *Turn) Add(hash uint64) {
-	lock := uint16(mixBits(hash) % turnLocks)
+	lock := turnLockOf(hash)
 	if slices.Contains(t.locks[:t.length], lock) {
 		return
 	}

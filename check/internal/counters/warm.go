@@ -61,23 +61,28 @@ func (s *Store) Warm(subjects, keys, orders []uint64) {
 	}
 }
 
-// addLockLines adds the shards and segments, whose addresses are known without a lock.
+// addLockLines adds the shards, segments and turns, whose addresses are known without a lock.
 func (s *Store) addLockLines(lines *prefetch.List, subjects, keys, orders []uint64) {
 	for _, subject := range subjects {
 		sh := s.shardOf(subject)
 		lines.AddRange(unsafe.Pointer(sh), int(unsafe.Offsetof(sh.counts))+2*lineBytes)
 		prefetch.Add(lines, &sh.counts.busyCount)
+		prefetch.Add(lines, &s.turns[turnLockOf(subject)])
 	}
 	for _, key := range keys {
 		prefetch.Add(lines, s.payments.segmentOf(s.payments.setOf(key)))
 	}
 	for _, order := range orders {
 		prefetch.Add(lines, s.attempts.segmentOf(order))
+		prefetch.Add(lines, &s.turns[turnLockOf(order)])
 	}
 }
 
 func (w *chainWalk) start(lines *prefetch.List) {
 	w.habit = w.shard.habits.addLines(lines, *w.shard.habits.head(w.subject))
+	if t := &w.shard.habits; w.habit == nil && t.length < t.capacity() {
+		t.addLines(lines, uint32(t.length+1)) // Add will put the new habit there
+	}
 	w.followBlock(lines, *w.shard.counts.head(w.subject))
 }
 
@@ -119,6 +124,21 @@ func (s *Store) warmEvents(events []byte) {
 		}
 	}
 	s.Warm(subjects, keys, orders)
+}
+
+// warmChains loads the first two blocks of some chains.
+func (t *subjectTable) warmChains(heads []blockRef, indexes []uint16) {
+	var lines prefetch.List
+	for _, i := range indexes {
+		t.addLines(&lines, heads[i])
+	}
+	lines.Flush()
+	for _, i := range indexes {
+		if !heads[i].isNil() {
+			t.addLines(&lines, t.pool.at(heads[i]).next)
+		}
+	}
+	lines.Flush()
 }
 
 func (t *subjectTable) prefetchHead(subject uint64) { prefetch.Line(t.head(subject)) }

@@ -10,10 +10,11 @@ const lineBytes = 64
 // Line starts to load the cache line that contains *p, and returns at once.
 func Line[T any](p *T) { line(unsafe.Pointer(p)) }
 
-// Bytes is like [Line] for all of b.
-func Bytes(b []byte) {
-	for i := 0; i < len(b); i += lineBytes {
-		Line(&b[i])
+// Slice is like [Line] for all elements of s.
+func Slice[T any](s []T) {
+	start, bytes := unsafe.Pointer(unsafe.SliceData(s)), len(s)*int(unsafe.Sizeof(s[0]))
+	for offset := 0; offset < bytes; offset += lineBytes {
+		line(unsafe.Add(start, offset))
 	}
 }
 

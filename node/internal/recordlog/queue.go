@@ -51,7 +51,7 @@ func (q *queue) add(timestamp int64, keys [2]uint64, data []byte) bool {
 	wasEmpty := begin == 0 && len(q.full) == 0
 	rest := q.chunk[len(q.chunk):cap(q.chunk)]
 	q.mu.Unlock()
-	prefetch.Bytes(rest[:min(len(rest), frameLength)]) // or the next record would wait for memory while it holds the lock
+	prefetch.Slice(rest[:min(len(rest), frameLength)]) // or the next record would wait for memory while it holds the lock
 	if wasEmpty {
 		select {
 		case q.wake <- struct{}{}:
