@@ -238,7 +238,10 @@ func (x *index) prefetch(fingerprints []uint64) (sum uint64) {
 func (x *index) bloomMayContain(p uint64) bool {
 	var at [probesPerKey]uint64
 	x.locations(p, &at)
-	return x.bloom.TestLocations(at[:])
+	// Nearly all absent keys lack one of three bits. The library would divide and branch for each.
+	words := x.bloom.BitSet().Words()
+	bit := func(i int) uint64 { return words[at[i]/64] >> (at[i] % 64) & 1 }
+	return bit(0)&bit(1)&bit(2) == 1 && x.bloom.TestLocations(at[:])
 }
 
 // slot is the position of a key in an index. The zero slot has an unknown checksum and no hint.

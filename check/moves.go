@@ -117,7 +117,7 @@ func (w *workspace) warmCounters(store *counters.Store) {
 	if w.attempt.Order != 0 {
 		orders = append(orders, w.attempt.Order)
 	}
-	store.Warm(hashes, keys, orders)
+	store.Warm(hashes, keys, orders, w.payment.Windows != 0 || w.payment.ReadsToday)
 }
 
 // readsCounters reports whether a program, which may be nil, reads the counters of a subject of the check.

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -182,15 +183,11 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 	e.maskInputReasons(answer)
 	id := answer.DecisionId
 	answer.DecisionId = ""
-	size := answer.SizeVT()
-	e.writeTag(8, protowire.BytesType)
-	e.data = binary.AppendUvarint(e.data, uint64(size))
-	start := len(e.data)
-	for cap(e.data) < start+size {
-		e.data = append(e.data[:cap(e.data)], 0)
-	}
-	e.data = e.data[:start+size]
-	_, _ = answer.MarshalToSizedBufferVT(e.data[start:]) // the buffer is large enough, so this cannot fail
+	// An answer in a batch differs only in its one-byte tag, and has a fast encoder.
+	batch, tag := wire.RawResponse{Data: e.data}, len(e.data)
+	batch.Add(answer)
+	e.data = batch.Data
+	e.data[tag] = byte(protowire.EncodeTag(8, protowire.BytesType))
 	answer.DecisionId = id
 }
 

@@ -108,6 +108,7 @@ func (t *attemptTable) grow(g *attemptSegment, now int64) {
 	used, isUnsaved := int(g.used), g.unsavedPlaces()
 	g.heads = t.headMemory.Make(grownSize(len(g.heads), t.maxSets))
 	g.used = 0
+	prefetch.Slice(g.heads)
 	for place := range used {
 		if a := g.atPlace(place); a.isOfLastDay(now) {
 			r := t.runIn(g, a.order)

@@ -127,21 +127,33 @@ func distance(entry uint64, tick int64) int64 {
 }
 
 func (t *paymentTable) find(p *Payment) countedPayment {
-	wanted, compared := p.Key<<hashShift, ^uint64(1<<hashShift-1)
-	if !p.HasID {
-		compared &^= timeMask << hashShift
-	}
 	g, set := t.lock(t.setOf(p.Key))
-	defer g.mu.Unlock()
 	first, second := g.linesFor(set, p.Key)
-	for _, line := range &[...]uint64{first, second} {
-		for _, entry := range &g.lines[line] {
-			if (entry^wanted)&compared == 0 && matchesWithNearbyTime(entry, p.Key) && distance(entry, p.Now/tickMillis) <= maxEntryAge {
-				return countedPayment{t, entry, true}
-			}
+	entry := g.lines[first].find(p)
+	if entry == 0 {
+		entry = g.lines[second].find(p)
+	}
+	g.mu.Unlock()
+	if entry == 0 {
+		return countedPayment{}
+	}
+	return countedPayment{t, entry, true}
+}
+
+// find returns the entry of a payment, or zero.
+func (l *entryLine) find(p *Payment) uint64 {
+	const compared = (1<<(64-hashShift) - 1) &^ timeMask << hashShift
+	wanted := p.Key << hashShift
+	for _, entry := range l {
+		if (entry^wanted)&compared != 0 {
+			continue
+		}
+		isSame := (entry^wanted)>>hashShift == 0 || !p.HasID && matchesWithNearbyTime(entry, p.Key)
+		if isSame && distance(entry, p.Now/tickMillis) <= maxEntryAge {
+			return entry
 		}
 	}
-	return countedPayment{}
+	return 0
 }
 
 // slot is the place of an entry in its segment.
@@ -211,6 +223,8 @@ func (t *paymentTable) grow(g *paymentSegment, tick int64) {
 	g.width = uint32(grownSize(width, int(t.maxWidth)))
 	lines := len(old) / width * int(g.width)
 	g.useMemory(t.memory.Make(linesWithFlags(lines)), lines)
+	prefetch.Slice(old)
+	prefetch.Slice(g.lines)
 	for line := range old {
 		set := uint64(line / width)
 		for i, entry := range &old[line] {

@@ -21,11 +21,13 @@ type chainWalk struct {
 	shard   *shard // locked
 	habit   *habit // nil at the end of its chain
 	block   *block // likewise
+
+	readsCounts bool // a read follows the chain beyond the subject's first block
 }
 
 // Warm loads the entries for some subjects, keys and orders into the processor's cache. It changes no fact.
 // It holds several locks of shards, so it must not wait for one, and leaves out a subject whose shard is in use.
-func (s *Store) Warm(subjects, keys, orders []uint64) {
+func (s *Store) Warm(subjects, keys, orders []uint64, readsCounts bool) {
 	var lines prefetch.List
 	s.addLockLines(&lines, subjects, keys, orders)
 	lines.Flush()
@@ -34,7 +36,7 @@ func (s *Store) Warm(subjects, keys, orders []uint64) {
 	walks := buffer[:0]
 	for _, subject := range subjects {
 		if sh := s.shardOf(subject); sh.mu.TryLock() {
-			walks = append(walks, chainWalk{subject: subject, shard: sh})
+			walks = append(walks, chainWalk{subject: subject, shard: sh, readsCounts: readsCounts})
 			prefetch.Add(&lines, sh.habits.head(subject))
 			prefetch.Add(&lines, sh.counts.head(subject))
 			sh.habits.addChunkLines(&lines)
@@ -67,7 +69,6 @@ func (s *Store) addLockLines(lines *prefetch.List, subjects, keys, orders []uint
 		sh := s.shardOf(subject)
 		lines.AddRange(unsafe.Pointer(sh), int(unsafe.Offsetof(sh.counts))+2*lineBytes)
 		prefetch.Add(lines, &sh.counts.busyCount)
-		prefetch.Add(lines, &s.turns[turnLockOf(subject)])
 	}
 	for _, key := range keys {
 		prefetch.Add(lines, s.payments.segmentOf(s.payments.setOf(key)))
@@ -108,7 +109,10 @@ func (w *chainWalk) step(lines *prefetch.List) {
 		if b.class < largestClass && b.length == capacities[b.class] {
 			t.addLines(lines, t.free[b.class+1].first) // Add will move it there
 		}
-		w.block = t.addLines(lines, b.next)
+		w.block = nil
+		if w.readsCounts {
+			w.block = t.addLines(lines, b.next)
+		}
 	}
 }
 
@@ -123,7 +127,7 @@ func (s *Store) warmEvents(events []byte) {
 			orders = append(orders, byteOrder.Uint64(encoded[eventOrder:]))
 		}
 	}
-	s.Warm(subjects, keys, orders)
+	s.Warm(subjects, keys, orders, false)
 }
 
 // warmChains loads the first two blocks of some chains.

@@ -71,6 +71,14 @@ type partSorter struct {
 	sorted []entry
 }
 
+// bucket returns the entries of a bucket, once all are dealt.
+func (s *partSorter) bucket(number uint64) []entry {
+	if number == 0 {
+		return s.sorted[:s.next[0]]
+	}
+	return s.sorted[s.next[number-1]:s.next[number]]
+}
+
 // sort deals the entries into buckets by the next bits of their keys. Few buckets get more than one key.
 func (s *partSorter) sort(all pagedEntries, begin, end uint32) {
 	count := int(end - begin)
@@ -88,12 +96,11 @@ func (s *partSorter) sort(all pagedEntries, begin, end uint32) {
 		s.sorted[*position] = entry{e.key(0), e.start(0)}
 		*position++
 	}
-	bucketStart := uint32(0)
-	for _, bucketEnd := range s.next {
-		if bucket := s.sorted[bucketStart:bucketEnd]; len(bucket) > 1 {
-			slices.SortFunc(bucket, compareEntries)
+	// Equal keys are in the order of their offsets already, so only a bucket with a descending key needs sorting.
+	for i := 1; i < count; i++ {
+		if key := s.sorted[i].key; key < s.sorted[i-1].key {
+			slices.SortFunc(s.bucket(bucketOf(key)), compareEntries)
 		}
-		bucketStart = bucketEnd
 	}
 	for i, e := range s.sorted {
 		all.put(begin+uint32(i), e)
