@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -35,7 +34,8 @@ type reply struct {
 var (
 	htmlPage    = regexp.MustCompile(`^[^{\[]*<(!doctype html|html)[\s>]|^<(!--|(head|body|meta|title|script|iframe|center|div|h1|p|br)[\s>])`)
 	successWord = regexp.MustCompile(`^(true|ok|success(ful)?|(发送|操作|请求|处理)?成功)[.!。！]?$`)
-	failureWord = regexp.MustCompile(`^(false|error|fail(ed|ure)?|invalid|forbidden|unauthorized|rejected|(access )?denied)($|[ :_.,!])|失败$`)
+	failureWord = regexp.MustCompile(`^(false|error|fail(ed|ure)?|invalid|forbidden|unauthorized|rejected|(access )?denied)($|[ :_.,!])|^\p{Han}*失败($|[ :,.!：，。！])`)
+	noErrorWord = regexp.MustCompile(`^(0*|none|null|no[ _]error|无)$`)
 )
 
 // refusalOf returns an error if the response is an explicit failure or an HTML page. The status is not enough, because
@@ -96,7 +96,9 @@ func isError(value any) bool {
 	case bool:
 		return value
 	case string:
-		return strings.Trim(value, "0") != "" && !successWord.MatchString(value)
+		return !noErrorWord.MatchString(value) && !successWord.MatchString(value)
+	case []any:
+		return slices.ContainsFunc(value, isError)
 	case map[string]any:
 		return isError(value["code"]) || isError(value["message"])
 	}

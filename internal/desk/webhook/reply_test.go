@@ -20,6 +20,7 @@ func TestResponseWithoutAFailureCountsAsDelivered(t *testing.T) {
 		`{"code":"0000","msg":"成功"}`, `{"retCode":"000000"}`, `{"status":"queued"}`, `{"id":"17"}`, "1", "Accepted", "[17]",
 		`{"code":"AAAAAAA"}`, `{"code":202}`, `{"status":1}`, `{"code":10000,"msg":"Success"}`, `{"code":1,"success":true}`,
 		`{"error":null}`, `{"error":false}`, `{"error":"0"}`, `{"error":{"code":0}}`, `{"echo":"<html>"}`,
+		`{"code":0,"error":"none"}`, `{"ok":true,"error":"no error"}`, `{"error":[]}`, `{"code":0,"msg":"发送完成，1条成功，0条失败"}`,
 		`<?xml version="1.0"?><response><head><code>0</code></head><body></body></response>`,
 	} {
 		if err := refusalOfBody(http.StatusOK, body); err != nil {
@@ -48,6 +49,8 @@ func TestHTMLOrAnExplicitFailureQuotesOnlyTheCode(t *testing.T) {
 		`<?xml version="1.0"?><HTML lang="en">`:                 unconfirmed,
 		`<script>location="/login"</script>`:                    unconfirmed,
 		`<!DOCTYPE html><body>/send?key=SECRET</body>`:          unconfirmed,
+		`{"status":"发送失败：令牌无效"}`:                                unconfirmed,
+		`{"error":["SECRET"]}`:                                  unconfirmed,
 		"Access denied":                                         unconfirmed,
 	} {
 		err := refusalOfBody(http.StatusOK, body)
