@@ -81,8 +81,8 @@ var entryKinds = []entryKind{
 	},
 	{
 		name: "data_lost", topic: otherTopic,
-		singular: web.Phrase("A node has lost your own data"),
-		plural:   web.Phrase("Your nodes have lost your own data %d times"),
+		singular: web.Phrase("A node is missing your own data"),
+		plural:   web.Phrase("Your nodes were missing your own data %d times"),
 		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
 	},
 	{

@@ -44,7 +44,7 @@ var urgentKinds = map[string]struct {
 	"warning_received": {alwaysWithDeadline, i18n.Textf("{webhook}A partner sent a warning about orders")},
 	"payments_passed":  {always, i18n.Textf("{webhook}Payments passed before their payee was listed")},
 	"payments_stopped": {always, i18n.Textf("{webhook}More payments stopped than usual")},
-	"data_lost":        {always, i18n.Textf("{webhook}A node has lost your own data")},
+	"data_lost":        {always, i18n.Textf("{webhook}A node is missing your own data")},
 	"complaint_late":   {alwaysWithDeadline, i18n.Textf("{webhook}A response to a complaint is overdue")},
 	"complaint_waits":  {whenDueSoon, i18n.Textf("{webhook}A complaint needs your response")},
 	"escrow_decide":    {whenDueSoon, i18n.Textf("{webhook}Funds in escrow need a decision")},
