@@ -34,6 +34,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
+// peerIdleTimeout ends the attempts to reconnect to an address that is no longer called, such as the old
+// address of a moved node. That node would count them as refused connections.
+const peerIdleTimeout = 2 * time.Minute
+
 // peers caches one gRPC connection per peer node.
 type peers struct {
 	creds     *Credentials
@@ -65,6 +69,7 @@ func (p *peers) dial(address nodeAddress) (*grpc.ClientConn, error) {
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow),
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 2 * time.Second,
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),
+		grpc.WithIdleTimeout(peerIdleTimeout),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second}))
 	if err != nil {
 		return nil, err
