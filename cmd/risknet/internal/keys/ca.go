@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
+	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
 )
 
@@ -152,6 +153,7 @@ func (o *IssueOptions) Issue(cmd *cobra.Command, now time.Time) (issuedCertifica
 	if err != nil {
 		return issuedCertificateJSON{}, err
 	}
+	shared.WarnOfSharedNames(cmd, o.CA, joining.Grant{Identity: o.Identity, Hosts: o.hosts})
 	shared.WarnOfDroppedHosts(cmd, o.CA, o.Identity, o.hosts)
 	return o.write(cmd, cert, key, now)
 }

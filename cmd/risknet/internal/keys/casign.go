@@ -66,6 +66,7 @@ func (o *caSignOptions) run(cmd *cobra.Command, path string) error {
 		return err
 	}
 	shared.NoteRequest(cmd, r, grants)
+	shared.WarnOfSharedNames(cmd, o.ca, grants[0]) // only the first has hosts
 	if err := cli.Confirm(cmd, o.yes, "Sign it?"); err != nil {
 		return err
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
 )
 
@@ -142,22 +141,4 @@ func CertificateHolderNames(list []IssuedCertificate) string {
 	}
 	slices.Sort(names)
 	return strings.Join(slices.Compact(names), ", ")
-}
-
-// WarnOfDroppedHosts warns if the holder's latest certificate has hosts that the next one lacks. A node rejects a
-// certificate without its recorded hosts, but cannot know which inner hosts its callers use.
-func WarnOfDroppedHosts(cmd *cobra.Command, caFile string, holder node.Identity, hosts []string) {
-	copies, _ := ReadCertificateCopies(caFile) // the copies are optional
-	copies = slices.DeleteFunc(copies, func(c IssuedCertificate) bool { return c.Identity != holder })
-	if len(copies) == 0 {
-		return
-	}
-	latest := slices.MaxFunc(copies, func(a, b IssuedCertificate) int { return a.cert.NotBefore.Compare(b.cert.NotBefore) })
-	dropped := slices.DeleteFunc(joining.GrantOf(latest.cert).Hosts, func(old string) bool {
-		isKept := slices.ContainsFunc(hosts, func(host string) bool { return identity.IsSameHost(host, old) })
-		return isKept || identity.IsLoopbackHost(old)
-	})
-	if len(dropped) > 0 {
-		cli.Note(cmd, "warning: the previous certificate also included %s; if callers still use these hosts, repeat the command with a --host for each", strings.Join(dropped, ", "))
-	}
 }

@@ -24,6 +24,7 @@ var inboxHeadings = map[string]string{
 	"rules_braked":      "rules reverted",
 	"own_rules_braked":  "own rules reverted",
 	"members_braked":    "members reverted rules",
+	"data_lost":         "own data missing",
 
 	"own_control_ending": "own list or exception ends",
 	"own_control_ended":  "own list or exception ended",

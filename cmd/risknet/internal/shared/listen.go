@@ -24,7 +24,7 @@ func NoteWildcardListeners(cmd *cobra.Command, configPath string) {
 	hasHost := func(address string) bool { return !strings.HasPrefix(address, ":") }
 	ports := slices.DeleteFunc([]string{file.Listen.Raft, file.Listen.API, file.Listen.HTTP}, hasHost)
 	if len(ports) > 0 {
-		cli.Note(cmd, "the node's host is not an address of this machine, so the node will listen on all interfaces (%s); to choose one, edit \"listen\" in %s. For NAT, see docs/deploy/firewall.md",
+		cli.Note(cmd, "the node's host is not an address of this machine, so the node will listen on all interfaces (%s); to choose one, edit \"listen\" in %s. Behind NAT, the public address may be unreachable from inside, so record a host name (see docs/deploy/firewall.md)",
 			strings.Join(ports, ", "), configPath)
 	}
 }
