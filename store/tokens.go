@@ -14,6 +14,10 @@ import (
 // tokensAtOnce is the number of tokens that a reader of links passes on at once.
 const tokensAtOnce = 1024
 
+// startupReaders is the number of readers for a newly opened state. Until its filter is built, checks read every
+// token from disk and can saturate the cores. The build's share of the CPU then depends on its number of goroutines.
+const startupReaders = 8
+
 // Tokens calls yield once for each token that has a listing, in any order, with the sum over its
 // links. Several goroutines read the links, each for a part of the tokens, but yield is only called
 // on the caller's goroutine.
@@ -28,6 +32,9 @@ func (r *Reader) Tokens(version uint64, yield func(risk.Kind, risk.Token, uint16
 		readers, ctx := errgroup.WithContext(ctx)
 		read, found := atomic.Uint64{}, make(chan []TokenChange, 4)
 		parts := min(cores.Count(), 4)
+		if version == r.gen.versionAtOpen {
+			parts = startupReaders
+		}
 		for i := range parts {
 			p := tokenPart{from: 256 * i / parts, to: 256 * (i + 1) / parts, found: found, ctx: ctx}
 			readers.Go(func() error {
