@@ -11,7 +11,7 @@ import (
 )
 
 // While a scan runs, badger keeps the overwritten records of its version, and the files that its iterators have
-// open. A paced scan runs ten times as long, so it returns to full speed before that costs much disk space.
+// open. A paced scan runs many times as long, so it returns to full speed before that costs much disk space.
 const (
 	// maxPacedWrites is the number of keys written during a scan that ends its pacing. An import writes about two
 	// keys per listing, so it gets there within seconds.

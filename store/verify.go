@@ -34,6 +34,9 @@ func (s *Store) VerifyAll(ctx context.Context) (Verified, error) {
 	var seen Verified
 	err := s.pacedScanNewest(ctx, func(ctx context.Context, m *meta, txn *badger.Txn) error {
 		v := verifier{ctx: ctx, meta: m, txn: txn, hasher: lthash.NewHasher(), keyedHasher: lthash.NewKeyedHasher()}
+		if pace.IsPaced(ctx) {
+			v.hasher = lthash.NewBackgroundHasher()
+		}
 		err := v.runAllChecks()
 		seen = v.seen
 		return err

@@ -11,6 +11,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
+	zeebo "github.com/zeebo/blake3"
 	"lukechampine.com/blake3"
 
 	"github.com/risknet/risknet/risk"
@@ -42,6 +43,7 @@ const laneWords = Size / 8
 type Hasher struct {
 	record []byte
 	hash   *blake3.Hasher
+	narrow *zeebo.Hasher // if set, it replaces hash
 	bytes  [Size]byte
 }
 
@@ -50,11 +52,21 @@ type Hasher struct {
 // SHA-256 computation a hundred times slower. TestDigestIsNotSlowedByElements detects that.
 func NewHasher() *Hasher { return &Hasher{hash: blake3.New(Size, nil)} }
 
+// NewBackgroundHasher returns a slower hasher that uses no 512-bit instructions. On some Intel processors, even
+// their occasional use slows down all other work on the core.
+func NewBackgroundHasher() *Hasher { return &Hasher{narrow: zeebo.New()} }
+
 // expand computes the element of a record into h.bytes. It concatenates the parts first, because
 // one long write is faster than three short writes.
 func (h *Hasher) expand(key, value []byte) {
 	h.record = binary.BigEndian.AppendUint16(h.record[:0], uint16(len(key)))
 	h.record = append(append(h.record, key...), value...)
+	if h.narrow != nil {
+		h.narrow.Reset()
+		_, _ = h.narrow.Write(h.record)
+		_, _ = h.narrow.Digest().Read(h.bytes[:])
+		return
+	}
 	h.hash.Reset()
 	_, _ = h.hash.Write(h.record) // writing to a hash never fails
 	_, _ = h.hash.XOF().Read(h.bytes[:])

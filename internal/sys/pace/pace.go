@@ -1,5 +1,5 @@
 // Package pace makes the scans that nobody waits for yield to checks. While a node answers checks, all such
-// scans together work for a tenth of the time. They get that share under any load, so they always finish.
+// scans together cost about a tenth of a core. They get that share under any load, so they always finish.
 //
 // The code that starts a scan knows that nobody waits for it, and says so with [Pacer.Scan]. The scan calls
 // [Step] for each item. With any other context, the same code runs at full speed.
@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// slowdown is how many times as long a scan takes on a busy node.
-	slowdown = 10
+	// slowdown is how many times as long a scan takes on a busy node. It exceeds ten, because a scan also causes
+	// work outside its slices: garbage collection, upkeep of Badger's block cache, and cache misses in checks.
+	slowdown = 15
 	// slice is the work between two pauses, and thus how long a check may wait behind a scan.
 	slice = 2 * time.Millisecond
 	// maxSlice limits the work that one slice is charged for. A longer slice has mostly waited, for example
@@ -37,7 +38,7 @@ type Pacer struct {
 
 	mu        sync.Mutex
 	busyUntil time.Time
-	resumeAt  time.Time // when the work so far will have been a tenth of the time
+	resumeAt  time.Time // when the work so far will have been within the scans' share
 }
 
 // New returns a Pacer. All its scans run at full speed while isUrgent returns true.

@@ -38,12 +38,12 @@ func TestOnlyAScanThatNobodyWaitsForYields(t *testing.T) {
 			want             time.Duration
 			wantSpareThreads bool
 		}{
-			{"busy node", p.Scan(ctx), p.NoteCheck, 10 * time.Second, false},
+			{"busy node", p.Scan(ctx), p.NoteCheck, 15 * time.Second, false},
 			{"the checks have stopped", p.Scan(ctx), func() {}, time.Second, false},
 			{"ordinary context", HurryWhile(ctx, never), p.NoteCheck, time.Second, true},
 			{"no pacer", none.Scan(ctx), none.NoteCheck, time.Second, true},
 			{"full speed", FullSpeed(p.Scan(ctx)), p.NoteCheck, time.Second, true},
-			{"not urgent", HurryWhile(p.Scan(ctx), never), p.NoteCheck, 10 * time.Second, false},
+			{"not urgent", HurryWhile(p.Scan(ctx), never), p.NoteCheck, 15 * time.Second, false},
 			{"urgent scan", HurryWhile(p.Scan(ctx), always), p.NoteCheck, time.Second, true},
 			{"urgent node", HurryWhile(damaged.Scan(ctx), never), damaged.NoteCheck, time.Second, true},
 		} {
@@ -61,7 +61,7 @@ func TestOnlyAScanThatNobodyWaitsForYields(t *testing.T) {
 	})
 }
 
-func TestScansShareOneTenth(t *testing.T) {
+func TestScansShareOneBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, start := New(never), time.Now()
 		var scans sync.WaitGroup
@@ -69,8 +69,8 @@ func TestScansShareOneTenth(t *testing.T) {
 			scans.Go(func() { workOneSecond(p.Scan(t.Context()), p.NoteCheck) })
 		}
 		scans.Wait()
-		if got := time.Since(start).Round(time.Second); got != 30*time.Second {
-			t.Errorf("three scans took %v, want 30s", got)
+		if got := time.Since(start).Round(time.Second); got != 45*time.Second {
+			t.Errorf("three scans took %v, want 45s", got)
 		}
 	})
 }
@@ -79,8 +79,8 @@ func TestOtherWorkRunsBetweenSlicesAndCanEndThePacing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, slices := New(never), 0
 		ctx := HurryWhile(p.ScanWith(t.Context(), func() { slices++ }), func() bool { return slices > 111 })
-		if got := workOneSecond(ctx, p.NoteCheck); got != 3*time.Second || slices != 499 {
-			t.Errorf("took %v and %d slices, want 3s and 499", got, slices)
+		if got := workOneSecond(ctx, p.NoteCheck); got != 4*time.Second || slices != 499 {
+			t.Errorf("took %v and %d slices, want 4s and 499", got, slices)
 		}
 	})
 }
@@ -90,8 +90,8 @@ func TestAPauseIsShort(t *testing.T) {
 		item, timeout, want time.Duration
 		wantErr             error
 	}{
-		"short scan":   {4 * time.Millisecond, time.Hour, 0, nil},
-		"longest item": {maxSlice, time.Hour, 400 * time.Millisecond, nil},
+		"short scan":   {3 * time.Millisecond, time.Hour, 0, nil},
+		"longest item": {maxSlice, time.Hour, 650 * time.Millisecond, nil},
 		"stalled disk": {time.Minute, time.Hour, 0, nil},
 		"canceled":     {maxSlice, maxSlice + time.Millisecond, time.Millisecond, context.DeadlineExceeded},
 	} {
