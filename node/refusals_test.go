@@ -71,8 +71,11 @@ func TestServersReportRefusals(t *testing.T) {
 		if _, err := io.WriteString(conn, "GET /livez HTTP/1.1\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
-		done := make(chan error, 1)
-		go func() { done <- server.serve(t.Context()) }()
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			_ = server.serve(t.Context())
+		}()
 		t.Cleanup(func() { <-done })
 		await.Condition(t, name+" counts the caller", func() bool { return countRefusals(t, n.env, name, identity.RefusedNotTLS) == 1 })
 	}

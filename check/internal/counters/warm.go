@@ -183,7 +183,7 @@ func (t *habitTable) addLines(lines *prefetch.List, link uint32) *habit {
 // addLines adds the buckets of the first currency, and the start of the counterparties.
 func (b *busySubject) addLines(lines *prefetch.List) {
 	start := unsafe.Pointer(b) // &b.parties would wait for the memory, in its test for nil
-	lines.AddRange(start, int(unsafe.Offsetof(b.totals.currencies)+unsafe.Sizeof(b.currencies[0])))
-	paidDay := unsafe.Offsetof(b.totals.paidDay)
+	lines.AddRange(start, int(unsafe.Offsetof(b.currencies)+unsafe.Sizeof(b.currencies[0])))
+	paidDay := unsafe.Offsetof(b.paidDay)
 	lines.AddRange(unsafe.Add(start, paidDay), int(unsafe.Offsetof(b.parties)+unsafe.Offsetof(b.parties.cells)-paidDay))
 }
