@@ -55,11 +55,11 @@ func TestOneNodeGrowsToANetwork(t *testing.T) {
 func TestMemberBehindNATAndHAProxy(t *testing.T) {
 	t.Parallel()
 	installed.Require(t, "curl", "haproxy", "ip", "jq", "nft", "nsenter", "python3", "unshare")
-	const translate = `ip link add a type veth peer name b && echo 1 > /proc/sys/net/ipv4/ip_forward &&
+	const translate = `ip link add name inner type veth peer name outer && echo 1 > /proc/sys/net/ipv4/ip_forward &&
 		nft 'table ip t { chain c { type nat hook prerouting priority -100; ct status dnat dnat to 10.0.0.1; }; }'`
 	probe := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--mount", "sh", "-c", translate)
 	if out, err := probe.CombinedOutput(); err != nil {
-		t.Skipf("not run, because this machine cannot translate addresses in a network namespace: %v: %s", err, out)
+		installed.SkipOrFail(t, fmt.Errorf("this machine cannot translate addresses in a network namespace: %w: %s", err, out))
 	}
 	compareTypedBlocks(t, runPageScript(t, "firewall", []string{"PORTS=7000"}))
 }
