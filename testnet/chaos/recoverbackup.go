@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -69,18 +70,7 @@ func (r *rig) loseVoters(ctx context.Context) error {
 	}
 	catchUpCtx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	err = retryUntilOK(catchUpCtx, 20*time.Millisecond, func() error {
-		leaderStatus, err := r.nodeStatus(catchUpCtx, leader)
-		if err != nil {
-			return err
-		}
-		for _, name := range nonVoters {
-			if status, err := r.nodeStatus(catchUpCtx, name); err != nil || status.Size < leaderStatus.Size {
-				return errors.Join(err, fmt.Errorf("%s has not caught up with %s", name, leader))
-			}
-		}
-		return nil
-	})
+	err = retryUntilOK(catchUpCtx, 20*time.Millisecond, func() error { return r.requireSameProgress(catchUpCtx, leader, nonVoters) })
 	if err != nil {
 		return err
 	}
@@ -98,6 +88,21 @@ func (r *rig) loseVoters(ctx context.Context) error {
 		}
 		if err := errors.Join(os.RemoveAll(cfg.Data), os.RemoveAll(cfg.Anchor)); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// requireSameProgress compares the commit index as well as the ledger, because the leader may have told only one
+// node of a commit that nobody has applied yet. Recovery fetches only what a second institution confirms.
+func (r *rig) requireSameProgress(ctx context.Context, leader string, others []string) error {
+	want, err := r.nodeStatus(ctx, leader)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Concat(others, []string{leader}) { // the leader may have advanced meanwhile
+		if got, err := r.nodeStatus(ctx, name); err != nil || got.Size != want.Size || got.Committed != want.Committed {
+			return errors.Join(err, fmt.Errorf("%s has not caught up with %s", name, leader))
 		}
 	}
 	return nil
