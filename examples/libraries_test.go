@@ -90,9 +90,12 @@ func TestLibrariesWaitForAFreshAnswer(t *testing.T) {
 	const stale = "step_up step_up answered true"
 	all, atFirstNode := n.startDrivers("enforce", n.ownNodes()), n.startDrivers("enforce", n.ownNodes()[:1])
 	all.warmUp(t)
+	n.delay(1, deadline/32)
+	n.delay(0, deadline) // makes the libraries open their connections to n3 now, and not within the burst's deadline
+	all.warmUp(t)
+	n.delay(0, 0)
 	n.testnet("cut", "n2")
 	atFirstNode[0].settle(t, goodMerchant, stale)
-	n.delay(1, deadline/32) // the libraries have yet to connect to n3, each time in several round trips
 	all.forEach(t, "a stale node beside a slow fresh one", func(t *testing.T, d *driver) { d.burst(t, goodMerchant, allowed) })
 	n.delay(1, deadline/2)
 	all.forEach(t, "the stale answer comes first", func(t *testing.T, d *driver) { d.want(t, "check", goodMerchant, allowed) })
