@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/sys/loop"
 )
 
 // payMerchants checks one payment to each of the merchants, at a node of the paying institution.
@@ -73,6 +74,7 @@ func (network *paymentNetwork) readEverything(node *machine) string {
 	if err := network.runAt(node, func(ctx context.Context, c *client.Client) error {
 		if err := c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 			e.AtMs, e.SinceMs = 0, 0
+			_, e.Cursor = loop.SplitCursor(e.Cursor) // the tag is random, but the position could reveal something
 			return add(e)
 		}); err != nil {
 			return err
