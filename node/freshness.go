@@ -174,7 +174,7 @@ func (p *leaderPoller) run(ctx context.Context) {
 }
 
 func (p *leaderPoller) startRequest(ctx context.Context, requests *sync.WaitGroup, responses chan<- markResponse) {
-	if p.running == maxOpenRequests {
+	if p.running == maxOpenRequests || ctx.Err() != nil {
 		return
 	}
 	now := p.now()
