@@ -17,7 +17,7 @@ import (
 )
 
 // Notice informs a person that their payment was stopped. It states the action taken, the reasons,
-// the responsible institution and how to object. It never reveals who reported a listing.
+// the responsible institution and how to appeal. It never reveals who reported a listing.
 type Notice struct {
 	Title    string          `json:"title"`
 	Sections []NoticeSection `json:"sections"`
@@ -99,7 +99,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	n.add(w.text(objectionHeading), objection...)
 	n.add(w.text(i18n.Textf("{notice}Human review")), w.text(i18n.Textf("{notice}You can ask for a person to review this decision, and you can state your point of view. This is free of charge.")))
 	if len(receipts) > 0 {
-		n.add(w.text(i18n.Textf("{notice}Your receipt number")), append(slices.Clone(receipts), w.text(i18n.Textf("{notice}With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.")))...)
+		n.add(w.text(i18n.Textf("{notice}Your receipt number")), append(slices.Clone(receipts), w.text(i18n.Textf("{notice}With this number, any institution in the network can tell you the status of your appeal. Do not share the number with anyone else.")))...)
 	}
 	return n, nil
 }
@@ -144,16 +144,16 @@ func measuresOf(answer *apiv1.CheckResponse) (measures []string) {
 }
 
 var (
-	objectionHeading = i18n.Textf("{notice}If you object")
-	explainInPerson  = i18n.Textf("{notice}Explain your objection to the institution that gave you this notice, and bring an identity document.")
+	objectionHeading = i18n.Textf("{notice}How to appeal")
+	explainInPerson  = i18n.Textf("{notice}Explain your appeal to the institution that gave you this notice, and bring an identity document.")
 )
 
-// AddContact adds the address at which the person can object.
+// AddContact adds the address at which the person can appeal.
 func (n *Notice) AddContact(contact string, chinese bool) {
 	w := noticeWriter{chinese}
 	for i := range n.Sections {
 		if heading := n.Sections[i].Heading; heading == objectionHeading.String() || heading == objectionHeading.Chinese() {
-			n.Sections[i].Lines = append(n.Sections[i].Lines, w.text(i18n.Textf("{notice}You can object here: %s", contact)))
+			n.Sections[i].Lines = append(n.Sections[i].Lines, w.text(i18n.Textf("{notice}You can appeal here: %s", contact)))
 		}
 	}
 }
@@ -265,7 +265,7 @@ func (w noticeWriter) describeReason(r *apiv1.AnswerReason) string {
 	return w.text(i18n.Textf("{notice}A risk rule applied."))
 }
 
-// describeObjection describes how to object, which documents to bring, and when to expect an answer.
+// describeObjection describes how to appeal, which documents to bring, and when to expect an answer.
 func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []string) {
 	for _, r := range reasons {
 		if r.Exit == nil { // Exit holds the instructions for an appeal
@@ -284,7 +284,7 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 	if len(lines) == 0 {
 		lines = []string{w.text(explainInPerson)}
 	}
-	instruction := w.text(i18n.Textf("{notice}Submit your objection to the institution that gave you this notice, which will forward it."))
+	instruction := w.text(i18n.Textf("{notice}Submit your appeal to the institution that gave you this notice, which will forward it."))
 	if !slices.Contains(lines, instruction) {
 		lines = append([]string{instruction}, lines...)
 	}

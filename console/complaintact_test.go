@@ -78,7 +78,7 @@ func TestObjectionShowsRefusedComplaints(t *testing.T) {
 	node.refusals = []string{"", risk.AlreadyExists.String()}
 	web := openConsole(t, node, "")
 	page := web.postWithDocument(200, "complaints/papers", "", "", "do", "object", "decision", decisionID, "ground", "cured")
-	wantTexts(t, page, "The objection concerns: 41.7<", "listing 41.8: a complaint about this listing is already open")
+	wantTexts(t, page, "The complaint concerns: 41.7<", "listing 41.8: a complaint about this listing is already open")
 	page = web.post(200, "complaints/objected/0")
 	wantTexts(t, page, "listing 41.8: a complaint about this listing is already open", `class="receipt"`)
 	if receipts := strings.Count(page, `class="receipt"`); receipts != 1 || len(node.forwardedToHub) != 1 || len(node.forwardedToHub[0].Complaints) != 1 {

@@ -134,21 +134,21 @@ func TestObjectionWorkflow(t *testing.T) {
 	wantTexts(t, acquirer.postWithDocument(400, "complaints/papers", "", "", "do", "object", "decision", decision, "note", "not so"), "“What is wrong” is required", "not so")
 	page := acquirer.postWithDocument(200, "complaints/papers", `C:\papers\lease.pdf`, "a lease", "do", "object", "decision", decision, "ground", "wrong_facts", "note", "The terminal changed hands.")
 	wantTexts(t, page, "The reported facts are wrong", "The terminal changed hands.", ">lease.pdf<", "Send to hub")
-	wantTexts(t, acquirer.post(200, "complaints/objected/1"), "The hub has received the objection", `class="receipt"`)
+	wantTexts(t, acquirer.post(200, "complaints/objected/1"), "The hub has received the complaint", `class="receipt"`)
 	page = acquirer.post(200, "complaints/objected/1") // simulates a double click
 	receipt := textBetween(t, page, `class="receipt">`, "<")
 	wantTexts(t, acquirer.get(200, "decisions/"+decision+"/appeal?in=zh-CN&objection=1"), receipt, "交易风险处置告知书")
-	wantTexts(t, acquirer.post(200, "complaints", "receipt", receipt), "has not opened the complaint yet")
+	wantTexts(t, acquirer.post(200, "complaints", "receipt", receipt), "has not opened it yet")
 	wantTexts(t, reporter.post(400, "complaints", "receipt", receipt), "either the hub has not opened the complaint yet")
 
-	wantTexts(t, hub.get(200, "complaints"), "objections from institutions: 1", "member-2")
+	wantTexts(t, hub.get(200, "complaints"), "complaints from institutions: 1", "member-2")
 	wantTexts(t, hub.post(200, "complaints/passed"), "opened")
-	wantTexts(t, hub.post(200, "complaints/passed"), "No objections were pending")
+	wantTexts(t, hub.post(200, "complaints/passed"), "No complaints were pending")
 
 	page = reporter.get(200, "complaints")
 	wantTexts(t, page, "Needs your action: 1", "<strong>you</strong>", "6 days left")
 	complaint := firstComplaint(t, page)
-	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not respond by", "Accept the objection and lift the listing")
+	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not respond by", "Accept the complaint and lift the listing")
 	page = reporter.post(200, "complaints/listing/"+complaint)
 	for strings.Contains(page, `id="live"`) {
 		page = reporter.get(200, "complaints/listing/0")

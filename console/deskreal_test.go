@@ -22,15 +22,15 @@ func TestOnePersonContestsAComplaintAndTwoConcede(t *testing.T) {
 		hub.post(200, regexp.MustCompile(`complaints/objected/\d+`).FindString(prepared))
 		network.network.awaitSync()
 		complaint = officer.Get("complaints").Find(`(complaints/\w{32})"`)
-		officer.Await(complaint, "Accept the objection")
+		officer.Await(complaint, "Accept the complaint")
 		confirmation := officer.Upload("complaints/papers", "do", "answer", "id", path.Base(complaint), "act", act)
 		return complaint, officer.Post(complaint, "act", act, "seen", confirmation.Find(`name="seen" value="(\w+)"`))
 	}
 	complaint, proposal := answer("0102/M-2", "concede")
-	officer.Get(complaint).Want(200, "Awaiting approval", "Accept the objection")
+	officer.Get(complaint).Want(200, "Awaiting approval", "Accept the complaint")
 	seen := approver.Get(proposal.Path).Want(200, "0102/M-2", "Current listings: 1").Find(`name="seen" value="(\w+)"`)
 	approver.Post(proposal.Path+"/release", "seen", seen).Want(200, "proposed by olga, approved by arno")
-	if officer.Get(complaint).Has("Accept the objection") {
+	if officer.Get(complaint).Has("Accept the complaint") {
 		t.Error("the complaint is still open")
 	}
 

@@ -80,7 +80,7 @@ func TestHubStartPageShowsComplaintDecisions(t *testing.T) {
 	web := openLink(t, c, "today")
 	page := web.getWhenLoaded("today")
 	wantInOrder(t, page, "Recent events", "Complaint: Hub decision: listing lifted")
-	if strings.Contains(page, "Reporter accepted the objection") {
+	if strings.Contains(page, "Reporter accepted the complaint") {
 		t.Error("the page shows an answer of the reporter as a decision of the hub")
 	}
 	wantTexts(t, web.get(200, "today.csv"), "Hub decision: listing lifted")

@@ -296,8 +296,8 @@ func TestPrintedNoticeHidesReporter(t *testing.T) {
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "decisions/"+decisionID), "decisions/"+decisionID+"/appeal")
 	chinese, english := web.get(200, "decisions/"+decisionID+"/appeal?in=zh-CN"), web.get(200, "decisions/"+decisionID+"/appeal?in=en")
-	wantTexts(t, chinese, `lang="zh-CN">`, "异议申诉", "请提出复核申请", "7 日", "41.7", "acme")
-	wantTexts(t, english, "If you object", "Request a review of the report", "7 days", "complaints/new?decision="+decisionID)
+	wantTexts(t, chinese, `lang="zh-CN">`, "四、申诉办法", "请提出复核申请", "7 日", "41.7", "acme")
+	wantTexts(t, english, "How to appeal", "Request a review of the report", "7 days", "complaints/new?decision="+decisionID)
 	for _, page := range []string{chinese, english} {
 		if strings.Contains(page, "0badcafe") || strings.Contains(page, "secret") {
 			t.Errorf("notice leaks the reporter or the report's text: %s", page)

@@ -20,7 +20,7 @@ func Amount(minor int64, currency string) string {
 var beijing = time.FixedZone("CST", 8*60*60)
 
 // Notice returns the letter that tells a merchant about a hold: how much money is held, until when,
-// why, and how to object. The sender is holder, the institution that has the money. The letter does
+// why, and how to appeal. The sender is holder, the institution that has the money. The letter does
 // not reveal who requested the hold. The English text gives times in now.Location(), and the
 // Chinese text in Beijing time.
 func Notice(state *HoldState, holder, contact string, now time.Time, chinese bool) (string, error) {
@@ -54,7 +54,7 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 		write("{letter}The hold is based on a police or court document: %s.\n", reference)
 	}
 	write("{letter}%s made this decision under its contract with you. Your other orders are settled as usual.\n\n"+
-		"To object, send proof that the goods were shipped and received, or that the payer was refunded. A staff member will review your proof. If it is valid, the money will be released immediately.\n", holder)
+		"To appeal, send proof that the goods were shipped and received, or that the payer was refunded. A staff member will review your proof. If it is valid, the money will be released immediately.\n", holder)
 	if contact != "" {
 		write("{letter}Contact: %s\n", contact)
 	}

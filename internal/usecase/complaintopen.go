@@ -35,7 +35,7 @@ type ComplaintRoute int
 
 // The routes. The hub's own complaints go straight to the ledger unless they go into a file.
 const (
-	ComplaintThroughHub ComplaintRoute = iota // the hub opens them in its name, so nobody learns who objected
+	ComplaintThroughHub ComplaintRoute = iota // the hub opens them in its name, so nobody learns who filed them
 	ComplaintUnderOwnID
 	ComplaintInFile // the caller gives the plan's complaints to the hub, and does not apply the plan
 )

@@ -47,8 +47,8 @@ type complaintStep struct {
 }
 
 var stepLabels = []web.Field{
-	{Name: "open", Label: "Objection filed"},
-	{Name: "concede", Label: "Reporter accepted the objection"},
+	{Name: "open", Label: "Complaint filed"},
+	{Name: "concede", Label: "Reporter accepted the complaint"},
 	{Name: "confirm", Label: "Reporter upheld the listing"},
 	{Name: "ask_papers", Label: "Reporter requested documents"},
 	{Name: "send_papers", Label: "Documents received"},
@@ -219,7 +219,7 @@ func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub
 		case risk.Concede:
 			answers = append(answers, web.Option{
 				Value: act.String(),
-				Text:  pc.Translate("Accept the objection and lift the listing"),
+				Text:  pc.Translate("Accept the complaint and lift the listing"),
 			})
 		case risk.ConfirmListing:
 			for _, basis := range basisLabels {

@@ -29,7 +29,7 @@ var (
 		{Name: "more_papers", Label: "Awaiting documents"},
 		{Name: "confirmed", Label: "Upheld by the reporter; awaiting the hub's decision"},
 		{Name: "referred", Label: "Reporter not permitted to respond; awaiting the hub's decision"},
-		{Name: "conceded", Label: "Closed: objection accepted by the reporter, listing lifted"},
+		{Name: "conceded", Label: "Closed: complaint accepted by the reporter, listing lifted"},
 		{Name: "upheld", Label: "Closed: listing upheld"},
 		{Name: "amended", Label: "Closed: listing upheld with milder advice"},
 		{Name: "overturned", Label: "Closed: listing lifted by the hub"},

@@ -74,7 +74,7 @@ func (h *Handlers) forwardingResultsPage(pc *web.Page) error {
 	if err != nil || results == nil {
 		return web.ErrPageNotFound
 	}
-	return pc.Render(http.StatusOK, "complaintspassed.html", "Objections from institutions", "", results)
+	return pc.Render(http.StatusOK, "complaintspassed.html", "Complaints from institutions", "", results)
 }
 
 // FindForwardedObjection returns the inbox entry for an objection that this institution forwarded
@@ -101,8 +101,8 @@ func showWaitingObjection(pc *web.Page, e *apiv1.InboxEntry) error {
 	page := &web.Verdict{
 		Badge:       pc.Translate("with the hub"),
 		Tone:        "info",
-		Text:        pc.Translate("The hub has received the objection but has not opened the complaint yet."),
-		Explanation: pc.Translate("The objection concerns listing %s. Once the hub opens the complaint, the reporter has 7 days to respond.", e.Listing),
+		Text:        pc.Translate("The hub has received the complaint but has not opened it yet."),
+		Explanation: pc.Translate("The complaint concerns listing %s. Once the hub opens it, the reporter has 7 days to respond.", e.Listing),
 	}
 	return pc.Render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }

@@ -46,9 +46,9 @@ func (h *Handlers) missingKeyNotice(pc *web.Page, form string) (*keyNotice, erro
 }
 
 // errNoHubKey replaces [client.ErrNoHubKey], whose message is written for the command line.
-var errNoHubKey = web.Errorf("the hub has no sealing key yet, so it cannot receive objections; ask the hub to create a key on the Complaints page of its console, then try again")
+var errNoHubKey = web.Errorf("the hub has no sealing key yet, so it cannot receive complaints; ask the hub to create a key on the Complaints page of its console, then try again")
 
-// checkHubKey checks that the hub has the sealing key that it needs to receive objections. If the
+// checkHubKey checks that the hub has the sealing key that it needs to receive complaints. If the
 // key is missing, keyErr is errNoHubKey. If the lookup itself fails, err is set.
 func (h *Handlers) checkHubKey(pc *web.Page) (keyErr, err error) {
 	if h.role() == web.RoleHub {

@@ -60,7 +60,7 @@ func (s *objectionStore) get(numberText string) (*objection, error) {
 	return s.recentObjections[number%maxObjections], nil
 }
 
-var errObjectionExpired = web.Errorf("path: this objection is no longer stored in the console; search for its receipt on the Complaints page")
+var errObjectionExpired = web.Errorf("path: this complaint is no longer stored in the console; search for its receipt on the Complaints page")
 
 // addForwardingResults stores r and returns the URL of its page.
 func (s *objectionStore) addForwardingResults(r *forwardingResults) string {
@@ -142,7 +142,7 @@ func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr erro
 	if len(page.Listings) > 0 {
 		query["listing"] = page.Listings
 	}
-	return pc.Render(web.StatusOf(formErr), "object.html", "File an objection", web.URL("complaints/new", query), page)
+	return pc.Render(web.StatusOf(formErr), "object.html", "File a complaint", web.URL("complaints/new", query), page)
 }
 
 func isEmpty(text string) bool { return text == "" }
@@ -175,9 +175,9 @@ func (h *Handlers) disputedListings(
 	ids, err = client.DisclosableListings(decision)
 	switch {
 	case errors.Is(err, client.ErrNoticeForbidden):
-		err = web.Errorf("decision: its only reasons concern money laundering. The law forbids disclosing such a report to the person, so you cannot issue a receipt for an objection either; ask your compliance officer")
+		err = web.Errorf("decision: its only reasons concern money laundering. The law forbids disclosing such a report to the person, so you cannot issue a receipt for an appeal either; ask your compliance officer")
 	case errors.Is(err, client.ErrNoListing):
-		err = web.Errorf("decision: none of its reasons is a listing. Your own rules or exceptions stopped the payment, so your institution decides on the objection itself")
+		err = web.Errorf("decision: none of its reasons is a listing. Your own rules or exceptions stopped the payment, so your institution decides on the appeal itself")
 	}
 	return ids, decision.Answer, err
 }
@@ -193,7 +193,7 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 		return err
 	}
 	if form.Get("ground") == "" {
-		return web.Errorf("ground: required; select the grounds for the objection")
+		return web.Errorf("ground: required; select the grounds for the complaint")
 	}
 	ground, err := risk.ParseGround(form.Get("ground"))
 	if err != nil {
@@ -271,7 +271,7 @@ func (h *Handlers) showObjection(pc *web.Page, formErr error) error {
 		})
 	}
 	page.Listings = strings.Join(listings, ", ")
-	title := pc.Translate("Submit objection")
+	title := pc.Translate("Submit complaint")
 	status := http.StatusOK
 	if obj.isSent {
 		title = pc.Translate("Customer receipt")

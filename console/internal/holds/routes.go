@@ -99,7 +99,7 @@ var labels = web.Labels{
 		"reference": "Police or court reference number",
 		"reason":    "{field}Reason",
 		"note":      "Message to the partner",
-		"contact":   "Contact for merchant objections, such as a phone number",
+		"contact":   "Contact for merchant appeals, such as a phone number",
 	},
 	"warnings":      {"state": "State", "direction": "Direction", "order": "Order", "result": "What was done"},
 	"warnings/send": {"order": "Orders (one per line, up to 10)", "orders": "Orders (one per line, up to 10)"},

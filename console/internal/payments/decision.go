@@ -404,7 +404,7 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 	if pc.Chinese {
 		info.Appeal = &appeal.ZH
 	}
-	info.Text = pc.Translate("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get a response within %d days.", info.Appeal.Days)
+	info.Text = pc.Translate("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can appeal to your institution and will get a response within %d days.", info.Appeal.Days)
 	return info
 }
 

@@ -210,7 +210,7 @@ var inboxWordsInChinese = map[string]string{
 var complaintWordsInChinese = map[string]string{
 	"disputed":    "有异议",
 	"amended":     "已减轻措施",
-	"concede":     "认可异议",
+	"concede":     "认可申诉",
 	"confirm":     "维持原报送",
 	"ask_papers":  "要求补充材料",
 	"send_papers": "材料已补充",

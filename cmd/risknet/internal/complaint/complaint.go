@@ -188,7 +188,7 @@ The notes in a complaint are encrypted. Only the institution that reported the l
 institution that filed the complaint, the hub and the auditor can read them. To read the notes, your
 profile must list your institution's decryption key under "sealing_keys".
 
-The person or merchant who complained has a receipt number. Any institution can pass this number to
+The person or merchant who appealed has a receipt number. Any institution can pass this number to
 --receipt. The command then shows only the ground, the state and the next deadline of the complaint.`,
 		Example: "  risknet complaint show 5a386e6b68a2007898b5d3ce4845ae65\n  risknet complaint show --receipt 0b6d5c1e8f2a4d7c9e3b1a5f60718293",
 		Args:    cobra.MaximumNArgs(1),
@@ -278,11 +278,11 @@ var (
 	}
 	complaintStateTerms = map[string]string{
 		"open": "待答复", "more_papers": "待补充材料", "confirmed": "已维持原报送", "referred": "已转清算机构",
-		"conceded": "已认可异议", "upheld": "已维持名单记录", "amended": "已减轻措施", "overturned": "已解除名单记录",
+		"conceded": "已认可申诉", "upheld": "已维持名单记录", "amended": "已减轻措施", "overturned": "已解除名单记录",
 		"cancelled": "已取消", "lapsed": "逾期失效", "void": "已失效",
 	}
 	complaintActTerms = map[string]string{
-		"open": "提出申诉", "concede": "认可异议", "confirm": "维持原报送", "ask_papers": "要求补充材料",
+		"open": "提出申诉", "concede": "认可申诉", "confirm": "维持原报送", "ask_papers": "要求补充材料",
 		"send_papers": "材料已补充", "cancel": "取消申诉", "uphold": "维持名单记录", "amend": "减轻措施",
 		"overturn": "解除名单记录", "share": "开放内容查看",
 	}

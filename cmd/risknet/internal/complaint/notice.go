@@ -20,9 +20,9 @@ func newComplaintNoticeCommand() *cobra.Command {
 		Long: `Print a notice for a person whose payment your institution has stopped. DECISION is the id of the
 decision that stopped the payment. You can find it with "risknet decision list".
 
-The notice says what was done, why, and which institution is responsible. It explains how to object,
+The notice says what was done, why, and which institution is responsible. It explains how to appeal,
 which documents are needed and what the deadline is. It also says that a human reviews every
-objection. It never names the institution that reported the listing.
+appeal. It never names the institution that reported the listing.
 
 If the payment was stopped only because of money laundering, the law forbids a notice, and the
 command does not print one.`,
@@ -32,7 +32,7 @@ command does not print one.`,
 	language := cmd.Flags().String("lang", "", "language of the notice, zh or en (default: from the LANG environment variable)")
 	receipts := cmd.Flags().StringSlice("receipt", nil,
 		"receipt number to include in the notice, as printed by \"risknet complaint open\"; may be repeated")
-	contact := cmd.Flags().String("contact", "", "address or phone number that the person can use to object")
+	contact := cmd.Flags().String("contact", "", "address or phone number that the person can use to appeal")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {
 			return cli.Usagef("lang: must be zh or en")

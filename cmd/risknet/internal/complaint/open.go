@@ -44,13 +44,13 @@ func newComplaintOpenCommand() *cobra.Command {
 	o := &complaintOpenOptions{}
 	cmd := &cobra.Command{
 		Use:   "open --decision ID --ground GROUND",
-		Short: "Object to the listings that stopped a payment",
+		Short: "File complaints about the listings that stopped a payment",
 		Long: `File a complaint about each listing that stopped a payment. Set --decision to the decision_id that
 the check returned. Run the command at the institution that checked the payment, because only its
 nodes store the decision.
 
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
-own name, so that no other institution learns who objected. With --request, the command writes the
+own name, so that no other institution learns who filed them. With --request, the command writes the
 complaints to a file instead, and you give that file to the hub. With --own, you open them without
 the hub, under your institution's reporting id. You can have up to ` +
 			fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
@@ -73,7 +73,7 @@ Values for --ground:
 	o.ids = shared.AddListingFlags(cmd)
 	flags.StringVar(&o.decision, "decision", "",
 		"`id` of the decision that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
-	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
+	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to file a complaint about, instead of --decision; may be repeated")
 	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
 	flags.StringVar(&o.note, "note", "",
 		"statement of the listed person or merchant; readable by you, the hub, the auditor and the listing's reporter")

@@ -182,7 +182,7 @@ func newHoldNoticeCommand() *cobra.Command {
 		Use:   "notice ID|ORDER",
 		Short: "Print a notice for the merchant whose money is held",
 		Long: `Print a notice that you can send to the merchant whose money you are holding. The notice states the
-amount, the end of the hold, the reason, and how to object. It does not name the institution that
+amount, the end of the hold, the reason, and how to appeal. It does not name the institution that
 requested the hold.`,
 		Example: "  risknet hold notice " + shared.ExampleHoldID + " --lang zh --contact 95516",
 		Args:    cobra.ExactArgs(1),
@@ -191,7 +191,7 @@ requested the hold.`,
 	cmd.Flags().StringVar(&req.Language, "lang", "",
 		"language of the notice: zh or en (default: from the environment, such as LANG)")
 	cmd.Flags().StringVar(&req.Contact, "contact", "",
-		"address or phone number that the merchant can use to object; printed in the notice")
+		"address or phone number that the merchant can use to appeal; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if req.Language == "" {
 			req.Language = cli.Tr("en")

@@ -233,7 +233,7 @@ does not name the institutions that reported the merchant.
 	cmd.Flags().StringVar(&in.Language, "lang", "",
 		"language of the notice: zh or en (default: from the environment, such as LANG)")
 	cmd.Flags().StringVar(&in.Contact, "contact", "",
-		"address or phone number that the merchant can use to object; printed in the notice")
+		"address or phone number that the merchant can use to appeal; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if in.Language == "" {
 			in.Language = cli.Tr("en")
