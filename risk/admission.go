@@ -104,11 +104,11 @@ var stageNeedsQuorum = map[Stage]bool{StageSigned: true, StageLive: true, StageS
 // send a kind of command. The institution's role must permit the command too. The table does not
 // apply to the hub.
 var stageAllows = map[Stage]func(CommandKind) bool{
-	StageApplied:     changesOwnKeys,
-	StageVetted:      changesOwnKeys,
-	StageSandbox:     changesOwnKeys,
-	StageShadow:      changesOwnKeys,
-	StageSigned:      changesOwnKeys,
+	StageApplied:     setsUpKeys,
+	StageVetted:      setsUpKeys,
+	StageSandbox:     setsUpKeys,
+	StageShadow:      setsUpKeys,
+	StageSigned:      setsUpKeys,
 	StageLive:        func(CommandKind) bool { return true },
 	StageQuarantined: func(kind CommandKind) bool { return changesOwnKeys(kind) || canEndListings(kind) },
 	StageSuspended:   func(CommandKind) bool { return false },
@@ -116,6 +116,20 @@ var stageAllows = map[Stage]func(CommandKind) bool{
 }
 
 func changesOwnKeys(kind CommandKind) bool { return kind == KindAddKey || kind == KindRetireKey }
+
+func setsUpKeys(kind CommandKind) bool { return changesOwnKeys(kind) || kind == KindSetSealingKey }
+
+// isAllowedByStage reports whether the stage of an institution other than the hub lets it send a kind of command.
+//
+// Before protocol 11, only a live institution may publish a sealing key. That still holds for an auditor,
+// because members are notified only of a live auditor's new key, for which they then encrypt all their texts.
+func (s *stateMachine) isAllowedByStage(author *Institution, kind CommandKind) bool {
+	if kind == KindSetSealingKey && (s.net.Protocol < FirstProtocolWithDuties || author.Role == RoleAuditor) {
+		return author.Stage == StageLive
+	}
+	allows := stageAllows[author.Stage]
+	return allows != nil && allows(kind)
+}
 
 func canEndListings(kind CommandKind) bool {
 	return kind == KindListings || kind == KindUndo || kind == KindEndImport

@@ -158,7 +158,8 @@ func TestCommandsAllowedInEachStage(t *testing.T) {
 			res := network.signAndApply(network.command(who, 1, params, items...), bodies)
 			ownKey := kind == KindAddKey || kind == KindRetireKey
 			allowed := (kind == KindListings || kind == KindEndImport) && (stage == StageLive || stage == StageQuarantined) || stage == StageLive && slices.Contains([]CommandKind{KindFeedback, KindComplain, KindAnswerComplaints, KindSetSealingKey, KindFindings, KindCloseDays, KindExtend, KindTestimony}, kind) ||
-				ownKey && stage != StageSuspended && stage != StageExited
+				ownKey && stage != StageSuspended && stage != StageExited ||
+				kind == KindSetSealingKey && slices.Contains(allStages[:5], stage)
 			if allowed != (res.Refusal == nil) || !allowed && res.Refusal.Kind != NotPermitted {
 				t.Errorf("%s when %s: %v", kind, stage, res.Refusal)
 			}

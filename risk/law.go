@@ -23,7 +23,7 @@ func (s *stateMachine) authorize() error {
 	if !allowed {
 		return kind.refuseRole()
 	}
-	if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {
+	if author.Role != RoleHub && !s.isAllowedByStage(author, kind) {
 		return refuse(NotPermitted, "author", "an institution in stage %s is not allowed to send a %s command", author.Stage, kind)
 	}
 	if want := s.hubKeysNeeded(); s.needsQuorum() && s.countHubSigners() < want {

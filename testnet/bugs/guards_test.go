@@ -17,7 +17,7 @@ var guards = map[string]bug{
 	"critical commands need a quorum of hub keys": {"risk/law.go",
 		"if want := s.hubKeysNeeded(); s.needsQuorum() && s.countHubSigners() < want {", "if want := s.hubKeysNeeded(); want < 0 {", "risk", "TestWhoMaySendWhat|TestGraveMoves"},
 	"an institution may send only the commands of its stage": {"risk/law.go",
-		"if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {", "if allows := stageAllows[author.Stage]; false && !allows(kind) {", "risk", "TestCommandsAllowedInEachStage"},
+		"if author.Role != RoleHub && !s.isAllowedByStage(author, kind) {", "if false && !s.isAllowedByStage(author, kind) {", "risk", "TestCommandsAllowedInEachStage"},
 	"only the defined stage transitions are allowed": {"risk/admission.go",
 		"case !slices.Contains(nextStages[inst.Stage], p.To):", "case false:", "risk", "TestEveryMoveBetweenStages"},
 	"a quarantined institution cannot report": {"risk/law_listings.go",
