@@ -96,7 +96,7 @@ const backtestBlock = 8
 func manualsSQL(millis int64) (blocks [][]string) {
 	month := time.UnixMilli(millis).UTC()
 	dates := strings.NewReplacer("2026-12-01", month.Format("2006-01")+"-01", "2027-01-01", month.AddDate(0, 2, 0).Format(time.DateOnly))
-	page := dates.Replace(string(must(os.ReadFile("../../docs/integrate/warehouse.md"))))
+	page := dates.Replace(string(must(os.ReadFile("../../docs/reference/warehouse-sql.md"))))
 	for _, match := range regexp.MustCompile("(?s)```sql\n(.*?);\n```").FindAllStringSubmatch(page, -1) {
 		blocks = append(blocks, strings.Split(match[1], ";\n"))
 	}
@@ -216,7 +216,7 @@ func (n *network) cpuTime() (total time.Duration) {
 	return total
 }
 
-// The log has the figures of docs/integrate/warehouse.md. Only the size does not depend on the machine.
+// The log has the figures of docs/reference/warehouse-sql.md. Only the size does not depend on the machine.
 func TestCostOfTheExport(t *testing.T) {
 	n := startNetwork(t)
 	n.withoutOutcomes, n.merchants = true, 1e9 // tokens that never repeat take the most space
