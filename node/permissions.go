@@ -255,6 +255,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Trials/TryRules", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Trials/CountHits", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	{"/risknet.v1.Trials/CountRefusals", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Trials/SurveyHistory", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.Trials/ReadHistory", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	// These requests must also be signed with a key of the hub. The replies contain only counts;
 	// see package trials.
 	{"/risknet.v1.Trials/AskMembers", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},

@@ -226,7 +226,7 @@ func (x *CountHitsRequest) GetOwn() bool {
 }
 
 // Count is a number of payments. A payment that was asked about several times counts once at
-// each node that answered.
+// each node that answered, unless Reach.merged is set.
 type Count struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Payments uint64                 `protobuf:"varint,1,opt,name=payments,proto3" json:"payments,omitempty"`
@@ -235,8 +235,11 @@ type Count struct {
 	Few uint32 `protobuf:"varint,2,opt,name=few,proto3" json:"few,omitempty"`
 	// Between the nodes of one institution alone: the payments by a hash of their payee, and a
 	// sum of hashes that stands for the payments themselves.
-	Payees        []uint32 `protobuf:"varint,3,rep,packed,name=payees,proto3" json:"payees,omitempty"`
-	Sum           uint64   `protobuf:"fixed64,4,opt,name=sum,proto3" json:"sum,omitempty"`
+	Payees []uint32 `protobuf:"varint,3,rep,packed,name=payees,proto3" json:"payees,omitempty"`
+	Sum    uint64   `protobuf:"fixed64,4,opt,name=sum,proto3" json:"sum,omitempty"`
+	// The trial lacked decisions or counters, so payments is a lower bound, and zero means unknown.
+	// Nodes up to v0.6.0 do not set this field; see TrialResult.blind.
+	Incomplete    bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,6 +300,13 @@ func (x *Count) GetSum() uint64 {
 		return x.Sum
 	}
 	return 0
+}
+
+func (x *Count) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
 }
 
 // Tally is a kind of payments, and how many of them ended in which way, as the institution has
@@ -500,8 +510,16 @@ type Reach struct {
 	WithoutBrake uint32 `protobuf:"varint,10,opt,name=without_brake,json=withoutBrake,proto3" json:"without_brake,omitempty"`
 	// Some outcomes of the period were deleted for lack of space.
 	OutcomesDeleted bool `protobuf:"varint,11,opt,name=outcomes_deleted,json=outcomesDeleted,proto3" json:"outcomes_deleted,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The trial merged the decisions of the institution's nodes, so each payment counts once.
+	Merged bool `protobuf:"varint,12,opt,name=merged,proto3" json:"merged,omitempty"`
+	// Why rebuilt counters are incomplete: "node" (a node did not send its decisions), "kept" (older
+	// records were deleted), "dropped" (records were not stored, or a node crashed), "limit" (earlier
+	// decisions were not read), "memory" or "key" (the token key was replaced).
+	CounterGaps []string `protobuf:"bytes,13,rep,name=counter_gaps,json=counterGaps,proto3" json:"counter_gaps,omitempty"`
+	// The trial ran out of time or memory at to_ms, which is earlier than requested.
+	EndedEarly    bool `protobuf:"varint,14,opt,name=ended_early,json=endedEarly,proto3" json:"ended_early,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Reach) Reset() {
@@ -607,6 +625,27 @@ func (x *Reach) GetWithoutBrake() uint32 {
 func (x *Reach) GetOutcomesDeleted() bool {
 	if x != nil {
 		return x.OutcomesDeleted
+	}
+	return false
+}
+
+func (x *Reach) GetMerged() bool {
+	if x != nil {
+		return x.Merged
+	}
+	return false
+}
+
+func (x *Reach) GetCounterGaps() []string {
+	if x != nil {
+		return x.CounterGaps
+	}
+	return nil
+}
+
+func (x *Reach) GetEndedEarly() bool {
+	if x != nil {
+		return x.EndedEarly
 	}
 	return false
 }
@@ -1696,6 +1735,377 @@ func (x *Refusals) GetCondition() []byte {
 	return nil
 }
 
+type SurveyHistoryRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From this time on, and before that one; Unix ms.
+	FromMs int64 `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs   int64 `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	// The node stops counting after this many checks.
+	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SurveyHistoryRequest) Reset() {
+	*x = SurveyHistoryRequest{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SurveyHistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SurveyHistoryRequest) ProtoMessage() {}
+
+func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SurveyHistoryRequest.ProtoReflect.Descriptor instead.
+func (*SurveyHistoryRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *SurveyHistoryRequest) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *SurveyHistoryRequest) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+func (x *SurveyHistoryRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type HistorySurvey struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The time of every thousandth check, roughly newest first.
+	MarksMs []int64 `protobuf:"varint,1,rep,packed,name=marks_ms,json=marksMs,proto3" json:"marks_ms,omitempty"`
+	// The time of the oldest stored check, even if it precedes the period; zero if there is none.
+	OldestMs int64 `protobuf:"varint,2,opt,name=oldest_ms,json=oldestMs,proto3" json:"oldest_ms,omitempty"`
+	// Checks and outcomes before these times were deleted. Zero if none were.
+	KeptFromMs     int64         `protobuf:"varint,3,opt,name=kept_from_ms,json=keptFromMs,proto3" json:"kept_from_ms,omitempty"`
+	OutcomesFromMs int64         `protobuf:"varint,4,opt,name=outcomes_from_ms,json=outcomesFromMs,proto3" json:"outcomes_from_ms,omitempty"`
+	Gaps           []*HistoryGap `protobuf:"bytes,5,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *HistorySurvey) Reset() {
+	*x = HistorySurvey{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistorySurvey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistorySurvey) ProtoMessage() {}
+
+func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistorySurvey.ProtoReflect.Descriptor instead.
+func (*HistorySurvey) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *HistorySurvey) GetMarksMs() []int64 {
+	if x != nil {
+		return x.MarksMs
+	}
+	return nil
+}
+
+func (x *HistorySurvey) GetOldestMs() int64 {
+	if x != nil {
+		return x.OldestMs
+	}
+	return 0
+}
+
+func (x *HistorySurvey) GetKeptFromMs() int64 {
+	if x != nil {
+		return x.KeptFromMs
+	}
+	return 0
+}
+
+func (x *HistorySurvey) GetOutcomesFromMs() int64 {
+	if x != nil {
+		return x.OutcomesFromMs
+	}
+	return 0
+}
+
+func (x *HistorySurvey) GetGaps() []*HistoryGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// HistoryGap is a period in which checks may be missing. It includes both ends.
+type HistoryGap struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	FromMs int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs   int64                  `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	// Zero if the number is not known.
+	Checks        uint64 `protobuf:"varint,3,opt,name=checks,proto3" json:"checks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryGap) Reset() {
+	*x = HistoryGap{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryGap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryGap) ProtoMessage() {}
+
+func (x *HistoryGap) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
+func (*HistoryGap) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *HistoryGap) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *HistoryGap) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+func (x *HistoryGap) GetChecks() uint64 {
+	if x != nil {
+		return x.Checks
+	}
+	return 0
+}
+
+type ReadHistoryRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From this time on, and before that one; Unix ms.
+	FromMs        int64 `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	ToMs          int64 `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	OnlyOutcomes  bool  `protobuf:"varint,3,opt,name=only_outcomes,json=onlyOutcomes,proto3" json:"only_outcomes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadHistoryRequest) Reset() {
+	*x = ReadHistoryRequest{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadHistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadHistoryRequest) ProtoMessage() {}
+
+func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadHistoryRequest.ProtoReflect.Descriptor instead.
+func (*ReadHistoryRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ReadHistoryRequest) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *ReadHistoryRequest) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+func (x *ReadHistoryRequest) GetOnlyOutcomes() bool {
+	if x != nil {
+		return x.OnlyOutcomes
+	}
+	return false
+}
+
+type HistoryPage struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Records []*HistoryRecord       `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	// The page contains all records before this time. The next page starts there.
+	ToMs          int64 `protobuf:"varint,2,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryPage) Reset() {
+	*x = HistoryPage{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryPage) ProtoMessage() {}
+
+func (x *HistoryPage) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryPage.ProtoReflect.Descriptor instead.
+func (*HistoryPage) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *HistoryPage) GetRecords() []*HistoryRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *HistoryPage) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
+// HistoryRecord is a check or an outcome, in the format of the node's logs.
+type HistoryRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the node stored it.
+	AtMs          int64  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Data          []byte `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryRecord) Reset() {
+	*x = HistoryRecord{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryRecord) ProtoMessage() {}
+
+func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
+func (*HistoryRecord) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *HistoryRecord) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *HistoryRecord) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
 var File_risknet_v1_trials_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_trials_proto_rawDesc = "" +
@@ -1718,12 +2128,15 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aseconds\x18\x03 \x01(\rR\aseconds\x12\x1b\n" +
 	"\tthis_node\x18\x04 \x01(\bR\bthisNode\x12 \n" +
 	"\vinstitution\x18\x05 \x01(\tR\vinstitution\x12\x10\n" +
-	"\x03own\x18\x06 \x01(\bR\x03own\"_\n" +
+	"\x03own\x18\x06 \x01(\bR\x03own\"\x7f\n" +
 	"\x05Count\x12\x1a\n" +
 	"\bpayments\x18\x01 \x01(\x04R\bpayments\x12\x10\n" +
 	"\x03few\x18\x02 \x01(\rR\x03few\x12\x16\n" +
 	"\x06payees\x18\x03 \x03(\rR\x06payees\x12\x10\n" +
-	"\x03sum\x18\x04 \x01(\x06R\x03sum\"\xca\x02\n" +
+	"\x03sum\x18\x04 \x01(\x06R\x03sum\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x05 \x01(\bR\n" +
+	"incomplete\"\xca\x02\n" +
 	"\x05Tally\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
 	"\x03all\x18\x02 \x01(\v2\x11.risknet.v1.CountR\x03all\x12-\n" +
@@ -1738,7 +2151,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aby_rule\x18\x03 \x03(\v2\x11.risknet.v1.TallyR\x06byRule\x120\n" +
 	"\n" +
 	"by_channel\x18\x04 \x03(\v2\x11.risknet.v1.TallyR\tbyChannel\x12.\n" +
-	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xed\x02\n" +
+	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xc9\x03\n" +
 	"\x05Reach\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12-\n" +
@@ -1751,7 +2164,11 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\foutcomes_cut\x18\t \x01(\bR\voutcomesCut\x12#\n" +
 	"\rwithout_brake\x18\n" +
 	" \x01(\rR\fwithoutBrake\x12)\n" +
-	"\x10outcomes_deleted\x18\v \x01(\bR\x0foutcomesDeleted\"F\n" +
+	"\x10outcomes_deleted\x18\v \x01(\bR\x0foutcomesDeleted\x12\x16\n" +
+	"\x06merged\x18\f \x01(\bR\x06merged\x12!\n" +
+	"\fcounter_gaps\x18\r \x03(\tR\vcounterGaps\x12\x1f\n" +
+	"\vended_early\x18\x0e \x01(\bR\n" +
+	"endedEarly\"F\n" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +
@@ -1838,7 +2255,33 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\bpayments\x18\x03 \x01(\v2\x11.risknet.v1.CountR\bpayments\x12'\n" +
 	"\x05fraud\x18\x04 \x01(\v2\x11.risknet.v1.CountR\x05fraud\x12%\n" +
 	"\x04good\x18\x05 \x01(\v2\x11.risknet.v1.CountR\x04good\x12\x1c\n" +
-	"\tcondition\x18\x06 \x01(\fR\tcondition2\xfc\x03\n" +
+	"\tcondition\x18\x06 \x01(\fR\tcondition\"Z\n" +
+	"\x14SurveyHistoryRequest\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x14\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\xbf\x01\n" +
+	"\rHistorySurvey\x12\x19\n" +
+	"\bmarks_ms\x18\x01 \x03(\x03R\amarksMs\x12\x1b\n" +
+	"\toldest_ms\x18\x02 \x01(\x03R\boldestMs\x12 \n" +
+	"\fkept_from_ms\x18\x03 \x01(\x03R\n" +
+	"keptFromMs\x12(\n" +
+	"\x10outcomes_from_ms\x18\x04 \x01(\x03R\x0eoutcomesFromMs\x12*\n" +
+	"\x04gaps\x18\x05 \x03(\v2\x16.risknet.v1.HistoryGapR\x04gaps\"R\n" +
+	"\n" +
+	"HistoryGap\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12\x16\n" +
+	"\x06checks\x18\x03 \x01(\x04R\x06checks\"g\n" +
+	"\x12ReadHistoryRequest\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12#\n" +
+	"\ronly_outcomes\x18\x03 \x01(\bR\fonlyOutcomes\"W\n" +
+	"\vHistoryPage\x123\n" +
+	"\arecords\x18\x01 \x03(\v2\x19.risknet.v1.HistoryRecordR\arecords\x12\x13\n" +
+	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"8\n" +
+	"\rHistoryRecord\x12\x13\n" +
+	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data2\x92\x05\n" +
 	"\x06Trials\x12@\n" +
 	"\bTryRules\x12\x1b.risknet.v1.TryRulesRequest\x1a\x17.risknet.v1.TrialResult\x12A\n" +
 	"\tCountHits\x12\x1c.risknet.v1.CountHitsRequest\x1a\x16.risknet.v1.HitsResult\x12@\n" +
@@ -1847,7 +2290,9 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\tAnswerHub\x12\x17.risknet.v1.HubQuestion\x1a\x19.risknet.v1.MembersAnswer\x12T\n" +
 	"\rListQuestions\x12 .risknet.v1.ListQuestionsRequest\x1a!.risknet.v1.ListQuestionsResponse\x12M\n" +
 	"\rCountRefusals\x12 .risknet.v1.CountRefusalsRequest\x1a\x1a.risknet.v1.RefusalsResult\x12E\n" +
-	"\x0eAnswerHubDaily\x12\x17.risknet.v1.HubQuestion\x1a\x1a.risknet.v1.RefusalsResultB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
+	"\x0eAnswerHubDaily\x12\x17.risknet.v1.HubQuestion\x1a\x1a.risknet.v1.RefusalsResult\x12L\n" +
+	"\rSurveyHistory\x12 .risknet.v1.SurveyHistoryRequest\x1a\x19.risknet.v1.HistorySurvey\x12F\n" +
+	"\vReadHistory\x12\x1e.risknet.v1.ReadHistoryRequest\x1a\x17.risknet.v1.HistoryPageB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
 var (
 	file_risknet_v1_trials_proto_rawDescOnce sync.Once
@@ -1861,7 +2306,7 @@ func file_risknet_v1_trials_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_trials_proto_rawDescData
 }
 
-var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_risknet_v1_trials_proto_goTypes = []any{
 	(*TryRulesRequest)(nil),       // 0: risknet.v1.TryRulesRequest
 	(*CountHitsRequest)(nil),      // 1: risknet.v1.CountHitsRequest
@@ -1883,6 +2328,12 @@ var file_risknet_v1_trials_proto_goTypes = []any{
 	(*CountRefusalsRequest)(nil),  // 17: risknet.v1.CountRefusalsRequest
 	(*RefusalsResult)(nil),        // 18: risknet.v1.RefusalsResult
 	(*Refusals)(nil),              // 19: risknet.v1.Refusals
+	(*SurveyHistoryRequest)(nil),  // 20: risknet.v1.SurveyHistoryRequest
+	(*HistorySurvey)(nil),         // 21: risknet.v1.HistorySurvey
+	(*HistoryGap)(nil),            // 22: risknet.v1.HistoryGap
+	(*ReadHistoryRequest)(nil),    // 23: risknet.v1.ReadHistoryRequest
+	(*HistoryPage)(nil),           // 24: risknet.v1.HistoryPage
+	(*HistoryRecord)(nil),         // 25: risknet.v1.HistoryRecord
 }
 var file_risknet_v1_trials_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.Tally.all:type_name -> risknet.v1.Count
@@ -1923,25 +2374,31 @@ var file_risknet_v1_trials_proto_depIdxs = []int32{
 	2,  // 35: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
 	2,  // 36: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
 	2,  // 37: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
-	0,  // 38: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
-	1,  // 39: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
-	11, // 40: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
-	11, // 41: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
-	14, // 42: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
-	17, // 43: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
-	11, // 44: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
-	7,  // 45: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
-	9,  // 46: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
-	13, // 47: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
-	13, // 48: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
-	15, // 49: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
-	18, // 50: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
-	18, // 51: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
-	45, // [45:52] is the sub-list for method output_type
-	38, // [38:45] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	22, // 38: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
+	25, // 39: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
+	0,  // 40: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
+	1,  // 41: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
+	11, // 42: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
+	11, // 43: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
+	14, // 44: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
+	17, // 45: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
+	11, // 46: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
+	20, // 47: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
+	23, // 48: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
+	7,  // 49: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
+	9,  // 50: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
+	13, // 51: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
+	13, // 52: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
+	15, // 53: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
+	18, // 54: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
+	18, // 55: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
+	21, // 56: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
+	24, // 57: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
+	49, // [49:58] is the sub-list for method output_type
+	40, // [40:49] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_trials_proto_init() }
@@ -1955,7 +2412,7 @@ func file_risknet_v1_trials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_trials_proto_rawDesc), len(file_risknet_v1_trials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

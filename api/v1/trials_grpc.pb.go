@@ -28,6 +28,8 @@ const (
 	Trials_ListQuestions_FullMethodName  = "/risknet.v1.Trials/ListQuestions"
 	Trials_CountRefusals_FullMethodName  = "/risknet.v1.Trials/CountRefusals"
 	Trials_AnswerHubDaily_FullMethodName = "/risknet.v1.Trials/AnswerHubDaily"
+	Trials_SurveyHistory_FullMethodName  = "/risknet.v1.Trials/SurveyHistory"
+	Trials_ReadHistory_FullMethodName    = "/risknet.v1.Trials/ReadHistory"
 )
 
 // TrialsClient is the client API for Trials service.
@@ -58,6 +60,12 @@ type TrialsClient interface {
 	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
 	// signature shows that the hub sent it.
 	AnswerHubDaily(ctx context.Context, in *HubQuestion, opts ...grpc.CallOption) (*RefusalsResult, error)
+	// SurveyHistory is used between an institution's nodes before a trial rebuilds velocity counters. It
+	// reports how many checks the node has stored, and which are missing.
+	SurveyHistory(ctx context.Context, in *SurveyHistoryRequest, opts ...grpc.CallOption) (*HistorySurvey, error)
+	// ReadHistory is used between an institution's nodes. It returns stored checks and outcomes, oldest
+	// first.
+	ReadHistory(ctx context.Context, in *ReadHistoryRequest, opts ...grpc.CallOption) (*HistoryPage, error)
 }
 
 type trialsClient struct {
@@ -138,6 +146,26 @@ func (c *trialsClient) AnswerHubDaily(ctx context.Context, in *HubQuestion, opts
 	return out, nil
 }
 
+func (c *trialsClient) SurveyHistory(ctx context.Context, in *SurveyHistoryRequest, opts ...grpc.CallOption) (*HistorySurvey, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HistorySurvey)
+	err := c.cc.Invoke(ctx, Trials_SurveyHistory_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *trialsClient) ReadHistory(ctx context.Context, in *ReadHistoryRequest, opts ...grpc.CallOption) (*HistoryPage, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HistoryPage)
+	err := c.cc.Invoke(ctx, Trials_ReadHistory_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // TrialsServer is the server API for Trials service.
 // All implementations must embed UnimplementedTrialsServer
 // for forward compatibility.
@@ -166,6 +194,12 @@ type TrialsServer interface {
 	// day. These requests are not signed. Instead, each contains the hub's last signed query, whose
 	// signature shows that the hub sent it.
 	AnswerHubDaily(context.Context, *HubQuestion) (*RefusalsResult, error)
+	// SurveyHistory is used between an institution's nodes before a trial rebuilds velocity counters. It
+	// reports how many checks the node has stored, and which are missing.
+	SurveyHistory(context.Context, *SurveyHistoryRequest) (*HistorySurvey, error)
+	// ReadHistory is used between an institution's nodes. It returns stored checks and outcomes, oldest
+	// first.
+	ReadHistory(context.Context, *ReadHistoryRequest) (*HistoryPage, error)
 	mustEmbedUnimplementedTrialsServer()
 }
 
@@ -196,6 +230,12 @@ func (UnimplementedTrialsServer) CountRefusals(context.Context, *CountRefusalsRe
 }
 func (UnimplementedTrialsServer) AnswerHubDaily(context.Context, *HubQuestion) (*RefusalsResult, error) {
 	return nil, status.Error(codes.Unimplemented, "method AnswerHubDaily not implemented")
+}
+func (UnimplementedTrialsServer) SurveyHistory(context.Context, *SurveyHistoryRequest) (*HistorySurvey, error) {
+	return nil, status.Error(codes.Unimplemented, "method SurveyHistory not implemented")
+}
+func (UnimplementedTrialsServer) ReadHistory(context.Context, *ReadHistoryRequest) (*HistoryPage, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadHistory not implemented")
 }
 func (UnimplementedTrialsServer) mustEmbedUnimplementedTrialsServer() {}
 func (UnimplementedTrialsServer) testEmbeddedByValue()                {}
@@ -344,6 +384,42 @@ func _Trials_AnswerHubDaily_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Trials_SurveyHistory_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SurveyHistoryRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TrialsServer).SurveyHistory(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Trials_SurveyHistory_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TrialsServer).SurveyHistory(ctx, req.(*SurveyHistoryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Trials_ReadHistory_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadHistoryRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TrialsServer).ReadHistory(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Trials_ReadHistory_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TrialsServer).ReadHistory(ctx, req.(*ReadHistoryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Trials_ServiceDesc is the grpc.ServiceDesc for Trials service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -378,6 +454,14 @@ var Trials_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AnswerHubDaily",
 			Handler:    _Trials_AnswerHubDaily_Handler,
+		},
+		{
+			MethodName: "SurveyHistory",
+			Handler:    _Trials_SurveyHistory_Handler,
+		},
+		{
+			MethodName: "ReadHistory",
+			Handler:    _Trials_ReadHistory_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
