@@ -25,13 +25,21 @@ type Merged struct {
 // The addition is a rule set, a list of rules or a single rule. An added rule replaces the rule
 // with the same id, or else is appended. If the addition is invalid, the error is [Problems], with
 // line numbers in the addition.
-func Merge(set, addition []byte) (*Merged, error) {
-	target, err := Compile(set)
+func Merge(set, addition []byte) (*Merged, error) { return merge(set, addition, false) }
+
+func merge(set, addition []byte, isOwn bool) (*Merged, error) {
+	compile := Compile
+	if isOwn {
+		compile = compileOwnWithoutPrefix
+	}
+	target, err := compile(set)
 	if err != nil {
 		return nil, problem.Errorf("the existing rule set does not compile: %v", err)
 	}
-	addedSet, nodes := readAddition(addition, target.set)
-	addedSet.reader.refuseBrakeKeys()
+	addedSet, nodes := readAddition(addition, target.set, isOwn)
+	if !isOwn {
+		addedSet.reader.refuseBrakeKeys()
+	}
 	if _, err := compileSet(addedSet, addition); err != nil {
 		return nil, err
 	}
@@ -63,7 +71,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 		if err != nil {
 			continue
 		}
-		merged, err := Compile(source)
+		merged, err := compile(source)
 		if problems := (Problems)(nil); errors.As(err, &problems) {
 			failure = problems[0].Text
 		} else if err == nil && merged.set.hasSettingsAndRules(target.set, mergedRules) {
@@ -89,10 +97,11 @@ func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 }
 
 // readAddition parses the rules to add to target, and returns them with their YAML nodes.
-func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
+func readAddition(source []byte, target *Set, isOwn bool) (*Set, []*yaml.Node) {
 	reader, root := newYAMLReader(source)
 	reader.isNewSource, reader.knownRules = true, target.Rules // apply the stricter checks of CompileNew
-	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, reader: reader}
+	reader.isOwn = isOwn
+	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, Facts: target.Facts, reader: reader}
 	if root == nil {
 		return set, nil
 	}
@@ -101,15 +110,20 @@ func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	case root.Kind == yaml.MappingNode && valueOf(root, "id") != "":
 		list = &yaml.Node{Kind: yaml.SequenceNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}}
 	case root.Kind == yaml.MappingNode:
-		top := reader.fields(root, i18n.Textf("{yaml}the file"), "name", "utc_offset", "on_error", "rules")
+		keys := []string{"name", "utc_offset", "on_error", "rules"}
+		if isOwn {
+			keys = append(keys, "facts")
+		}
+		top := reader.fields(root, i18n.Textf("{yaml}the file"), keys...)
+		reader.requireSameFacts(top["facts"], target.Facts)
 		if list = reader.requiredField(top, root, "rules", "add at least one rule"); list == nil {
 			return set, nil
 		}
-		set.Rules = reader.rules(list)
+		set.Rules = reader.addedRules(list)
 		reader.checkUTCOffset(root, top["utc_offset"], set)
 		return set, list.Content
 	}
-	set.Rules = reader.rules(list)
+	set.Rules = reader.addedRules(list)
 	return set, list.Content
 }
 

@@ -26,17 +26,21 @@ const (
 
 // CompileOwn is like [CompileNew], for an institution's own set.
 func CompileOwn(source []byte) (*Program, error) {
-	set := parse(source, true)
-	set.reader.isNewSource = true
-	set.keyAfterV040 = set.reader.keyAfterV040()
-	program, err := compileSet(set, source)
+	program, err := compileOwnWithoutPrefix(source)
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range set.Rules {
+	for _, r := range program.Rules() {
 		r.ID = OwnPrefix + r.ID
 	}
 	return program, nil
+}
+
+func compileOwnWithoutPrefix(source []byte) (*Program, error) {
+	set := parse(source, true)
+	set.reader.isNewSource = true
+	set.keyAfterV040 = set.reader.keyAfterV040()
+	return compileSet(set, source)
 }
 
 // DeclaresFacts reports whether source has the key "facts", and so can only be an own set.

@@ -13,7 +13,7 @@ import (
 // characters.
 type Problem struct {
 	File   string // set by [InFile]
-	Line   int
+	Line   int    // 0 if the rule is not from a file
 	Column int
 	Rule   string // id of the rule; empty if the problem is outside of rules
 	Test   string // name of the test; empty if the problem is outside of tests
@@ -28,7 +28,10 @@ func (p *Problem) Error() string { return p.describe(false) }
 func (p *Problem) Chinese() string { return p.describe(true) }
 
 func (p *Problem) describe(isChinese bool) string {
-	at := fmt.Sprintf("%d:%d: ", p.Line, p.Column)
+	at := ""
+	if p.Line > 0 {
+		at = fmt.Sprintf("%d:%d: ", p.Line, p.Column)
+	}
 	if p.File != "" {
 		at = p.File + ":" + at
 	}

@@ -24,6 +24,7 @@ import (
 
 // Titles of the command groups that topHelpGroupsByRole refers to.
 const (
+	startTitle   = "Get started"
 	listsTitle   = "Lists and complaints"
 	networkTitle = "Run the network"
 	verifyTitle  = "Verify"
@@ -33,9 +34,9 @@ const (
 // topHelpGroupsByRole lists, by role, the groups shown at the top of the help. The other groups follow in
 // the order of commandMap, which suits members.
 var topHelpGroupsByRole = map[string][]string{
-	node.RoleHub:      {networkTitle, listsTitle},
-	node.RoleAuditor:  {verifyTitle},
-	node.RoleOperator: {nodeTitle},
+	node.RoleHub:      {startTitle, networkTitle, listsTitle},
+	node.RoleAuditor:  {startTitle, verifyTitle},
+	node.RoleOperator: {startTitle, nodeTitle},
 }
 
 // A commandGroup is a heading of `risknet --help` with the commands below it.
@@ -73,17 +74,16 @@ func commandMap() []commandGroup {
 		allRoles       = readingRoles + " " + node.RoleOperator
 	)
 	return []commandGroup{
-		{"Payments", []commandEntry{
-			{decision.NewCheckCommand, nil},
+		{startTitle, []commandEntry{
+			{try.NewDemoCommand, nil},
+			{try.NewReplayCommand, map[string]string{allRoles: "generate"}},
+			{institution.NewNetworkCommand, map[string]string{hub: "new"}},
+			{
+				nodecmd.NewNodeCommand,
+				map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"},
+			},
 			{status.NewStatusCommand, nil},
-			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count compare outcome tokens report rest"}},
-			{decision.NewInboxCommand, map[string]string{ownNodeRoles: "tail take done watch"}},
-			{console.NewConsoleCommand, nil},
-			{decision.NewAlertsCommand, map[string]string{member + " " + node.RoleOperator: "tail"}},
-			{list.NewAttestCommand, map[string]string{ownNodeRoles: "add"}},
-			{report.NewReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
-		}},
-		{listsTitle, []commandEntry{
+			{decision.NewCheckCommand, nil},
 			{
 				list.NewListCommand,
 				map[string]string{
@@ -92,6 +92,25 @@ func commandMap() []commandGroup {
 					allRoles:       "get find export lives",
 				},
 			},
+			{
+				rulescmd.NewRulesCommand,
+				map[string]string{
+					allRoles:       "lint test show diff facts history suggest",
+					ownNodeRoles:   "try hits brake",
+					reportingRoles: "asked add publish rollback off",
+					hub:            "activate stage",
+				},
+			},
+			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count compare outcome tokens report rest"}},
+			{console.NewConsoleCommand, nil},
+		}},
+		{"Payments", []commandEntry{
+			{decision.NewInboxCommand, map[string]string{ownNodeRoles: "tail take done watch"}},
+			{decision.NewAlertsCommand, map[string]string{member + " " + node.RoleOperator: "tail"}},
+			{list.NewAttestCommand, map[string]string{ownNodeRoles: "add"}},
+			{report.NewReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
+		}},
+		{listsTitle, []commandEntry{
 			{
 				complaint.NewComplaintCommand,
 				map[string]string{
@@ -137,42 +156,26 @@ func commandMap() []commandGroup {
 					allRoles:                     "list request join code conformance",
 				},
 			},
-			{
-				rulescmd.NewRulesCommand,
-				map[string]string{
-					allRoles:       "lint test show diff facts history suggest",
-					ownNodeRoles:   "try hits brake",
-					reportingRoles: "asked publish rollback off",
-					hub:            "add activate stage",
-				},
-			},
 			{keys.NewSignCommand, nil},
 			{keys.NewDraftCommand, map[string]string{hub: "list remove", allRoles: "show send"}},
 			{rulescmd.NewPolicyCommand, map[string]string{hub: "set rollback", ownNodeRoles: "try", allRoles: "show"}},
 			{nodecmd.NewClusterCommand, map[string]string{hub: "remove", allRoles: "status wait protocol recover"}},
 			{keys.NewEpochCommand, map[string]string{hub: "new open close", allRoles: "list"}},
-			{institution.NewNetworkCommand, map[string]string{hub: "new"}},
 		}},
 		{verifyTitle, []commandEntry{
 			{audit.NewAuditCommand, map[string]string{allRoles: "verify prove replay monitor evidence messages tail"}},
 		}},
 		{nodeTitle, []commandEntry{
-			{
-				nodecmd.NewNodeCommand,
-				map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"},
-			},
 			{console.NewDeskCommand, map[string]string{member + " " + node.RoleOperator: "run backup"}},
 			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal protect"}},
 			{keys.NewCACommand, map[string]string{hub: "new sign issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},
 		}},
-		{"Demos and benchmarks", []commandEntry{
-			{try.NewDemoCommand, nil},
+		{"Tests and benchmarks", []commandEntry{
 			{
 				try.NewTestnetCommand,
 				map[string]string{allRoles: "up down status add later kill stop pause resume restart cut heal"},
 			},
-			{try.NewReplayCommand, map[string]string{allRoles: "generate"}},
 			{try.NewBenchCommand, map[string]string{reportingRoles: "publish import", allRoles: "check"}},
 		}},
 	}

@@ -57,6 +57,17 @@ func hasLinesInOrder(text string, prefixes ...string) bool {
 	return true
 }
 
+// firstCommands returns the names in the group that follows the examples of a help text.
+func firstCommands(help string) string {
+	_, rest, _ := strings.Cut(help, "Examples:")
+	group := strings.Split(rest, "\n\n")[1]
+	var names []string
+	for _, line := range strings.Split(group, "\n")[1:] {
+		names = append(names, strings.Fields(line)[0])
+	}
+	return strings.Join(names, " ")
+}
+
 // This test starts no node, because the help works without one.
 func TestHelpIsOrderedByRole(t *testing.T) {
 	plan, err := testnet.NewPlan(testnet.Options{Dir: t.TempDir(), Nodes: 2, Now: time.Now()})
@@ -72,7 +83,7 @@ func TestHelpIsOrderedByRole(t *testing.T) {
 		profile string
 		groups  []string
 	}{
-		{"", []string{"Payments:", "Lists and complaints:", "Other institutions:", "Run the network:", "Verify:", "Run a node:", "Demos and benchmarks:"}},
+		{"", []string{"Payments:", "Lists and complaints:", "Other institutions:", "Run the network:", "Verify:", "Run a node:", "Tests and benchmarks:"}},
 		{brokenProfile, []string{"Payments:"}},
 		{filepath.Join(t.TempDir(), "none.yaml"), []string{"Payments:"}},
 		{plan.Profiles["member-1"], []string{"Payments:", "Lists and complaints:"}},
@@ -82,6 +93,9 @@ func TestHelpIsOrderedByRole(t *testing.T) {
 		got := runHelp(t, test.profile)
 		if !hasLinesInOrder(got, test.groups...) {
 			t.Errorf("profile %s: the help should have %q in this order:\n%s", test.profile, test.groups, got)
+		}
+		if first := firstCommands(got); first != "demo replay network node status check list rules decision console" {
+			t.Errorf("profile %s: the help starts with %q, want the ten commands for a newcomer", test.profile, first)
 		}
 		if lines := slices.Sorted(strings.Lines(got)); !slices.Equal(lines, slices.Sorted(strings.Lines(defaultHelp))) {
 			t.Errorf("profile %s: the help differs from the default help in more than order:\n%s", test.profile, got)

@@ -75,16 +75,6 @@ func compileLocally(cmd *cobra.Command, source []byte) (*rules.Program, error) {
 	return rules.CompileNew(source)
 }
 
-// compileOwnFile reads an own set from a file or from standard input.
-func compileOwnFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error) {
-	source, err := readRulesToAdd(cmd, path)
-	if err != nil {
-		return nil, nil, err
-	}
-	program, err := rules.CompileOwn(source)
-	return program, source, shared.NoteRuleProblems(cmd, err, path)
-}
-
 // readOwnFileOrSet returns the source in a file, or of the own set with this hash. An empty name selects
 // the set in force.
 func readOwnFileOrSet(cmd *cobra.Command, name string) (source []byte, err error) {

@@ -21,12 +21,16 @@ func (o *ownCommand) plan(request usecase.ChangeOwnRules) (*usecase.OwnRulesPlan
 	return request.Plan(o.cmd.Context(), o.node)
 }
 
-// apply shows the plan, asks the question, and updates o.status.
-func (o *ownCommand) apply(plan *usecase.OwnRulesPlan, question string) error {
+func (o *ownCommand) notePlan(plan *usecase.OwnRulesPlan) {
 	shared.NoteWarnings(o.cmd, plan.Warnings)
 	for _, change := range plan.Changes {
 		cli.Note(o.cmd, "%s", change)
 	}
+}
+
+// apply shows the plan, asks the question, and updates o.status.
+func (o *ownCommand) apply(plan *usecase.OwnRulesPlan, question string) error {
+	o.notePlan(plan)
 	if _, _, err := o.node.Profile().Signers(); err != nil {
 		return err
 	}
@@ -41,22 +45,32 @@ func (o *ownCommand) apply(plan *usecase.OwnRulesPlan, question string) error {
 
 // putInForce applies a plan that changes the set in force, and prints the result.
 func (o *ownCommand) putInForce(plan *usecase.OwnRulesPlan, question string) error {
-	if err := o.apply(plan, question); err != nil {
+	out, err := o.activate(plan, question)
+	if err != nil {
 		return err
+	}
+	return cli.Emit(o.cmd, out, out.print)
+}
+
+// activate is like putInForce, but returns the result.
+func (o *ownCommand) activate(plan *usecase.OwnRulesPlan, question string) (ownPublicationJSON, error) {
+	if err := o.apply(plan, question); err != nil {
+		return ownPublicationJSON{}, err
 	}
 	for _, rule := range o.status.Brake.GetRules() {
 		if rule.BrakedAtMs != 0 {
 			cli.Note(o.cmd, "warning: rule %s remains rolled back by the brake; change the rule, or run risknet rules brake off --here", rule.Rule)
 		}
 	}
-	out := newOwnPublicationJSON(o.status.InForce(), "active")
-	return cli.Emit(o.cmd, out, func(w io.Writer) {
-		if out.Set == apiv1.NoOwnRules {
-			cli.Printf(w, "no own rule set is in force\n")
-			return
-		}
-		cli.Printf(w, "own rule set %s is in force (%s)\n", out.Set, i18n.Count(int(out.Rules), "rule"))
-	})
+	return newOwnPublicationJSON(o.status.InForce(), "active"), nil
+}
+
+func (p ownPublicationJSON) print(w io.Writer) {
+	if p.Set == apiv1.NoOwnRules {
+		cli.Printf(w, "no own rule set is in force\n")
+		return
+	}
+	cli.Printf(w, "own rule set %s is in force (%s)\n", p.Set, i18n.Count(int(p.Rules), "rule"))
 }
 
 func addOwnStopLimitFlag(cmd *cobra.Command) {
@@ -86,7 +100,7 @@ func (o *ownCommand) publish() error {
 		cli.Note(o.cmd, "%s:%d: warning: %s", o.arg, warning.Line, warning)
 	}
 	program := plan.Program
-	plan.AddTrial(runTrialOnLastDay(o.cmd, program.Hash(), &apiv1.TryRulesRequest{Source: source, Own: true}))
+	plan.AddTrial(o.tryOnLastDay(source))
 	set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(len(program.Rules()), "rule"))
 	return o.putInForce(plan, cli.Tr("Activate %s on all your institution's nodes?", set))
 }

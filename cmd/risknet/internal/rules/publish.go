@@ -203,8 +203,8 @@ type mergedRulesJSON struct {
 
 func newRulesAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "add FILE",
-		Short: "Publish a new rule set made of the current rules and the rules in a file",
+		Use:   "add FILE | --here --id NAME --when CONDITION --advice ADVICE --reason TEXT",
+		Short: "Add rules to the active rule set, and show what they would have stopped",
 		Long: `Copies the active rule set, adds the rules in FILE, and publishes the result as a new version. The
 new version has no effect until you activate it with --activate or "risknet rules activate".
 
@@ -213,10 +213,17 @@ rule in FILE replaces an existing rule with the same id. The settings name, utc_
 are always copied from the active set.
 
 Before it asks for confirmation, the command shows how the new set would have affected the payments
-of the last 24 hours.`,
-		Example: "  risknet rules add one-rule.yaml --dry-run > rules.yaml\n  risknet rules add one-rule.yaml --activate --yes",
-		Args:    cobra.ExactArgs(1),
+of the last 24 hours.
+
+With --here, the rules join your institution's own rule set, and are active on all your nodes at
+once. Instead of FILE, you can describe one rule with --id, --when, --advice and --reason. A reason
+in one language is enough, and the default phases are pre and in. With --dry-run, you see the trial
+and change nothing.`,
+		Example: "  risknet rules add --here --id card-velocity --when 'card.count_10m >= 3' --advice deny --reason 'Too many payments.'\n" +
+			"  risknet rules add one-rule.yaml --dry-run > rules.yaml\n  risknet rules add one-rule.yaml --activate --yes",
+		Args: validateAddArguments,
 	}
+	addOwnRuleFlags(cmd)
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	activate := cmd.Flags().Bool("activate", false, "activate the rule set after publishing it")
 	addTrialFlag(cmd)

@@ -27,7 +27,7 @@ func NewRulesCommand() *cobra.Command {
 		withHereFlag(newRulesLintCommand()),
 		withHereFlag(newRulesTestCommand()),
 		withOwnVariant(cli.WithDraftFlag(newRulesPublishCommand()), (*ownCommand).publish),
-		cli.WithDraftFlag(newRulesAddCommand()),
+		withOwnVariant(cli.WithDraftFlag(newRulesAddCommand()), (*ownCommand).add),
 		cli.WithDraftFlag(newRulesActivateCommand()),
 		cli.WithDraftFlag(newRulesStageCommand()),
 		withOwnVariant(newRulesRollbackCommand(), (*ownCommand).rollBack),

@@ -92,8 +92,7 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 // through.
 func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
 	if isHere(cmd) {
-		_, source, err := compileOwnFile(cmd, arg)
-		return source, err
+		return readOwnTrialSource(cmd, arg)
 	}
 	read := readRulesFromFileOrVersion
 	if arg == "-" {

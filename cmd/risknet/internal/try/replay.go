@@ -117,6 +117,7 @@ func (o *replayOptions) run(cmd *cobra.Command, paths []string) error {
 	if o.Since, err = parseSince(o.since, h); err != nil {
 		return err
 	}
+	o.warnOfUnknownZone(cmd, h, remarks.Zones)
 	o.chooseInstitutions(cmd, h)
 	o.NamedLists = lists.entriesIn(cmd, h)
 	o.Answer = answers.writerFor(h)
