@@ -3,11 +3,23 @@ package main
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-var tutorials = []string{"first-check", "acquirer", "replay", "own-rules", "hub", "auditor"}
+var tutorials = []string{"hub", "auditor"}
+
+// guideSteps lists the pages of the guide in order.
+var guideSteps = []string{
+	"replay", "first-check", "own-rules", "shadow", "outcomes",
+	"partner", "shared-fraud", "false-positive", "jobs", "go-live",
+}
+
+const (
+	backtestReference = "../../docs/reference/backtest.md"
+	ruleExamples      = "../../docs/reference/rule-examples.md"
+)
 
 const integratingGuide = "../../docs/integrate/check.md"
 
@@ -66,8 +78,8 @@ func maskVolatile(actual string) string { return volatilePattern.ReplaceAllStrin
 
 // Only the English pages are run, so the Chinese pages must have identical blocks.
 func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
-	pages := []string{integratingGuide}
-	for _, name := range tutorials {
+	pages := []string{integratingGuide, backtestReference, ruleExamples}
+	for _, name := range slices.Concat(guideSteps, tutorials) {
 		pages = append(pages, tutorialPath(name))
 	}
 	for _, page := range pages {
@@ -80,6 +92,18 @@ func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
 			if c := chinese[i]; b.kind != c.kind || b.file != c.file || b.text != c.text {
 				t.Errorf("%s:%d differs from the English block at line %d\n%s--- English\n%s", chinesePagePath(page), c.line, b.line, c.text, b.text)
 			}
+		}
+	}
+}
+
+func TestEachGuideStepLinksToTheNext(t *testing.T) {
+	for i, next := range guideSteps[1:] {
+		text, err := os.ReadFile(tutorialPath(guideSteps[i]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasSuffix(string(text), "]("+next+".md).\n") {
+			t.Errorf("%s does not end with a link to %s", guideSteps[i], next)
 		}
 	}
 }

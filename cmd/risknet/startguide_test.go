@@ -1,0 +1,88 @@
+//go:build guides
+
+package main
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/risknet/risknet/internal/testkit/await"
+	"github.com/risknet/risknet/internal/testkit/installed"
+)
+
+// TestGuideFromBacktestToEnforcement runs all pages of the guide in one shell, as a reader would.
+func TestGuideFromBacktestToEnforcement(t *testing.T) {
+	t.Parallel()
+	installed.Require(t, "curl", "python3")
+	var pages []guidePage
+	for _, name := range guideSteps {
+		path := tutorialPath(name)
+		pages = append(pages, guidePage{path, readBlocks(t, path)})
+	}
+	followGuide(t, pages)
+}
+
+func TestBacktestReference(t *testing.T) {
+	t.Parallel()
+	firstStep := tutorialPath(guideSteps[0])
+	followGuide(t, []guidePage{
+		{firstStep, readBlocks(t, firstStep)[:1]}, // generates the sample
+		{backtestReference, readBlocks(t, backtestReference)},
+	})
+}
+
+type guidePage struct {
+	path   string
+	blocks []guideBlock
+}
+
+// guideReplacements fills in the guide's placeholders, moves its ports to a range that no other test
+// uses, and gives the Python library time on a busy machine.
+var guideReplacements = strings.NewReplacer(
+	"DECISION", `"$(last_printed_id decision)"`,
+	"COMPLAINT", `"$(last_printed_id complaint)"`,
+	"127.0.0.1:70", "127.0.0.1:141",
+	"--dir founding", "--dir founding --raft 127.0.0.1:14101 --api 127.0.0.1:14102 --http 127.0.0.1:14103",
+	`tls="founding/payments"`, `tls="founding/payments", deadline=60`,
+	"from risknet import", "from risknet import _shadow\n_shadow._CLOSE_SECONDS = 60\nfrom risknet import",
+)
+
+// followGuide runs the pages in a new home directory. Every command must succeed, and print the
+// output that its page shows, if it shows any.
+func followGuide(t *testing.T, pages []guidePage) {
+	t.Helper()
+	var blocks []guideBlock
+	for _, page := range pages {
+		blocks = append(blocks, page.blocks...)
+	}
+	library, err := filepath.Abs("../../sdk/python")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := ". testdata/guidereader.sh\n" + guideReplacements.Replace(buildScript(blocks))
+	cmd := exec.CommandContext(await.Context(t), "bash", "-c", script)
+	cmd.Env = append(cmd.Environ(), "HOME="+t.TempDir(), "PYTHONPATH="+library, "PYTHONDONTWRITEBYTECODE=1", "LC_ALL=C")
+	out, err := runCommand(cmd)
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	t.Log(out)
+	outputs := splitOutput(out, len(blocks))
+	for _, page := range pages {
+		compareWithPage(t, page.path, page.blocks, page.shownOutputs(outputs))
+		outputs = outputs[len(page.blocks):]
+	}
+}
+
+// shownOutputs returns the outputs of the page's blocks, with "" for those that the page omits.
+func (p guidePage) shownOutputs(outputs []string) []string {
+	shown := make([]string, len(p.blocks))
+	for i, next := range p.blocks[1:] {
+		if next.kind == "text" {
+			shown[i] = outputs[i]
+		}
+	}
+	return shown
+}
