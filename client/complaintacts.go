@@ -311,7 +311,7 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 	node, err = c.sendSealedToHub(ctx, network.Hub, text, request)
 	if errors.Is(err, ErrNoHubKey) {
 		err = problem.Errorf("%w; %s", err,
-			problem.Remedy("use --request to write a file for the hub instead", "try again when the hub has a key"))
+			problem.Remedy("ask the hub to run risknet key seal, or use --request to write a file for the hub instead", "try again when the hub has a key"))
 	}
 	return node, err
 }

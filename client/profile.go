@@ -41,6 +41,7 @@ type Profile struct {
 	CosigningKeys []string `yaml:"cosigning_keys"`
 	// SealingKeys are the paths of the keys that decrypt complaints sent to the institution, newest
 	// key first. Keep older keys, because they are needed to decrypt older complaints and closed days.
+	// The file INSTITUTION.sealing-key in the profile's directory is used without being listed.
 	SealingKeys []string `yaml:"sealing_keys"`
 	// Institution is the name of the client's institution.
 	Institution string `yaml:"institution"`
@@ -71,6 +72,7 @@ func LoadProfile(path string) (*Profile, error) {
 		return nil, problem.Errorf("profile %s: %w", path, err)
 	}
 	p.resolvePaths(filepath.Dir(path))
+	p.addDefaultSealingKey(filepath.Dir(path))
 	if err := p.validate(); err != nil {
 		return nil, problem.Errorf("profile %s: %w", path, err)
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -20,6 +19,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/risk"
@@ -87,21 +87,26 @@ func Seal(
 	return risk.NewBody(data), keyless, err
 }
 
-// sealingBlock is the PEM block type of a private encryption key.
-const sealingBlock = "RISKNET SEALING KEY"
-
 // NewSealingKey writes a private key to a new file that only its owner can read, and returns the public key.
 func NewSealingKey(file string) (public []byte, err error) {
 	private, public, err := sealed.NewKey()
 	if err != nil {
 		return nil, err
 	}
-	return public, createPEMFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
+	return public, createPEMFile(file, keyfile.SealingBlock(private), 0o600)
 }
 
 // errNoSealingKeys means that the profile has no private encryption key. Without a key we cannot
 // tell whether the text was encrypted for us, so the message lists all possible readers.
 var errNoSealingKeys = problem.Errorf("words: the text is encrypted, and this profile has no sealing_keys. The reporter, the hub, the auditor and the institution that filed the complaint can read it. If you are one of them, add your institution's key file to sealing_keys. You can create a key with risknet key seal, but a new key cannot decrypt earlier texts")
+
+// addDefaultSealingKey adds the key that creating or joining a network saved in dir, as the oldest key.
+func (p *Profile) addDefaultSealingKey(dir string) {
+	path := filepath.Join(dir, keyfile.SealingName(p.Institution))
+	if fileExists(path) && !slices.Contains(p.SealingKeys, path) {
+		p.SealingKeys = append(p.SealingKeys, path)
+	}
+}
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
 // only if no key can be loaded.
@@ -112,12 +117,12 @@ func (p *Profile) sealingKeys() (keys [][]byte, err error) {
 			err = errors.Join(err, problem.Errorf("profile: sealing_keys[%d]: %w", i, readErr))
 			continue
 		}
-		block, _ := pem.Decode(text)
-		if block == nil || block.Type != sealingBlock {
+		private := keyfile.SealingKey(text)
+		if private == nil {
 			err = errors.Join(err, problem.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; use a file created by risknet key seal", i, path))
 			continue
 		}
-		keys = append(keys, block.Bytes)
+		keys = append(keys, private)
 	}
 	if len(keys) > 0 {
 		return keys, nil
@@ -195,11 +200,11 @@ func publicSealingKey(file string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	block, _ := pem.Decode(text)
-	if block == nil || block.Type != sealingBlock {
+	private := keyfile.SealingKey(text)
+	if private == nil {
 		return nil, problem.Errorf("the file contains no sealing key")
 	}
-	return sealed.Public(block.Bytes)
+	return sealed.Public(private)
 }
 
 // addKeyToProfile prepends a file name to a profile's sealing_keys. The profile is replaced

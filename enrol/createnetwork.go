@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -15,7 +16,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -84,6 +87,8 @@ type networkWriter struct {
 	keys             []ed25519.PrivateKey
 	checkpointKey    ed25519.PrivateKey // signs checkpoints of the ledger
 	tokenKey         [32]byte           // hashes identifiers, such as card numbers, into tokens
+	sealingKey       []byte             // decrypts complaints
+	publicSealingKey []byte
 	network          risk.Hash
 	foundingCommands []*risk.Signed // the first commands of the ledger
 }
@@ -101,6 +106,9 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	}
 	defer f.dir.discard()
 	if f.ca, err = node.NewAuthority(o.Name, o.Now); err != nil {
+		return nil, err
+	}
+	if f.sealingKey, f.publicSealingKey, err = sealed.NewKey(); err != nil {
 		return nil, err
 	}
 	for _, secret := range [][]byte{f.hubID[:], f.salt[:], f.firstNodeID[:], f.tokenKey[:]} {
@@ -198,7 +206,7 @@ func (f *networkWriter) writeFirstNode() error {
 }
 
 // commands returns the first commands of the ledger. They create the network, set its policy, add its
-// first node and activate its rules.
+// first node, activate its rules and publish the hub's sealing key.
 func (f *networkWriter) commands() ([]*risk.Signed, error) {
 	var hubKeys []risk.PublicKey
 	for _, key := range f.keys {
@@ -213,6 +221,7 @@ func (f *networkWriter) commands() ([]*risk.Signed, error) {
 	if len(f.Rules) > 0 {
 		commandParams = append(commandParams, &risk.PublishRules{Hash: sha256.Sum256(f.Rules)}, &risk.ActivateRules{Version: 1})
 	}
+	commandParams = append(commandParams, &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: f.publicSealingKey})
 	var commands []*risk.Signed
 	for _, params := range commandParams {
 		signed, err := f.sign(params)
@@ -273,10 +282,19 @@ func (f *networkWriter) writeHub() error {
 	if err != nil {
 		return err
 	}
+	if err := f.writeSealingKey("."); err != nil {
+		return err
+	}
 	// The ledger knows institutions only by id. Each line of openings.txt gives the name for one id,
 	// and the salt needed to verify that name.
 	return f.writeAll(".", map[string][]byte{f.Institution + ".yaml": text,
 		"openings.txt": f.openings()})
+}
+
+// writeSealingKey writes the hub's sealing key next to a profile. All of the hub's signers share this key.
+func (f *networkWriter) writeSealingKey(dir string) error {
+	text := pem.EncodeToMemory(keyfile.SealingBlock(f.sealingKey))
+	return f.writeAll(dir, map[string][]byte{keyfile.SealingName(f.Institution): text})
 }
 
 func (f *networkWriter) openings() []byte {
@@ -291,8 +309,8 @@ func (f *networkWriter) profile(prefix, signingKey string) map[string]any {
 	}
 }
 
-// writeSigners writes a folder for the holder of each key. The founder moves the key into it, so that no key
-// exists twice.
+// writeSigners writes a folder for the holder of each key. The founder moves the key into it, so that no
+// signing key exists twice.
 func (f *networkWriter) writeSigners() error {
 	profile, err := yaml.Marshal(f.profile("", "signing.key"))
 	if err != nil {
@@ -311,6 +329,9 @@ func (f *networkWriter) writeSigners() error {
 		err = f.writeAll(name, map[string][]byte{"profile.yaml": profile, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key,
 			"openings.txt": f.openings(), "outbox.ndjson": outbox})
 		if err != nil {
+			return err
+		}
+		if err := f.writeSealingKey(name); err != nil {
 			return err
 		}
 	}

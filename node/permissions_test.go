@@ -149,7 +149,7 @@ Other signing rules:
 
 ## Institution stages
 
-An institution's stage further limits the commands that its role may send. The hub has no stage itself, and moves the other institutions between stages. With the founding threshold of signatures, it can also undo a suspension within a day.
+An institution's stage further limits the commands that its role may send. The hub has no stage itself, and moves the other institutions between stages. With the founding threshold of signatures, it can also undo a suspension within a day. An auditor may send set_sealing_key only when it is live, and before protocol 11 the same applies to members.
 
 | stage | may send | next stages |
 |---|---|---|

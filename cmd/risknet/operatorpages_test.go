@@ -29,7 +29,7 @@ func TestOperatorPages(t *testing.T) {
 	for i, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // the scripts mostly wait for leader elections
-			// Test networks choose their ports from 15000 up, and members.sh uses 14001 to 14003.
+			// Test networks choose their ports from 15000 up, and members.sh and joinseal.txtar use 14001 to 14033.
 			env := []string{"PORTS=" + strconv.Itoa(2000+1000*i)}
 			if name == "agents" {
 				installed.Require(t, "softhsm2-util")

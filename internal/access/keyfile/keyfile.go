@@ -1,5 +1,6 @@
 // Package keyfile opens the keys that sign commands and certificates. A file has a plain key, a key with a
 // passphrase in the format of OpenSSH, or the public half of a key that an ssh-agent holds.
+// The package also defines the file of a sealing key, which decrypts complaints.
 package keyfile
 
 import (

@@ -27,6 +27,7 @@ type Applicant string
 const (
 	answerKeyFile  = "answer.key"
 	signingKeyFile = "signing.key"
+	outboxFile     = "outbox.ndjson"
 )
 
 // Path returns the path of a file in the directory.

@@ -20,7 +20,7 @@ import (
 // sendPatience outlasts an election.
 const sendPatience = 30 * time.Second
 
-// apply sends what the ledger still lacks of the application and the vetting.
+// apply sends what the ledger still lacks of the application, the vetting and the sealing key.
 func (w *Welcome) apply(ctx context.Context) error {
 	application, err := w.cosign()
 	if err != nil {
@@ -49,11 +49,17 @@ func (w *Welcome) apply(ctx context.Context) error {
 	}
 	switch stage {
 	case "":
-		return send(ctx, hub, application, vetting)
+		err = send(ctx, hub, application, vetting)
 	case risk.StageApplied.String():
-		return send(ctx, hub, vetting)
+		err = send(ctx, hub, vetting)
 	case risk.StageSuspended.String(), risk.StageExited.String():
 		return problem.Errorf("institution: %s is in stage %s, so its requests cannot be approved", opening.Name, stage)
+	}
+	if err != nil {
+		return err
+	}
+	if w.SealingStep, err = w.provideSealingKey(ctx, hub, stage); err != nil {
+		return problem.Errorf("sealing key: %w; fix the cause, then run risknet institution join again", err)
 	}
 	return nil
 }
@@ -73,6 +79,7 @@ func (w *Welcome) verifyNodeRecorded(ctx context.Context, hub *client.Client) er
 		return problem.Errorf("answer: the hub has since removed node %s; ask the hub why", w.Terms().Node)
 	}
 	w.NetworkNodes, w.OwnNode = network.Nodes, network.Nodes[index]
+	w.protocol = network.Protocol
 	return nil
 }
 

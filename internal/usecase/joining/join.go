@@ -23,9 +23,12 @@ type Welcome struct {
 	// NetworkNodes and OwnNode are the ledger's records. [Welcome.Join] sets them for a new institution.
 	NetworkNodes []*apiv1.Node
 	OwnNode      *apiv1.Node
+	// SealingStep is also set by [Welcome.Join].
+	SealingStep SealingStep
 
-	dir    Applicant
-	answer answerBody
+	dir      Applicant
+	answer   answerBody
+	protocol uint32 // the network's; set with NetworkNodes
 }
 
 // Open unseals and verifies an answer. It changes nothing.
@@ -126,7 +129,7 @@ func (w *Welcome) writeProfile() error {
 	text, err := yaml.Marshal(map[string]string{
 		"endpoint": w.API, "http": w.HTTP, "log_key": node.LogVerifier(w.answer.Origin, logKey),
 		"network": w.answer.Network, "institution": w.Terms().Institution, "reporter": w.answer.Reporter,
-		"ca": "ca.pem", "certificate": "tls.pem", "key": "tls.key", "signing_key": signingKeyFile, "outbox": "outbox.ndjson",
+		"ca": "ca.pem", "certificate": "tls.pem", "key": "tls.key", "signing_key": signingKeyFile, "outbox": outboxFile,
 	})
 	if err != nil {
 		return err

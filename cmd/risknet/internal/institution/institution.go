@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/access/keyfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -160,6 +161,8 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			reporterAndSalt, receipt, err := client.Admit(cmd.Context(), signer, admission)
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err == nil || isDraft {
 				cli.SaveOpening(cmd, client.NamedCommitmentOpening{Opening: reporterAndSalt, Name: *name})
+				cli.Note(cmd, "next: to read complaints and monthly figures, the institution creates a sealing key in its profile's directory: risknet key seal --out %s",
+					cli.ShellQuote(keyfile.SealingName(*name)))
 			}
 			if err != nil {
 				return cli.NewAdmissionDraftError(err, reporterAndSalt)

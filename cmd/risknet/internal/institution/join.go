@@ -75,8 +75,20 @@ func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool
 	if welcome.Kind == joining.NewInstitution {
 		out.Profile = welcome.ProfilePath()
 		shared.NoteWarnings(cmd, usecase.NewNodeWarnings(welcome.NetworkNodes, welcome.OwnNode))
+		noteSealingStep(cmd, welcome)
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, applicant, welcome) })
+}
+
+func noteSealingStep(cmd *cobra.Command, welcome *joining.Welcome) {
+	switch welcome.SealingStep {
+	case joining.CreateSealingKey:
+		cli.Note(cmd, "next: to read complaints and monthly figures, create a sealing key once you are live: risknet --profile %s key seal --out %s",
+			cli.ShellQuote(welcome.ProfilePath()), cli.ShellQuote(welcome.SealingKeyPath()))
+	case joining.CopySealingKey:
+		cli.Note(cmd, "warning: your institution has a sealing key that this profile lacks; get its file from a colleague, and add it to sealing_keys in %s", welcome.ProfilePath())
+	case joining.NoSealingStep:
+	}
 }
 
 func (j joinedJSON) print(w io.Writer, applicant joining.Applicant, welcome *joining.Welcome) {

@@ -330,6 +330,10 @@ Afterward, add FILE as the first entry of sealing_keys in your profile. Complain
 can be decrypted only with your older keys, so keep those keys in the list until the complaints are
 closed.
 
+"risknet network new" and a member's "risknet institution join" normally create the first key, as
+INSTITUTION.sealing-key in the profile's directory. A profile uses a file of that name even if
+sealing_keys does not list it.
+
 An institution has one current key, which colleagues share. If your profile lacks that key, the
 command warns before it replaces the key, and asks for confirmation at a terminal.
 
@@ -355,6 +359,10 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 				return problem.Errorf("%w\nthe key file %s was written, but is not in use; remove it", err, *file)
 			}
 			return cli.Emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
+				if profileFindsSealingKey(cmd, public) {
+					cli.Printf(w, "other institutions now encrypt texts for you with the key in %s\nyour profile already uses this file\n", *file)
+					return
+				}
 				keyPath := *file
 				if path, err := filepath.Abs(*file); err == nil { // a profile resolves relative paths against its own directory
 					keyPath = path
@@ -364,6 +372,13 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 		})
 	}
 	return cmd
+}
+
+// profileFindsSealingKey reloads the profile, which may find a new key file by its name.
+func profileFindsSealingKey(cmd *cobra.Command, public []byte) bool {
+	path, _ := cmd.Flags().GetString("profile")
+	profile, err := client.LoadProfile(path)
+	return err == nil && profile.HasSealingKey(public)
 }
 
 // confirmSealingKeyReplacement warns if the institution already has a sealing key. If the profile lacks

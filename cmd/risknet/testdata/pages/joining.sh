@@ -124,6 +124,21 @@ page deploy/join#start-the-node 2
 says '^step_up'
 acme audit monitor --once
 
+# The first complaint needs no setup, and each of the hub's signers can read it.
+at ann
+risknet list add --kind merchant 0102/4800 --code 12
+risknet cluster wait
+listing=$(risknet list get --kind merchant 0102/4800 -o json | jq -r '.listings[0].id')
+eventually prints '"listed":true' acme list get --kind merchant 0102/4800 -o json
+acme complaint open --listing "$listing" --ground wrong_facts --note 'The shop was sold.'
+eventually prints complaints_passed risknet inbox tail -o ndjson
+risknet complaint take
+complaint=$(risknet complaint list -o ndjson | jq -r .id)
+at bea
+prints 'The shop was sold' risknet complaint show "$complaint"
+eventually acme complaint show "$complaint"
+says 'The shop was sold'
+
 # The other signer answers the same request, which changes nothing.
 at bea
 heard=$request run risknet institution approve signed.txt --vetted again --out ../applicant/answer.txt
@@ -156,6 +171,7 @@ says 'is not allowed a certificate with the role hub'
 later 2 cases
 answered cases
 [ ! -e cases/token.keys ]
+[ "$(find . -name '*.sealing-key')" = ./acme/profile/acme.sealing-key ]
 before=$(cat acme/node/tls.pem)
 later 3 acme/node
 answered acme/node
