@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 
@@ -95,7 +94,7 @@ func (w *Welcome) saveSealingKey() (public []byte, err error) {
 		return nil, err
 	}
 	if public, err = sealed.Public(keyfile.SealingKey(text)); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, problem.Errorf("the file contains no sealing key"))
+		return nil, problem.Errorf("%s is damaged, or is not a sealing key", path)
 	}
 	return public, nil
 }
