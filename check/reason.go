@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/listingtext"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -55,20 +56,11 @@ func defaultTextOf(item *risk.Item) *defaultText {
 	if text := cached.Load(); text != nil && text.key == key {
 		return text
 	}
-	list := min(int(item.List), len(listEN)-1)
-	text := &defaultText{
-		key:     key,
-		english: fmt.Sprintf("%s is on the %s, level %d, code %02d", item.Kind, listEN[list], item.Level, item.Code),
-		chinese: fmt.Sprintf(i18n.Chinese("{reason}%s, level %d, code %02d"), listZH[list], item.Level, item.Code),
-	}
+	text := &defaultText{key: key}
+	text.english, text.chinese = listingtext.Default(item)
 	cached.Store(text)
 	return text
 }
-
-var (
-	listEN = [...]string{"list", "blacklist", "hint list", "watch list"}
-	listZH = [...]string{"名单", "黑名单", "风险提示信息", "观察名单"}
-)
 
 func overrideReason(e *Exception, subject int) risk.Reason {
 	text := e.Comment

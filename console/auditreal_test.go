@@ -104,7 +104,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 
 	// Entries are numbered from zero, so an entry's number is the ledger size before it was added.
 	wantTexts(t, web.checkPastState("size", entry), "No risk was found", "allow")
-	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "merchant is on the blacklist", "when the ledger had")
+	wantTexts(t, web.checkPastState("at", strconv.FormatInt(time.Now().UnixMilli(), 10)), "On the blacklist, with the highest risk level.", "when the ledger had")
 
 	// Withdrawing a listing as a false report erases its contents, so the past answer can no longer
 	// be reconstructed.

@@ -15,7 +15,7 @@ import (
 func TestNoticeIsPrintedByKeyboardOnPhone(t *testing.T) {
 	member, _ := startRealNodes(t)
 	for _, tc := range []struct{ language, verdictText, notice, otherLanguageText string }{
-		{"en", "merchant is on the blacklist", "How to appeal", "四、申诉办法"},
+		{"en", "On the blacklist, with the highest risk level.", "How to appeal", "四、申诉办法"},
 		{"zh-CN", "黑名单", "四、申诉办法", "How to appeal"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {

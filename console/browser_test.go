@@ -154,7 +154,7 @@ func (chrome *testBrowser) wantShown(name, selector string, texts ...string) {
 func TestRiskOfficerWorkflowByKeyboard(t *testing.T) {
 	member, _ := startRealNodes(t)
 	for _, tc := range []struct{ language, formHeading, verdictText, listed, noOutcome, fraud, network, rules string }{
-		{"en", "Payment subjects", "Verify payer", "merchant is on the blacklist", "No outcome recorded yet", "confirmed fraud", "All nodes are responding", "Rule set 1, in force"},
+		{"en", "Payment subjects", "Verify payer", "On the blacklist, with the highest risk level.", "No outcome recorded yet", "confirmed fraud", "All nodes are responding", "Rule set 1, in force"},
 		{"zh-CN", "交易涉及的主体", "远程核身", "黑名单", "尚未登记", "确认欺诈", "所有节点均正常应答", "规则集 1, 生效中"},
 	} {
 		t.Run(tc.language, func(t *testing.T) {

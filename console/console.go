@@ -26,6 +26,7 @@ import (
 	"github.com/risknet/risknet/console/internal/network"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/proposals"
+	"github.com/risknet/risknet/console/internal/release"
 	"github.com/risknet/risknet/console/internal/rulesets"
 	"github.com/risknet/risknet/console/internal/search"
 	"github.com/risknet/risknet/console/internal/signing"
@@ -75,6 +76,7 @@ func assemble(session *web.Session) *Console {
 		listingsPages.Area(),
 		holdsPages.Area(),
 		complaintsPages.Area(),
+		release.New(session, paymentsPages).Area(),
 		signingPages.Area(),
 		rulesetsPages.Area(),
 		institutionsPages.Area(),

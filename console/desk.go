@@ -32,7 +32,7 @@ var deskPages = map[web.Access][]string{
 		"/", "GET /{$}", "GET /inbox", "GET /inbox/{id}", "GET /network", "GET /month", "GET /permits",
 		"GET /search", "GET /search/{number}", "GET /about",
 		"GET /ask", "GET /ask/{number}", "GET /ask/{number}/appeal",
-		"GET /decisions/{id}", "GET /decisions/{id}/appeal", "GET /alerts", "GET /alerts/{listing}",
+		"GET /decisions/{id}", "GET /decisions/{id}/appeal", "GET /decisions/{id}/release", "GET /alerts", "GET /alerts/{listing}",
 		"GET /comparison", "GET /comparison/{number}",
 		"GET /listings/{id}", "GET /found/{number}", "GET /exceptions",
 		"GET /holds/{id}", "GET /holds/{id}/notice", "GET /holds/partners", "GET /warnings/{id}", "GET /escrows", "GET /escrows/{id}",
@@ -102,6 +102,8 @@ var deskChanges = map[string]web.Access{
 	"POST /holds/{id}":      proposed("hold.answer", web.Phrase("Act on a hold"), "act"),
 	"POST /complaints/{id}": proposed("complaint.answer", web.Phrase("Respond to a complaint"), "act"),
 	"POST /report/{number}": proposed("report", web.Phrase("Report to the network"), ""),
+
+	"POST /decisions/{id}/release": proposed("exception.add", web.Phrase("Release a false positive"), ""),
 
 	"POST /exceptions":           proposed("exception.add", web.Phrase("Add an exception"), ""),
 	"POST /exceptions/extend":    proposed("exception.extend", web.Phrase("Extend an exception"), ""),

@@ -87,7 +87,7 @@ func TestDecisionExplainsWhyPaymentWasStopped(t *testing.T) {
 	payment := checkPayment(t, member, "payee.merchant", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
 	page := web.post(200, "ask", "phase", "in", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1", "amount_decimal", "99.50", "currency", "CNY")
 	// payee-black-grave is the id of the rule for payees with a severe blacklist entry.
-	wantTexts(t, page, "merchant is on the blacklist", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent sources: 1")
+	wantTexts(t, page, "On the blacklist, with the highest risk level.", "payee merchant "+badMerchant, "payee-black-grave", "申诉办法", "How to appeal", "independent sources: 1")
 
 	lookUp := web.find(page, `decisions/[0-9a-f]{32}`)
 	if record := web.get(200, lookUp); !strings.Contains(record, "This is a look-up") || strings.Contains(record, "Payment outcome") {

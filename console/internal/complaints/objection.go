@@ -124,9 +124,7 @@ func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr erro
 		}
 		page.Disputed = append(page.Disputed, row)
 	}
-	for _, g := range groundLabels {
-		page.Grounds = append(page.Grounds, web.Option{Value: g.Name, Text: pc.Translate(g.Label)})
-	}
+	page.Grounds = GroundField(pc.Locale).Options
 	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // the objection form has the HTML id "said"
 		return err
 	}
@@ -143,6 +141,15 @@ func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr erro
 		query["listing"] = page.Listings
 	}
 	return pc.Render(web.StatusOf(formErr), "object.html", "File a complaint", web.URL("complaints/new", query), page)
+}
+
+// GroundField returns the form field for a complaint's ground.
+func GroundField(l web.Locale) web.Field {
+	field := web.Field{Name: "ground", Label: "What is wrong"}
+	for _, g := range groundLabels {
+		field.Options = append(field.Options, web.Option{Value: g.Name, Text: l.Translate(g.Label)})
+	}
+	return field
 }
 
 func isEmpty(text string) bool { return text == "" }

@@ -83,7 +83,9 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	if len(view.BrakedRules) > 0 { // rules that the node rolled back for stopping too many payments
 		view.RollbackNotice = pc.Format(explain.BrakedRules(view.BrakedRules))
 	}
-	view.WarningText = pc.Localize(view.PayerWarning, view.PayerWarningZH)
+	if view.Advice != risk.Deny.String() { // the warning is for a payer who can still pay
+		view.WarningText = pc.Localize(view.PayerWarning, view.PayerWarningZH)
+	}
 	if view.Settlement != "" {
 		view.SettlementText = settlementText(pc.Locale, response)
 	}
@@ -101,8 +103,8 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 			RiskType:     pc.RiskTypeName(r.Code),
 			Text:         pc.Localize(r.Text, r.TextZH),
 		}
-		if r.Listing != "" && web.ContainsChinese(r.Text) { // prefer the listing's Chinese note to the generic TextZH
-			reason.Text = r.Text
+		if r.Listing != "" {
+			reason.Text = listingNote(pc.Locale, &r)
 		}
 		if r.Subject != nil {
 			reason.SubjectName = subjectName(*r.Subject)

@@ -23,6 +23,7 @@ import (
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -38,6 +39,8 @@ type paymentView struct {
 	AtMS             int64
 	Amount           string
 	Channel          string
+	Payee            web.SubjectLink
+	CanRelease       bool // it may be a false positive
 	Verdict          web.Verdict
 	OpposingReasons  []reasonRow // the reasons to stop the payment
 	Parties          []paymentParty
@@ -113,9 +116,7 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		Results:          []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"},
 		IdentityRecorded: pc.URL.Query().Has("identified"),
 	}
-	if p.GetAmount() != 0 {
-		page.Amount = pc.FormatMoney(p.Amount, p.Currency)
-	}
+	page.addHeader(pc, decision)
 	for _, f := range []web.Field{
 		{Label: "Scene", Value: p.GetScene()},
 		{Label: "Phase", Value: p.GetPhase()},
@@ -169,6 +170,16 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	page.Related, err = relatedPayments(pc, decision, sameOrderDecisions)
 	page.RelatedError = pc.ExplainError(err)
 	return pc.Render(web.StatusOf(formErr), "decision.html", "Decision details", "decisions/"+decision.Id, page)
+}
+
+func (v *paymentView) addHeader(pc *web.Page, decision *apiv1.Decision) {
+	if p := decision.Payment; p.GetAmount() != 0 {
+		v.Amount = pc.FormatMoney(p.Amount, p.Currency)
+	}
+	if payee := activity.PayeeOf(decision); payee != nil {
+		v.Payee = pc.LinkSubject(payee.Kind, payee.Tokens...)
+	}
+	v.CanRelease = usecase.MayBeFalsePositive(decision) && pc.Session.Role != web.RoleAuditor && pc.Session.CanWrite()
 }
 
 // paymentParties returns the payment's subjects, each with its number of listings.
@@ -545,7 +556,7 @@ func (h *Handlers) recordOutcome(pc *web.Page) error {
 		err = web.Errorf("result: required; select the payment's outcome")
 	}
 	if err == nil {
-		err = h.saveOutcome(pc.Context(), decision, outcome)
+		err = usecase.RecordOutcome(pc.Context(), h.Node, decision, outcome)
 	}
 	if err != nil {
 		return err
@@ -553,37 +564,11 @@ func (h *Handlers) recordOutcome(pc *web.Page) error {
 	return pc.Redirect("decisions/" + decision.Id)
 }
 
-// saveOutcome records an outcome for all decisions of one payment. Other payments are not affected,
-// even if they have the same transaction id.
-func (h *Handlers) saveOutcome(ctx context.Context, decision *apiv1.Decision, outcome *apiv1.PaymentOutcome) error {
-	decisions, err := h.DecisionsWithTransactionID(ctx, decision.Payment.GetTransactionId())
-	if err != nil {
-		return err
-	}
-	results, err := h.Node.ReportOutcomes(ctx, client.OutcomesForPayment(decision, decisions, outcome))
-	for _, r := range results {
-		if err == nil && r.Error != "" {
-			err = errors.New(r.Error)
-		}
-	}
-	return err
-}
-
 // DecisionsWithTransactionID returns all decisions with the given transaction id.
 func (h *Handlers) DecisionsWithTransactionID(
 	ctx context.Context, transactionID string,
 ) (decisions []*apiv1.Decision, err error) {
-	if transactionID == "" {
-		return nil, nil
-	}
-	_, err = h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
-		TransactionId: transactionID,
-		Limit:         web.MaxCSVRows,
-	}, func(page *apiv1.ListDecisionsResponse) error {
-		decisions = append(decisions, page.GetDecisions()...)
-		return nil
-	})
-	return decisions, err
+	return usecase.DecisionsWithTransactionID(ctx, h.Node, transactionID)
 }
 
 // recordIdentityCheck records that the payer passed an identity check.

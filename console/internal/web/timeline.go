@@ -113,7 +113,7 @@ var detailLabels = map[string]Phrase{
 	"listed": Phrase("Newly listed"), "unchanged": Phrase("Already listed"), "changed": Phrase("Changed or extended"),
 	"rejected": Phrase("Skipped because of errors"), "undone": Phrase("Listings undone"),
 	"not_undone": Phrase("Listings that cannot be undone"), trail.DetailRange: Phrase("Ledger entries"),
-	"seen": "", "after": "", "said": "",
+	"ground": Phrase("What is wrong"), "seen": "", "after": "", "said": "",
 }
 
 // DescribeDetails returns the details of an act with their labels, by name.

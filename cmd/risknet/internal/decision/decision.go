@@ -343,6 +343,7 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 					fmt.Fprintln(w, cli.Tr("other checks with the same transaction id:"))
 					printDecisions(w, olderDecisions)
 				}
+				printReleaseSteps(w, cmd, c, d)
 			})
 		})
 	}

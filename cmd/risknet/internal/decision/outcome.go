@@ -136,6 +136,9 @@ func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) e
 		answers := results[0].Decisions
 		cli.Printf(w, "%s recorded for %s\n",
 			cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
+		if o.outcome.Result == "confirmed_good" {
+			cli.Note(cmd, "this releases nobody; if the payment was stopped, risknet decision show prints the next steps")
+		}
 	})
 }
 

@@ -168,7 +168,6 @@ All nodes of your institution receive the exception within seconds. A node that 
 it when it comes back. Other institutions never receive it.`,
 		Example: "  risknet override put --kind ip --advice allow --expires 24h --comment 'our own office' 203.0.113.9\n" +
 			"  risknet override put --kind ip --advice deny --expires 30d --comment 'fraud ring, case 17' 198.51.100.0/24",
-		Args: cobra.ExactArgs(1),
 	}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	adviceName := cmd.Flags().String("advice", "",
@@ -180,7 +179,11 @@ it when it comes back. Other institutions never receive it.`,
 	_ = cmd.MarkFlagRequired("kind")
 	_ = cmd.MarkFlagRequired("advice")
 	_ = cmd.MarkFlagRequired("comment")
+	decisionID := addDecisionFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *decisionID != "" {
+			return releaseParties(cmd, *decisionID, *adviceName, *comment, *person)
+		}
 		kind, err := cli.ParseKind(*kindName)
 		if err != nil {
 			return err

@@ -1,0 +1,46 @@
+package usecase
+
+import (
+	"context"
+	"errors"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+)
+
+// maxChecksOfTransaction limits how many decisions with one transaction id are read.
+const maxChecksOfTransaction = 10_000
+
+type outcomeNode interface {
+	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (next string, err error)
+	ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOutcome) ([]*apiv1.PaymentOutcomeResult, error)
+}
+
+// RecordOutcome records an outcome for all decisions of one payment. Other payments are not affected,
+// even if they have the same transaction id.
+func RecordOutcome(ctx context.Context, node outcomeNode, decision *apiv1.Decision, outcome *apiv1.PaymentOutcome) error {
+	decisions, err := DecisionsWithTransactionID(ctx, node, decision.Payment.GetTransactionId())
+	if err != nil {
+		return err
+	}
+	results, err := node.ReportOutcomes(ctx, client.OutcomesForPayment(decision, decisions, outcome))
+	for _, r := range results {
+		if err == nil && r.Error != "" {
+			err = errors.New(r.Error)
+		}
+	}
+	return err
+}
+
+// DecisionsWithTransactionID returns the decisions with a transaction id, or none if the id is empty.
+func DecisionsWithTransactionID(ctx context.Context, node outcomeNode, transactionID string) (decisions []*apiv1.Decision, err error) {
+	if transactionID == "" {
+		return nil, nil
+	}
+	filter := &apiv1.ListDecisionsRequest{TransactionId: transactionID, Limit: maxChecksOfTransaction}
+	_, err = node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
+		decisions = append(decisions, page.GetDecisions()...)
+		return nil
+	})
+	return decisions, err
+}
