@@ -109,7 +109,7 @@ func TestReleaseHidesOnlyListingsThatWereShownAndDisputed(t *testing.T) {
 
 	s.hub.post(200, "complaints/passed")
 	s.nodes.network.awaitSync()
-	complaint, err := s.member.Complaint(t.Context(), firstComplaint(t, s.hub.get(200, "complaints?view=open")), 0)
+	complaint, err := s.member.Complaint(t.Context(), firstComplaint(t, s.hub.get(200, "complaints?view=all")), 0)
 	s.Must(err)
 	s.putException(risk.Allow, 1)
 	s.acquirer.post(200, page, form...)
