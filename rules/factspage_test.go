@@ -104,14 +104,8 @@ A fact about a subject is written as ` + "`SUBJECT.FACT`" + `, as in ` + "`payee
 }
 
 const velocityText = `
-A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. The counts that a rule sees do not include the payment being checked. A node recognizes a repeated check as follows:
+Each [payment](counters.md#what-counts-as-a-payment) counts once. The counts that a rule sees do not include the payment being checked. The following also applies to counts:
 
-- With a ` + "`transaction_id`" + `: the id, currency, payer and payee are the same. The amount is also the same, unless an ` + "`in` check follows a `pre`" + ` check. The checks are at most a day apart, and the first was not approved. See [what is counted](../hub/counters.md#what-is-counted).
-- Without one, or with a placeholder (` + "`null`" + `, ` + "`0`" + `, ` + "`N/A`" + `): the payer, payee, amount and currency are the same, and the times are at most a minute apart. Two separate payments that match in this way therefore count as one. If the payer, payee or amount is also missing, every check counts.
-
-The following also applies to counts:
-
-- In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is only a look-up and does not count. Nor does a check whose purpose is onboarding or an investigation.
 - A payment is counted at the node's time. Only a row from ` + "`check --file`" + ` is counted at its own time, and never later than the current time.
 - A placeholder counts neither as a subject nor as a counterparty. An IP address is counted by its /32 or /64, and a domain by its last ten labels.
 - A payer's counts and totals are the maximum across their identifiers, including the device but not the IP address. Their habit comes from a device only if nothing else identifies them.

@@ -30,7 +30,7 @@ func TestOnlyTheAgreedAliasesExist(t *testing.T) {
 			aliases = append(aliases, pathBelowRoot(cmd)+"="+alias)
 		}
 	}
-	want := []string{"inbox tail=list", "list get=show", "list lift=remove", "override put=add", "rules history=list", "replay=backtest"}
+	want := []string{"replay=backtest", "list get=show", "list lift=remove", "rules history=list", "inbox tail=list", "override put=add"}
 	if !slices.Equal(aliases, want) {
 		t.Errorf("got %q, want %q; an alias must be kept for ever, so prefer an entry in commandsByGuess", aliases, want)
 	}
