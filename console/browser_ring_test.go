@@ -35,7 +35,7 @@ func TestOfficerFindsARingAndHandsItOver(t *testing.T) {
 	}
 
 	chrome.run(chromedp.Navigate(root + "inbox"))
-	visit("start", "#benefit .stats")
+	visit("start", "#benefit:has(.stats)", "Stopped only because others reported")
 	press("#q", desktest.FraudOrder, kb.Enter)
 	chrome.wantShown("found", `main a[href*="/decisions/"].first`)
 	press(`main a[href*="/decisions/"].first`, kb.Enter)

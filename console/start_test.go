@@ -70,7 +70,7 @@ func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	page := web.getWhenLoaded("inbox")
 	wantInOrder(t, page, "<title>(1) Today", "Needs your action", "All tasks: 4 open", "Hold the funds for an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
 		"4200002817202600203", "Assigned to", "Li", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Respond",
-		"Unusual activity at ", " checks were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Checks since ", "Checks stopped or sent for verification", "Amount denied", "12,932.24", "False positives",
+		"Unusual activity at ", " checks were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Checks since ", "Checks stopped or sent for verification", "False positives", "More figures", "Amount denied", "12,932.24",
 		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Latest denials", "4200002817202600649", "not recorded")
 	if strings.Contains(page, "style=") {
 		t.Error("page has an inline style, which the Content-Security-Policy forbids")

@@ -84,9 +84,15 @@ function reload() {
 
 if (mark.test(location.search)) history.replaceState(null, "", addressWith(location.search.replace(mark, "")));
 
-// renew replaces an element, unless it has the focus.
+// renew replaces an element, unless it has the focus. A fold with an id stays open, and keeps the focus on its
+// summary, because opening it must not stop new tasks from appearing.
 function renew(old, now) {
-  if (old && now && !old.contains(document.activeElement)) old.replaceWith(document.adoptNode(now));
+  if (!old || !now) return;
+  const focused = Array.from(old.querySelectorAll("details[id] > summary")).find(summary => summary === document.activeElement);
+  if (!focused && old.contains(document.activeElement)) return;
+  old.replaceWith(document.adoptNode(now));
+  for (const fold of old.querySelectorAll("details[id][open]")) document.getElementById(fold.id)?.setAttribute("open", "");
+  if (focused) document.getElementById(focused.parentElement.id)?.querySelector("summary").focus({ preventScroll: true });
 }
 
 async function follow() {

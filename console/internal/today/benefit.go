@@ -214,10 +214,11 @@ func isAboutListings(fact string) bool {
 	return !strings.HasPrefix(fact, risk.FactPrefix) && slices.Contains(listingFacts, name)
 }
 
-// benefitView is the card of the start page.
+// benefitView is a folded section of the start page. Its first figure, Warning and Error are always visible.
 type benefitView struct {
 	Figures   []web.Stat
 	Period    string
+	Warning   string
 	IsLoading bool
 	Error     *web.ErrorView
 }
@@ -252,7 +253,7 @@ func newBenefitView(pc *web.Page, b *benefit) *benefitView {
 		view.Period = pc.JoinSentences(view.Period, pc.Translate("Some payment outcomes from before %s were deleted for lack of space.", pc.FormatDayAndTime(from)))
 	}
 	if len(b.unreachable) > 0 {
-		view.Period = pc.JoinSentences(view.Period, pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(b.unreachable, ", ")))
+		view.Warning = pc.Translate("%s is unreachable, so its decisions are not shown.", strings.Join(b.unreachable, ", "))
 	}
 	return view
 }

@@ -41,8 +41,9 @@ type startView struct {
 	GivenCount    int // tasks that colleagues have given to the user
 	Benefit       *benefitView
 
-	DaySummary *daySummary // nil if the node does not count payments
-	Figures    []web.Stat
+	DaySummary  *daySummary // nil if the node does not count payments
+	Figures     []web.Stat  // at most four
+	MoreFigures []web.Stat  // folded away, so none of them may call for action
 
 	StoppedChart, TotalChart template.HTML // checks per hour
 	Reasons                  []web.Bar
@@ -120,8 +121,8 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	}
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.Locale)
-		if stopped := &page.Figures[1]; summary.hasOwnRules {
-			stopped.Label = pc.Translate("Checks stopped by the network, excluding your own rules")
+		if summary.hasOwnRules {
+			page.Figures[stoppedTile].Label = pc.Translate("Checks stopped by the network, excluding your own rules")
 		}
 		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
 		page.StoppedChart = stoppedChart.SVG()
@@ -131,7 +132,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	if !page.IsLoading && summary.err == nil {
 		total := hours.sum(displayedHours, 0)
 		missingReason := missingAnswersReason(pc, summary)
-		page.Figures = append(page.Figures, summary.figures(pc.Locale, total, missingReason)...)
+		page.addPaymentFigures(pc.Locale, summary, total, missingReason)
 		if hasMissingAnswers(summary.stoppedChecks, total.Stopped()) {
 			page.SampleCaveat = pc.Translate("Based on only %s out of %s checks, because %s.",
 				explain.FormatNumber(summary.stoppedChecks), explain.FormatNumber(total.Stopped()), missingReason)
@@ -140,6 +141,23 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	addStoppedPayments(pc, page, summary, now)
 	page.Benefit = newBenefitView(pc, h.loadBenefit())
 	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
+}
+
+// stoppedTile is the position of the stopped checks among the figures of the hourly counts.
+const stoppedTile = 1
+
+// addPaymentFigures adds the figures that come from stored decisions.
+func (p *startView) addPaymentFigures(l web.Locale, summary *stoppedSummary, counted *apiv1.PaymentHour, missingReason string) {
+	stopped, denied, falsePositives := summary.figures(l, counted, missingReason)
+	if hasHourlyCounts := p.StoppedChart != ""; !hasHourlyCounts {
+		p.Figures = append(p.Figures, stopped, denied, falsePositives)
+		return
+	}
+	if summary.hasOwnRules { // the hourly counts would hide an own rule that stops too much
+		p.Figures[stoppedTile], stopped = stopped, p.Figures[stoppedTile]
+	}
+	p.Figures = append(p.Figures, falsePositives)
+	p.MoreFigures = []web.Stat{stopped, denied}
 }
 
 // newDaySummary describes the unusual hours in the past day, each with its likely cause.

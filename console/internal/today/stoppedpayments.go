@@ -292,7 +292,7 @@ func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
 
 // figures returns the start page's figures that are computed from individual answers.
 // counted is the node's own count of checks.
-func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missingReason string) []web.Stat {
+func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missingReason string) (stopped, denied, falsePositives web.Stat) {
 	notes := []string{l.WithCount(web.Phrase("%d payments"), s.refused.Count)}
 	if hasMissingAnswers(s.deniedChecks, counted.Deny) {
 		notes[0] = l.Translate("covers only %s out of %s denied checks, because %s",
@@ -324,7 +324,7 @@ func (s *stoppedSummary) figures(l web.Locale, counted *apiv1.PaymentHour, missi
 	default:
 		goodCustomers.Note = l.Translate("among the payments whose outcome you have recorded")
 	}
-	return []web.Stat{s.stoppedFigure(l, counted.Stopped()), refused, goodCustomers}
+	return s.stoppedFigure(l, counted.Stopped()), refused, goodCustomers
 }
 
 func (s *stoppedSummary) stoppedFigure(l web.Locale, countedChecks uint64) web.Stat {
