@@ -55,25 +55,22 @@ func TestTheManualShowsEveryRow(t *testing.T) {
 	}
 }
 
+// The README's rows on speed must have exactly these figures, in this order.
 func TestTheReadmeHasTheMediansOfTheRawResults(t *testing.T) {
 	m := loadManualResults(t)
 	var want []string
-	for _, name := range []string{"real-json", "real-unary", "real-batch", "protect-p50"} {
-		want = append(want, formatValue(median(m.find(name).Ours)))
+	for _, name := range []string{"real-json", tailRowName("rest", 99), "service-json-cpu", "service-batch-cpu"} {
+		want = append(want, formatValue(median(m.find(name).Ours)), formatValue(median(m.find(name).Theirs)))
 	}
+	speedRow := regexp.MustCompile(`(?m)^\| \[[^]]+\]\(docs/results/speed[^|]+(.*)$`)
+	figure := regexp.MustCompile(`\d+([,.]\d+)*`)
 	for _, path := range []string{"README.md", "README.zh-CN.md"} {
-		_, rest, _ := strings.Cut(readText(t, path), m.siblingPath("."))
-		line, _, _ := strings.Cut(rest, "\n")
-		if got := regexp.MustCompile(`\d+([,.]\d+)*`).FindAllString(line, -1); !slices.Equal(got, want) {
+		var got []string
+		for _, match := range speedRow.FindAllStringSubmatch(readText(t, path), -1) {
+			got = append(got, figure.FindAllString(match[1], -1)...)
+		}
+		if !slices.Equal(got, want) {
 			t.Errorf("%s has the figures %q on speed, want %q", path, got, want)
 		}
 	}
-}
-
-func TestTheReadmeHasTheLatencyOfTheRawResults(t *testing.T) {
-	m := loadManualResults(t)
-	p50, _, _ := strings.Cut(m.find(tailRowName("rest", 50)).ourFigure(), " ")
-	p99, _, _ := strings.Cut(m.find(tailRowName("rest", 99)).ourFigure(), " ")
-	wantOnPage(t, readText(t, "README.md"), "median "+p50+" ms, p99 "+p99+" ms")
-	wantOnPage(t, readText(t, "README.zh-CN.md"), "中位数 "+p50+" 毫秒，p99 为 "+p99+" 毫秒")
 }

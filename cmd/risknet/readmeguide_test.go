@@ -21,10 +21,13 @@ import (
 	"github.com/risknet/risknet/internal/testkit/installed"
 )
 
-// The card of the printed commands, and the one that a reader puts in its place.
-const printedCard, readersCard = "4111111111111111", "6200000000000005"
+// The merchant of the printed commands, and the one that a reader puts in its place.
+const printedMerchant, readersMerchant = "0102/4711", "0305/880021"
 
-// TestReadmeGuide follows the README's quick start: it runs the demo, pastes the two commands that the
+// demoCommandCount counts two reports, two checks and the curl command.
+const demoCommandCount = 5
+
+// TestReadmeGuide follows the README's quick start: it runs the demo, pastes the commands that the
 // demo prints, and interrupts the demo as Ctrl-C does. risknet is not on the PATH, and the demo's files
 // are in a folder with a space in its name. If RISKNET_CLEAN_ROOT is set, all commands run in that
 // chroot; see [TestIntegratingGuide].
@@ -48,10 +51,10 @@ func TestReadmeGuide(t *testing.T) {
 	output, commands := "", []string(nil)
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		output += lines.Text() + "\n"
-		if len(commands) == 2 {
+		if len(commands) == demoCommandCount {
 			continue
 		}
-		if commands = printedCommands(output); len(commands) == 2 {
+		if commands = printedCommands(output); len(commands) == demoCommandCount {
 			fmt.Printf("the demo of the README was up after %s\n", time.Since(start).Round(time.Second))
 			pasteQuickStart(t, newShell, commands)
 			if err := syscall.Kill(-demo.Process.Pid, syscall.SIGINT); err != nil {
@@ -63,7 +66,7 @@ func TestReadmeGuide(t *testing.T) {
 	// appears on standard error.
 	err = demo.Wait()
 	linkCount := strings.Count(output, ": http://127.0.0.1:")
-	if linkCount != 4 || len(commands) != 2 || strings.Contains(stderr.String(), "exit status") {
+	if linkCount != 4 || len(commands) != demoCommandCount || strings.Contains(stderr.String(), "exit status") {
 		t.Errorf("the demo ended with %v and %d links, and printed\n%s%s", err, linkCount, output, stderr.String())
 	}
 }
@@ -99,31 +102,52 @@ var printedCommand = regexp.MustCompile(`(?m)^(?:  .*\\\n)+  .*[^\\\n]\n`)
 
 func printedCommands(output string) []string { return printedCommand.FindAllString(output, -1) }
 
-// pasteQuickStart runs the demo's two commands with the reader's card, and compares them and the response
-// with the README.
+// pasteQuickStart runs the demo's commands, as printed and with the reader's merchant, and compares them
+// and their advice with the README.
 func pasteQuickStart(t *testing.T, newShell func(string) *exec.Cmd, commands []string) {
 	t.Helper()
-	unquoted := strings.ReplaceAll(commands[0], "'", "") + commands[1] // the README's paths need no quotes
-	if !matchesOutput(readmeBlock(t, "console"), unquoted) {
-		t.Errorf("the README does not show the demo's commands:\n%s", strings.Join(commands, ""))
-	}
-	paste := func(command string) string {
-		cmd := newShell(strings.ReplaceAll(command, printedCard, readersCard))
-		var stderr bytes.Buffer
-		cmd.Stderr = &stderr
-		out, err := cmd.Output()
-		if err != nil {
-			t.Errorf("%s%v\n%s", command, err, stderr.String())
+	for _, merchant := range []string{printedMerchant, readersMerchant} {
+		paste := func(command string) string {
+			cmd := newShell(strings.ReplaceAll(command, printedMerchant, merchant))
+			var stderr bytes.Buffer
+			cmd.Stderr = &stderr
+			out, err := cmd.Output()
+			if err != nil {
+				t.Errorf("%s%v\n%s", command, err, stderr.String())
+			}
+			return string(out)
 		}
-		return string(out)
+		curl := commands[demoCommandCount-1]
+		if response := paste(curl); !strings.HasPrefix(response, `{"advice":"allow"`) {
+			t.Errorf("before %s is reported, the response is %s", merchant, response)
+		}
+		transcript := ""
+		for pair := range slices.Chunk(commands[:demoCommandCount-1], 2) {
+			report, check := pair[0], pair[1]
+			size := strings.TrimPrefix(reportedSize.FindString(paste("exec 2>&1\n"+report)), "ledger size ")
+			// The check goes to another node, and fails until that node has the report.
+			retry := fmt.Sprintf("for _ in $(seq 100); do %s --min-size %s && exit; done", strings.TrimSpace(check), size)
+			advice, _, _ := strings.Cut(paste(retry), "\n")
+			transcript += asShownInReadme(report) + asShownInReadme(check) + advice + "\n"
+		}
+		if !matchesOutput(readmeBlock(t, "console"), transcript) {
+			t.Errorf("the README does not show the demo's commands and advice:\n%s", transcript)
+		}
+		if response := paste(curl); !strings.HasPrefix(response, `{"advice":"deny"`) {
+			t.Errorf("after two reports of %s, the response is %s", merchant, response)
+		}
 	}
-	if response := paste(commands[1]); !strings.HasPrefix(response, `{"advice":"allow"`) {
-		t.Errorf("before the card is blocked, the response is %s", response)
-	}
-	paste(commands[0])
-	if response := paste(commands[1]); !matchesOutput(readmeBlock(t, "json"), response) {
-		t.Errorf("the README does not show the response %s", response)
-	}
+}
+
+var (
+	reportedSize = regexp.MustCompile(`ledger size \d+`)
+	commandPaths = regexp.MustCompile(`^.*risknet'? --profile .*/(member-\d)\.yaml'? \\\n`)
+)
+
+// asShownInReadme puts a printed command on one line, with the letters A and B for its profiles.
+func asShownInReadme(command string) string {
+	command = commandPaths.ReplaceAllString(command, "$$ risknet --profile $1")
+	return strings.NewReplacer("member-3", "A", "member-1", "B").Replace(command)
 }
 
 // The program is put where "go run" builds it, and is deleted as "go run" does when it exits.
@@ -170,41 +194,59 @@ func readmeBlock(t *testing.T, kind string) string {
 	return blocks[i].text
 }
 
-func TestReadmeReplaysAFileWithItsColumns(t *testing.T) {
-	t.Parallel()
-	setup := buildCommand + `
-mkdir try && cd try
-echo time,payer,payee,amount,fraud > payments.csv
-risknet replay generate --days 60 --customers 200 --card-days 2 | tail -n +2 | cut -d, -f2-6 >> payments.csv
+// TestReadmeGuideAfterTheDemo runs every block after the quick start in one shell, from the installation
+// on. The shell has its own network namespace, so that the node can use the default ports.
+func TestReadmeGuideAfterTheDemo(t *testing.T) {
+	installed.Require(t, "ip", "python3", "unshare")
+	isolate := []string{"--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}
+	if os.Geteuid() != 0 {
+		isolate = slices.Insert(isolate, 0, "--map-root-user")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
+	defer cancel()
+	if out, err := exec.CommandContext(ctx, "unshare", slices.Concat(isolate, []string{"true"})...).CombinedOutput(); err != nil {
+		installed.SkipOrFail(t, fmt.Errorf("this machine cannot create network namespaces: %w: %s", err, out))
+	}
+	// The program and the reader's files go to temporary directories.
+	const setup = `set -e
+trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT
+export GOMODCACHE="$(go env GOMODCACHE)" GOPATH="$TMPDIR/go" GOBIN= PYTHONDONTWRITEBYTECODE=1
 `
-	commands := strings.ReplaceAll(readmeBlock(t, "text"), "$ go run ./cmd/risknet", "risknet")
-	outputs := runBlocks(t, []guideBlock{{kind: "sh", text: setup}, {kind: "sh", text: commands}, {kind: "sh", text: "cat own.yaml\n"}})
-	if !strings.Contains(outputs[1], "stopped by risknet") || !strings.Contains(outputs[2], "mode: shadow") {
-		t.Errorf("the commands printed\n%s\nand suggested\n%s", outputs[1], outputs[2])
+	blocks := readBlocks(t, readme)[1:]
+	script := strings.NewReplacer(
+		"mkdir -p try", `cd "$TMPDIR" && mkdir -p try`,
+		`mode="enforce"`, `mode="enforce", deadline=60`, // for a busy machine
+	).Replace(buildScript(blocks))
+	shell := newReadersShell(ctx, t)(setup + script)
+	cmd := exec.CommandContext(ctx, "unshare", slices.Concat(isolate, shell.Args)...)
+	cmd.Env = shell.Env
+	out, err := runCommand(cmd)
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	for i, printed := range splitOutput(out, len(blocks)-1) {
+		// The README shows only the lines that matter.
+		if shown := blocks[i+1]; shown.kind == "text" && !matchesOutput("…\n"+shown.text+"…\n", printed) {
+			t.Errorf("README.md:%d shows\n%s--- but the commands printed\n%s", shown.line, shown.text, printed)
+		}
 	}
 }
 
-func TestReadmeChecksAPaymentFromPython(t *testing.T) {
+// The README names the columns of a reader's own export, and says that rules suggest reads it too.
+func TestReadmeReplaysAFileWithItsColumns(t *testing.T) {
 	t.Parallel()
-	library, err := filepath.Abs("../../sdk/python")
+	text, err := os.ReadFile(readme)
 	if err != nil {
 		t.Fatal(err)
 	}
-	setup := buildCommand + `
-mkdir try && cd try
-risknet testnet up --dir net --institutions hub,member-1 --nodes 2 --voters 1
-export RISKNET_PROFILE=net/profiles/member-1.yaml
-echo 0102/4711 | risknet list import --kind merchant --code 12 -
-mkdir founding && ln -s ../net/profiles/member-1 founding/payments
-node=$(sed -n 's/^http: //p' $RISKNET_PROFILE)
-`
-	program := strings.ReplaceAll(readmeBlock(t, "python"), "127.0.0.1:7003", "$node")
-	// On a busy machine, the first checks can miss their deadline or the report.
-	run := "cat > check.py <<EOF\n" + program + "EOF\n" +
-		"for _ in $(seq 100); do action=$(PYTHONPATH=" + library + " python3 -B check.py); [ $action != step_up ] || break; done\n" +
-		"echo $action\n"
-	outputs := runBlocks(t, []guideBlock{{kind: "sh", text: setup}, {kind: "sh", text: run}})
-	if !strings.HasSuffix(outputs[1], "step_up\n") {
-		t.Errorf("the program printed %q", outputs[1])
+	out, err := runGuide(await.Context(t), t.TempDir(), `set -e
+echo time,payer,payee,amount,fraud > payments.csv
+risknet replay generate --days 60 --customers 200 --card-days 2 | tail -n +2 | cut -d, -f2-6 >> payments.csv
+`+regexp.MustCompile(`risknet replay payments.csv .*`).FindString(string(text))+`
+risknet rules suggest payments.csv --currency CNY --amounts yuan --out own.yaml
+cat own.yaml
+`)
+	if err != nil || !strings.Contains(out, "stopped by risknet") || !strings.Contains(out, "mode: shadow") {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	figureLine    = regexp.MustCompile(`(?m)^\| \[[^]]+\]\((docs/results/[^#)]+)[^)]*\) \|(.*)$`)
+	figureLine    = regexp.MustCompile(`(?m)^\| \[[^]]+\]\((docs/results/[^#)]+)[^)]*\)(.*)$`)
 	numberPattern = regexp.MustCompile(`(\d[\d,]*(?:\.\d+)?)( 万)?`)
 )
 
@@ -50,6 +50,23 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 		}
 		if compared < 10 {
 			t.Errorf("%s: only %d figures were found; the patterns are broken", path, compared)
+		}
+	}
+}
+
+// Each row on sharing must repeat one whole run, so that frauds and false positives belong together.
+// The Handbook's amount rule is not one of a node's default rules.
+func TestReadmeShowsSharingAtDefaultSettings(t *testing.T) {
+	results := strings.ReplaceAll(readText(t, "docs/results/sharing.md"), "**", "")
+	for _, run := range []string{"`ethereum`", "`handbook`, `--without-amount-rule`", "`featurespace`"} {
+		row := regexp.MustCompile(`(?m)^\| ` + run + ` (\|.*)$`).FindStringSubmatch(results)
+		if row == nil {
+			t.Fatalf("docs/results/sharing.md has no row for %s", run)
+		}
+		for _, path := range []string{"README.md", "README.zh-CN.md"} {
+			if !strings.Contains(readText(t, path), row[1]) {
+				t.Errorf("%s lacks the figures of %s: %s", path, run, row[1])
+			}
 		}
 	}
 }

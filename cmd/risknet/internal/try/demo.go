@@ -29,8 +29,8 @@ payees, and lets a node fail and recover.
 The demo prints links to the web consoles of an acquirer, the hub and the auditor, and to a
 desk for a team. Open them in your browser.
 
-It ends with two commands to paste into another terminal: one blocks a card, and the other checks a
-payment with curl.
+It ends with commands to paste into another terminal: two institutions report a merchant, and the
+advice rises to step_up and then to deny.
 
 The demo's files are temporary, and are removed when it exits. With 3 nodes, they use less than
 500 MB of disk space.`,

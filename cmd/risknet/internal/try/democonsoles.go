@@ -42,15 +42,11 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 		return err
 	}
 	group.Go(serveDesk)
-	owner := acquirerProfile
-	if nodes == 1 { // only an institution with a node of its own can block a card there
-		owner = "hub"
-	}
 	program, err := os.Executable() // even the temporary program of "go run" lasts as long as the demo
 	if err != nil {
 		return err
 	}
-	commands, err := firstCommands(program, profiles[owner])
+	commands, err := sharingCommands(program, profiles, nodes)
 	if err != nil {
 		return err
 	}

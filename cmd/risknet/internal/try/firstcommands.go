@@ -32,14 +32,17 @@ func firstCommands(program, profilePath string) (string, error) {
   %s --profile %s \
     list add --kind card %s --code 1004 --here deny --yes
 `, cli.Tr("Block a stolen card (any valid card number works):"), cli.ShellQuote(shortProgramName(program)), cli.ShellQuote(profilePath), exampleCard)
-	fmt.Fprintf(&text, `%s
-  curl https://%s/risknet.v1.Checks/Check --noproxy '*' --cacert %s \
+	fmt.Fprintf(&text, "%s\n%s", cli.Tr("Check a payment with that card:"), curlCommand(profile, "payer", "card", exampleCard))
+	return text.String(), nil
+}
+
+// curlCommand returns a command that checks a payment of 99 yuan with one subject at the profile's node.
+func curlCommand(profile *client.Profile, role, kind, value string) string {
+	return fmt.Sprintf(`  curl https://%s/risknet.v1.Checks/Check --noproxy '*' --cacert %s \
     --cert %s --key %s \
     -H 'Content-Type: application/json' \
-    -d '{"payment":{"amount":9900,"currency":"CNY"},"subjects":[{"role":"payer","kind":"card","value":"%s"}]}'
-`, cli.Tr("Check a payment with that card:"), profile.HTTP,
-		cli.ShellQuote(profile.CA), cli.ShellQuote(profile.Certificate), cli.ShellQuote(profile.Key), exampleCard)
-	return text.String(), nil
+    -d '{"payment":{"amount":9900,"currency":"CNY"},"subjects":[{"role":%q,"kind":%q,"value":%q}]}'
+`, profile.HTTP, cli.ShellQuote(profile.CA), cli.ShellQuote(profile.Certificate), cli.ShellQuote(profile.Key), role, kind, value)
 }
 
 // noteFirstCommands prints the first commands for a test network. The network is running, so an error
