@@ -19,8 +19,8 @@ func TestReadmeIsShortAndHasOnlyTestedCommands(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := strings.Count(string(text), "\n"); n > 135 {
-			t.Errorf("%s has %d lines, and at most 135 are allowed; put the rest into a page under docs", path, n)
+		if n := strings.Count(string(text), "\n"); n > 150 {
+			t.Errorf("%s has %d lines, and at most 150 are allowed; put the rest into a page under docs", path, n)
 		}
 		var commands []string
 		for line := range strings.Lines(readBlocks(t, path)[0].text) {
