@@ -19,13 +19,13 @@ func FormatMillionths(millionths uint32) string {
 // millionths of all payments. The figures come from a trial, which replays past payments against a
 // rule set.
 //
-// It returns false if the trial covered no payments, or if members reported the stopped payments
-// only as "few".
+// It returns false if the trial covered no payments, or if the number of stopped payments is unknown because
+// data was withheld or missing.
 func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 	// Reach covers every payment in the trial. The first GetAll selects the overall tally, and the
 	// second its count across all outcomes.
 	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll()
-	if total == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {
+	if total == 0 || stopped.GetPayments() == 0 && (isLowerBound(stopped) || len(result.GetBlind()) > 0) {
 		return 0, false
 	}
 	return uint32(min(1_000_000, 1_000_000*stopped.GetPayments()/total)), true

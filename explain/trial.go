@@ -8,11 +8,12 @@ import (
 )
 
 // Payments formats a payment count. c.Few is the number of institutions that withheld their counts
-// for privacy. A withheld count may be zero or large, so the sum of the others is a lower bound.
+// for privacy. A withheld count may be zero or large, so the sum of the others is a lower bound. So is
+// the count of a trial that lacked data.
 func Payments(c *apiv1.Count) Text {
 	total := FormatNumber(c.GetPayments())
 	switch {
-	case c.GetFew() == 0:
+	case !isLowerBound(c):
 		return i18n.Textf("%s", total)
 	case c.GetPayments() == 0:
 		return i18n.Textf("{withheld count}unknown")
@@ -58,6 +59,29 @@ var truncationReasons = map[string]Text{
 	"room": i18n.Textf("the trial has reached its payment limit; select older payments with --since and --until"),
 }
 
+// counterGapReasons explains the values of apiv1.Reach.CounterGaps.
+var counterGapReasons = map[string]Text{
+	"node":    i18n.Textf("the counters lack the payments of a missing node"),
+	"kept":    i18n.Textf("the counters lack earlier payments or outcomes that are no longer stored"),
+	"dropped": i18n.Textf("the counters may lack payments that a node did not store, or lost in a crash"),
+	"limit":   i18n.Textf("the counters lack earlier payments that the trial did not read"),
+	"memory":  i18n.Textf("the counters lack payments that did not fit into the trial's memory"),
+	"key":     i18n.Textf("the counters may lack payments from before a key rotation"),
+}
+
+// replayGaps lists the data that a trial lacked while it rebuilt counters.
+func replayGaps(r *apiv1.Reach) (gaps []Text) {
+	if r.GetEndedEarly() {
+		gaps = append(gaps, i18n.Textf("the trial ran out of time or memory before it reached the newest payments"))
+	}
+	for _, name := range r.GetCounterGaps() {
+		if reason, ok := counterGapReasons[name]; ok {
+			gaps = append(gaps, reason)
+		}
+	}
+	return gaps
+}
+
 // MissingBrakes says at how many institutions the brake cannot work yet. It is empty if there is none.
 func MissingBrakes(r *apiv1.Reach) Text {
 	if r.GetWithoutBrake() == 0 {
@@ -72,6 +96,7 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 	if reason, ok := truncationReasons[r.GetCut()]; ok {
 		gaps = append(gaps, reason)
 	}
+	gaps = append(gaps, replayGaps(r)...)
 	if r.GetOutcomesCut() {
 		gaps = append(gaps, i18n.Textf("time ran out before all payment outcomes were read; allow more time with --within"))
 	}
@@ -98,8 +123,10 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 	return i18n.Textf("%s confirmed as fraud, %s as legitimate", Payments(fraud), Payments(good))
 }
 
-// isUnknown reports whether a count has no lower bound, because it consists of withheld counts.
-func isUnknown(c *apiv1.Count) bool { return c.GetPayments() == 0 && c.GetFew() > 0 }
+// isUnknown reports whether a count has no lower bound, because data was withheld or missing.
+func isUnknown(c *apiv1.Count) bool { return c.GetPayments() == 0 && isLowerBound(c) }
+
+func isLowerBound(c *apiv1.Count) bool { return c.GetFew() > 0 || c.GetIncomplete() }
 
 // ExplanationOfFew explains why a count is unknown or a lower bound. Even a large count is withheld if
 // it would expose a single merchant.
@@ -123,7 +150,10 @@ func WithheldWarning(result *apiv1.TrialResult) Text {
 // as one with a single large merchant does.
 func stoppedCount(result *apiv1.TrialResult) *apiv1.Count {
 	count := result.GetStopped().GetAll().GetAll()
-	return &apiv1.Count{Payments: count.GetPayments(), Few: count.GetFew() + result.GetReach().GetQuiet()}
+	return &apiv1.Count{
+		Payments: count.GetPayments(), Few: count.GetFew() + result.GetReach().GetQuiet(),
+		Incomplete: count.GetIncomplete() || len(result.GetBlind()) > 0, // nodes up to v0.6.0 set only the latter
+	}
 }
 
 // NewlyStopped describes how many payments would gain a duty under a rule set or policy.
@@ -139,7 +169,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 	}
 	total := all.GetPayments()
 	switch {
-	case total == 0 && all.GetFew()+count.Few > 0:
+	case total == 0 && (all.GetFew() > 0 || isLowerBound(count)):
 		return i18n.Textf("would stop an unknown number of payments")
 	case isUnknown(count):
 		return i18n.Textf("would stop an unknown number of %s payments", Payments(all))
@@ -150,7 +180,7 @@ func newlyStopped(result *apiv1.TrialResult, hasNoise bool) Text {
 		percent := 100 * float64(count.Payments) / float64(total)
 		switch {
 		case all.GetFew() > 0: // a share of an unknown total would be no bound
-		case count.Few > 0:
+		case isLowerBound(count):
 			share = i18n.Textf(" (%.1f%% or more)", percent)
 		case hasNoise:
 			share = i18n.Textf(" (about %.1f%%)", percent)
@@ -188,6 +218,12 @@ func Trial(result *apiv1.TrialResult) Text {
 	}
 	if warning := WithheldWarning(result); warning.String() != "" {
 		remarks = i18n.Textf("%s; %s", remarks, warning)
+	}
+	for _, gap := range replayGaps(result.GetReach()) {
+		remarks = i18n.Textf("%s; %s", remarks, gap)
+	}
+	if len(result.GetBlind()) > 0 {
+		remarks = i18n.Textf("%s; some counters are incomplete, so run the new rules in shadow mode first", remarks)
 	}
 	if result.GetReach().GetWithoutBrake() > 0 {
 		remarks = i18n.Textf("%s; %s", remarks, MissingBrakes(result.GetReach()))

@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/brake"
+	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
@@ -72,6 +73,17 @@ type Past = serving.Historical
 // token keys; st determines which of them are used.
 func NewPast(ctx context.Context, st *store.Store, keys []TokenKey, at time.Time) (*Past, error) {
 	return serving.NewHistorical(ctx, st, keys, at)
+}
+
+// outcomeCounting applies outcomes to counters: the node's own, and those that a trial rebuilds.
+type outcomeCounting struct{}
+
+// Connect sets the archive's callbacks.
+func (outcomeCounting) Connect(archive *decisions.Archive, checker *check.Checker) {
+	archive.OnFinding = newFindingRecorder(checker)
+	archive.OnPaymentFinding = newHabitRecorder(checker)
+	archive.OnAuthorization = newAuthorizationRecorder(checker)
+	archive.OnReport = newReportRecorder(checker)
 }
 
 // newFindingRecorder returns a callback that updates the payment counters when an institution

@@ -160,14 +160,12 @@ func (n *Node) openFeatures() (err error) {
 	}
 	if f.answers.Archive != nil {
 		f.answers.Archive.OnNewOutcomes = f.endIdentityChecks
-		f.answers.Archive.OnFinding = newFindingRecorder(n.checker)
-		f.answers.Archive.OnPaymentFinding = newHabitRecorder(n.checker)
-		f.answers.Archive.OnAuthorization = newAuthorizationRecorder(n.checker)
-		f.answers.Archive.OnReport = newReportRecorder(n.checker)
+		outcomeCounting{}.Connect(f.answers.Archive, n.checker)
 	}
 	recordPayer := func(q *check.Query) { n.rules.brake.RecordPayer(q) } // the brake opens later
 	f.counterSync = countersync.New(f.env, n.checker, recordPayer)
 	f.trials = trials.NewService(f.env, f.answers, n.checker, n.store)
+	f.trials.Counters = outcomeCounting{}
 	if err = f.trials.OpenMemberRefusals(f.shared, f.inbox); err != nil {
 		return err
 	}

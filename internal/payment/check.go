@@ -106,6 +106,9 @@ func (c *Check[S]) eventMs() int64 {
 	return c.AtMs
 }
 
+// Follows reports whether the check was certainly made after an outcome.
+func (c *Check[S]) Follows(o Outcome) bool { return c.eventMs() > o.latestMs() }
+
 // isWithinDayOf compares the payment times if both checks have one, and otherwise accepts either time.
 // A row of a file without a time matches any.
 func (c *Check[S]) isWithinDayOf(other *Check[S]) bool {

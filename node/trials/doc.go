@@ -14,6 +14,11 @@
 //   - trial.go: counts the payments that another rule set would have stopped
 //   - policy.go: counts the payments that would be stopped if listings were weighted differently
 //   - own.go: tries and counts an institution's own rule set
+//   - changes.go: finds the rules in which two sets differ
+//   - rebuild.go: tries an own set on the merged history of all the institution's nodes
+//   - history.go: serves, reads and merges those histories
+//   - recounter.go, countergaps.go: rebuild the counters, and track where they are incomplete
+//   - lowerbounds.go: turns counts into lower bounds if data is missing
 //   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched
 //   - refusals.go: counts refused payments per reason and outcome

@@ -82,6 +82,9 @@ func (g *grouper) readOutcomes(last uint32) {
 			g.outcomes = append(g.outcomes, g.log.readOutcome(&r))
 		}
 	}
+	if g.hasOldestOutcomeFirst {
+		slices.Reverse(g.outcomes)
+	}
 	slices.SortStableFunc(g.outcomes, func(a, b packedOutcome) int {
 		return cmp.Or(cmp.Compare(a.decision, b.decision), cmp.Compare(a.AtMs, b.AtMs))
 	})

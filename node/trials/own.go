@@ -85,6 +85,14 @@ type ownComparison struct {
 	lists       *listCoverage
 	stored      []risk.Fact
 	read        rules.OwnFacts
+	recounter   *recounter // nil unless counters are being rebuilt
+}
+
+func (t *Trial) recounter() *recounter {
+	if t.own == nil {
+		return nil
+	}
+	return t.own.recounter
 }
 
 func (s *Service) newOwnTrial(active, candidate *rules.Program, examples int) *Trial {

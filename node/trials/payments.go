@@ -31,6 +31,8 @@ type paymentSet struct {
 	outcomesUntilMs  []int64
 	ordersByDecision keyIndex // only for checks without a transaction ID
 	pacer            *pacer   // may be nil
+	// hasOldestOutcomeFirst reverses the order in which SeeOutcome expects outcomes.
+	hasOldestOutcomeFirst bool
 
 	check packedCheck // scratch space
 }

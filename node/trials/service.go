@@ -50,6 +50,10 @@ type Service struct {
 	OwnRules interface {
 		Program(set string) *rules.Program
 	}
+	// Counters makes an archive apply outcomes to a checker's counters. If it is nil, trials rebuild no counters.
+	Counters interface {
+		Connect(*decisions.Archive, *check.Checker)
+	}
 
 	refusalJobs    *refusalJobQueue
 	memberRefusals *memberRefusalCollector // nil until OpenMemberRefusals
@@ -199,6 +203,9 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *ap
 	if err != nil {
 		return nil, err
 	}
+	if trial := s.rebuildingTrial(candidate, exampleLimit(req)); trial != nil && !asker.OnlyThisNode {
+		return s.tryOnMergedHistory(ctx, trial, req)
+	}
 	siblingReq := &apiv1.TryRulesRequest{Source: req.Source, FromMs: req.FromMs, ToMs: req.ToMs, Seconds: req.Seconds, Examples: req.Examples, ThisNode: true, Institution: asker.Institution, Policy: req.Policy, Own: req.Own}
 	parts, missing, err := runOnAllNodes(ctx, s, asker, req, func(ctx context.Context) (*apiv1.TrialResult, error) {
 		return s.tryLocally(ctx, asker.Institution, candidate, req)
@@ -217,6 +224,9 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *ap
 	// A brake at one node holds at all, so an institution lacks it only if each of its nodes does.
 	result.Reach.WithoutBrake /= uint32(len(parts))
 	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
+	if req.Own {
+		newRuleChanges(s.checker.Load().OwnRules().Program, candidate.program).markMissingDecisions(result)
+	}
 	return result, nil
 }
 

@@ -61,6 +61,7 @@ func mergeCount(dst **apiv1.Count, src *apiv1.Count) {
 	c.Payments += src.Payments
 	c.Few += src.Few // institutions that hid their count because it was small
 	c.Sum += src.Sum
+	c.Incomplete = c.Incomplete || src.Incomplete
 	if len(c.Payees) == 0 {
 		c.Payees = slices.Clone(src.Payees)
 		return

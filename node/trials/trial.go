@@ -21,9 +21,11 @@ type Trial struct {
 	active, candidate      evaluator
 	lookupRecordedCounters func(version uint32) *rules.NeededFacts
 	facts                  rules.Facts
-	untestable             [][]*rules.Rule          // each list reads counters that were not recorded at some time
-	untestableBySets       map[answeringSets]uint32 // see marks.untestable
-	examples               []*apiv1.TrialExample    // checks that may be shown in the result
+	untestable             [][]*rules.Rule // each list reads counters that were not recorded at some time
+	lackingRules           map[knownFacts]lackingRules
+	lacksCounters          bool // a changed rule lacked counters for some check
+	changes                ruleChanges
+	examples               []*apiv1.TrialExample // checks that may be shown in the result
 	maxExamples            int
 	policies               *policyComparison // nil unless a policy is being tried
 	own                    *ownComparison    // nil unless an own set is being tried
@@ -43,7 +45,10 @@ type evaluator struct {
 // New returns a trial of a candidate rule set. active may be nil. lookupRecordedCounters returns
 // the counters used by a rule set version, or nil if that version is no longer stored.
 func New(active, candidate *rules.Program, examples int, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Trial {
-	return &Trial{paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupRecordedCounters: lookupRecordedCounters, untestableBySets: map[answeringSets]uint32{}, maxExamples: examples}
+	return &Trial{
+		paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), changes: newRuleChanges(active, candidate),
+		lookupRecordedCounters: lookupRecordedCounters, lackingRules: map[knownFacts]lackingRules{}, maxExamples: examples,
+	}
 }
 
 func newEvaluator(p *rules.Program) evaluator {
@@ -88,6 +93,10 @@ func isPayerVerified(answer *apiv1.CheckResponse) bool {
 
 // Add processes one recorded decision.
 func (t *Trial) Add(decision *apiv1.Decision) error {
+	readFacts(decision, &t.facts)
+	if counters := t.recounter(); counters != nil {
+		counters.count(decision, &t.facts)
+	}
 	answer := decision.Answer
 	if t.own == nil {
 		decision.Answer = decision.Answer.NetworkPart()
@@ -95,10 +104,10 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 		t.addCheck(decision, marks{isLeftOut: true}, false)
 		return nil
 	}
-	readFacts(decision, &t.facts)
 	m := t.compare(decision)
 	if t.policies == nil {
 		m.untestable = t.findUntestable(setsOf(decision.Answer))
+		t.dropUncertainEffects(&m)
 	}
 	if len(t.examples) < maxExampleCandidates && m.gainedDuties() != 0 {
 		t.examples = append(t.examples, &apiv1.TrialExample{DecisionId: decision.Id, TransactionId: decision.Payment.GetTransactionId(),
@@ -152,32 +161,12 @@ func (t *Trial) decide(e *evaluator, base duty.Fold) duty.Fold {
 	return e.decide(&t.facts, base)
 }
 
-// maxExampleCandidates limits the pool from which examples are chosen. The pool holds the newest
-// checks.
+// maxExampleCandidates limits the pool from which examples are chosen. The pool holds the first
+// checks that are added.
 const maxExampleCandidates = 1_000
 
 // Full reports whether the memory limit has been reached. The caller should then stop calling Add.
 func (t *Trial) Full() bool { return t.isFull() }
-
-// findUntestable finds the candidate rules that need a counter, such as payee.count_1h, that was not
-// recorded under these sets. It returns a value for marks.untestable.
-func (t *Trial) findUntestable(sets answeringSets) uint32 {
-	position, ok := t.untestableBySets[sets]
-	if ok {
-		return position
-	}
-	var own ownPrograms
-	if t.own != nil {
-		own = t.own.programs
-	}
-	countedFacts := sets.collectedFacts(t.lookupRecordedCounters, own)
-	if untestable := t.candidate.program.RulesWithUncollectedFacts(countedFacts); len(untestable) > 0 {
-		t.untestable = append(t.untestable, untestable)
-		position = uint32(len(t.untestable))
-	}
-	t.untestableBySets[sets] = position
-	return position
-}
 
 // Result returns the counts, broken down by rule, channel, amount and advice. The caller fills in
 // the time range covered.
@@ -205,6 +194,12 @@ func (t *Trial) Result() *apiv1.TrialResult {
 		t.addToResult(result, p)
 	})
 	result.Blind = t.untestableTallies(untestable)
+	if len(result.Blind) > 0 {
+		markIncomplete(result.Stopped)
+	}
+	if t.lacksCounters && t.changes.removed != nil {
+		markIncomplete(result.Released)
+	}
 	result.Examples = ChooseExamples(result.Examples, t.maxExamples)
 	return result
 }

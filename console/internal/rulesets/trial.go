@@ -35,6 +35,7 @@ type trialView struct {
 	*trialInput
 	CanPublish      bool
 	HasNoise        bool // members have added noise to the figures for privacy
+	IsMerged        bool // a payment that several nodes checked counts once
 	Summary         []string
 	Caveats         []string
 	SuppressionNote string // explains why counts are unknown or lower bounds
@@ -160,7 +161,8 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}
-	view.HasNoise = pc.Session.Node.Profile().Role() == web.RoleHub
+	view.HasNoise = pc.Session.Node.Profile().Role() == web.RoleHub && !r.IsOwn
+	view.IsMerged = r.Reach.Merged
 	stopped := explain.NewlyStopped
 	if view.HasNoise {
 		stopped = explain.RoughlyStopped
@@ -316,8 +318,9 @@ func newTrialCharts(l web.Locale, stopped *apiv1.Change) *trialCharts {
 	// Institutions suppress small counts for privacy. The Few field is the number of counts that
 	// were suppressed.
 	fraud := &apiv1.Count{
-		Payments: tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(),
-		Few:      tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew(),
+		Payments:   tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(),
+		Few:        tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew(),
+		Incomplete: tally.GetAll().GetIncomplete(),
 	}
 	good := tally.GetConfirmedGood()
 	total := tally.All.Payments

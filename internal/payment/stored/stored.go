@@ -79,7 +79,7 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 		TimeMs:        p.GetTimeMs(),
 		Parties:       appendParties(c.Parties[:0], d.Subjects),
 		Phase:         parse(p.GetPhase(), risk.ParsePhase),
-		IsPast:        isPast(d),
+		IsPast:        IsPast(d),
 		IsRefund:      p.GetRefund(),
 		Advice:        parse(d.Answer.GetAdvice(), risk.ParseAdvice),
 		IsUnenforced:  d.Answer.GetUnenforced(),
@@ -104,7 +104,8 @@ func ReadCheck[S any](c *payment.Check[S], d *apiv1.Decision, source S) {
 // noPurpose is stored for a check that names no purpose.
 var noPurpose = risk.Purpose(0).String()
 
-func isPast(d *apiv1.Decision) bool {
+// IsPast reports whether a check was a row of a file of past payments.
+func IsPast(d *apiv1.Decision) bool {
 	if d.Past != nil {
 		return *d.Past
 	}

@@ -252,3 +252,11 @@ func (h history) runsAfter(c Cursor) (later []run, isKnown bool) {
 	later = h.Runs[i+1:]
 	return later, !slices.ContainsFunc(later, func(r run) bool { return r.Begin < c.Next })
 }
+
+// Gaps returns the spans in which a crash, damage or a restore may have lost records.
+func (l *Log) Gaps() (gaps []Gap) {
+	for _, r := range l.history.Runs {
+		gaps = append(gaps, r.Gaps...)
+	}
+	return gaps
+}

@@ -52,6 +52,7 @@ JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut",
   stopped        payments that only the new set stops
   released       payments that only the set in force stops
   blind          for each rule, the payments for which a counter such as payer.count_1h had no data yet
+  incomplete     beside a count: at_least or unknown, if decisions or counters were missing
 "stopped" and "released" each contain "payments", "few" (the number of members that answered "few"),
 a count for each outcome, and the lists by_rule, by_advice, by_channel and by_amount.`,
 		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json",
@@ -175,7 +176,7 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	switch {
 	case err != nil:
 		text = i18n.Textf("not tried: %s", i18n.Pair(cli.OneLine(err.Error()), cli.OneLine(problem.ChineseAlone(err))))
-	case trial.Payments.Payments > 0:
+	case trial.Payments.Payments > 0 || trial.EndedEarly:
 		text = explain.Trial(trial.result)
 		if stopped, ok := explain.StoppedShare(trial.result); ok {
 			out.Stopped = &stopped

@@ -99,6 +99,9 @@ func newChangeJSON(c *apiv1.Change) changedPaymentsJSON {
 }
 
 func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
+	if stopped := r.GetStopped().GetAll().GetAll(); stopped != nil && len(r.Blind) > 0 {
+		stopped.Incomplete = true // nodes up to v0.6.0 do not set it
+	}
 	out := &trialJSON{
 		CoverageJSON:     shared.NewCoverageJSON(r.Reach),
 		InForce:          r.Version,
@@ -139,7 +142,9 @@ func (t *trialJSON) print(w io.Writer) {
 	if t.Institutions == 0 {
 		return
 	}
-	printCountingLimits(w)
+	if !t.result.GetReach().GetMerged() {
+		printCountingLimits(w)
+	}
 	cli.Printf(w, "%s\n", explain.NewlyStopped(t.result))
 	cli.Printf(w, "%s\n", explain.NewlyAllowed(t.result))
 	if unknown := explain.UnknownPayments(t.result); unknown.String() != "" {

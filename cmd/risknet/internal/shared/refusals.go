@@ -119,6 +119,8 @@ type CoverageJSON struct {
 	OutcomesTimedOut bool                    `json:"outcomes_cut,omitempty"`
 	OutcomesDeleted  bool                    `json:"outcomes_deleted,omitempty"`
 	WithoutBrake     uint32                  `json:"without_brake,omitempty"` // institutions that know too few payers
+	CounterGaps      []string                `json:"counter_gaps,omitempty"`
+	EndedEarly       bool                    `json:"ended_early,omitempty"`
 
 	reach *apiv1.Reach
 }
@@ -135,9 +137,20 @@ type missingRespondentJSON struct {
 type CountJSON struct {
 	Payments uint64 `json:"payments"`
 	Few      uint32 `json:"few,omitempty"`
+	// Incomplete is "at_least" or "unknown" if a trial lacked data, which makes Payments a lower bound.
+	Incomplete string `json:"incomplete,omitempty"`
 }
 
-func NewCountJSON(c *apiv1.Count) CountJSON { return CountJSON{c.GetPayments(), c.GetFew()} }
+func NewCountJSON(c *apiv1.Count) CountJSON {
+	out := CountJSON{Payments: c.GetPayments(), Few: c.GetFew()}
+	switch {
+	case c.GetIncomplete() && out.Payments > 0:
+		out.Incomplete = "at_least"
+	case c.GetIncomplete():
+		out.Incomplete = "unknown"
+	}
+	return out
+}
 
 func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
 	out := CoverageJSON{
@@ -152,6 +165,8 @@ func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
 		OutcomesTimedOut: r.GetOutcomesCut(),
 		OutcomesDeleted:  r.GetOutcomesDeleted(),
 		WithoutBrake:     r.GetWithoutBrake(),
+		CounterGaps:      r.GetCounterGaps(),
+		EndedEarly:       r.GetEndedEarly(),
 		reach:            r,
 	}
 	for _, m := range r.GetMissing() {
@@ -162,7 +177,7 @@ func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
 
 // String returns the number, or "few" if members reported only small counts.
 func (c CountJSON) String() string {
-	return cli.Tr("%s", explain.Payments(&apiv1.Count{Payments: c.Payments, Few: c.Few}))
+	return cli.Tr("%s", explain.Payments(&apiv1.Count{Payments: c.Payments, Few: c.Few, Incomplete: c.Incomplete != ""}))
 }
 
 func (r *CoverageJSON) Print(w io.Writer) {
