@@ -79,8 +79,9 @@ func startSeededDay(t *testing.T) *seededDay {
 	publishOwn(t, d.shadow, velocitySet("shadow", velocityConditions...))
 	publishOwn(t, d.siblings[0], velocitySet("on"))
 	await.Condition(t, "the sibling has the set", func() bool {
-		answer, err := d.siblings[1].Check(t.Context(), &client.Question{NoSubjects: true, IsLookUp: true})
-		return err == nil && answer.OwnRules != ""
+		status, err := d.siblings[1].OwnRules(t.Context(), "")
+		must(t, err)
+		return len(status.Source) > 0
 	})
 	d.nowMs.Store(time.Now().Add(25 * time.Hour).Truncate(24 * time.Hour).UnixMilli())
 	return d
@@ -99,6 +100,7 @@ func (d *seededDay) check(fields string) []string {
 		name, value, _ := strings.Cut(field, "=")
 		must(d.t, q.Set(name, value))
 	}
+	q.Payment.Refund = q.Payment.Phase == "post"
 	given, err := d.nextSibling().Check(d.t.Context(), q)
 	must(d.t, err)
 	answer, err := d.shadow.Check(d.t.Context(), q)
@@ -146,13 +148,13 @@ func (d *seededDay) pay(number, payer int) {
 	case 3: // the id is used again for another payment
 		d.report(id, "approved")
 		d.addPayment(id, d.check(fields+" phase=pre"))
-	case 4:
+	case 4: // refunded
 		d.report(id, "approved")
-		d.check(fields + " phase=post refund=true")
+		d.check(fields + " phase=post")
 	case 5:
-		d.report(fmt.Sprint("T-", number/4), "confirmed_fraud")
+		d.report(fmt.Sprint("T-", number-number%6), "confirmed_fraud")
 	case 6:
-		d.report(fmt.Sprint("T-", number/4), "confirmed_good")
+		d.report(fmt.Sprint("T-", number-number%6), "confirmed_good")
 	}
 	d.addPayment(id, matched)
 }
@@ -187,7 +189,6 @@ func TestTrialOnTwoNodesStopsTheSamePaymentsAsShadowMode(t *testing.T) {
 			want := d.matches[fmt.Sprint("own/r", i)]
 			slices.Sort(got)
 			slices.Sort(want)
-			t.Logf("period %d, %s: %d payments", period, when, len(want))
 			if stopped := result.Stopped.All.All; !slices.Equal(got, want) || int(stopped.Payments) != len(want) || stopped.Incomplete {
 				t.Errorf("period %d, %s: %s\n got %v\nwant %v", period, when, explain.Trial(result), got, want)
 			}

@@ -60,7 +60,7 @@ func newHistoryNode(t *testing.T, sibling *fakeSibling) *historyNode {
 				return nil, nil
 			}
 			sibling := &risk.NodeRecord{}
-			sibling.ID, sibling.Name, sibling.Institution = risk.ID{2}, "n2", "acme"
+			sibling.Node, sibling.Name, sibling.Institution = risk.ID{2}, "n2", "acme"
 			return []*risk.NodeRecord{sibling}, nil
 		},
 	}
