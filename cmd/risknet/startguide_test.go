@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -62,7 +63,9 @@ func followGuide(t *testing.T, pages []guidePage) {
 		t.Fatal(err)
 	}
 	script := ". testdata/guidereader.sh\n" + guideReplacements.Replace(buildScript(blocks))
-	cmd := exec.CommandContext(await.Context(t), "bash", "-c", script)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*await.Patience) // for all pages together
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Env = append(cmd.Environ(), "HOME="+t.TempDir(), "PYTHONPATH="+library, "PYTHONDONTWRITEBYTECODE=1", "LC_ALL=C")
 	out, err := runCommand(cmd)
 	if err != nil {
