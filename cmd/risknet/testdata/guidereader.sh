@@ -33,6 +33,8 @@ risknet() {
       printf '%s\ny\n' "$(last_fingerprint)" | on_screen terminal risknet "$@"
       ;;
     'institution request' | 'decision show' | 'complaint open') on_screen risknet "$@" ;;
+    # A question here would swallow the next pasted line.
+    'list add' | 'complaint answer') terminal risknet "$@" < /dev/null ;;
     'cluster wait')
       await_ready_node
       command risknet "$@"
