@@ -53,7 +53,6 @@ func (m *measurement) render(text string) ([]byte, error) {
 		"theirs":     func(name string) string { return m.find(name).theirFigure() },
 		"paired":     func(name string) string { return m.find(name).cellsOfPairs() },
 		"conditions": func(name string) conditions { return m.find(name).conditions },
-		"machine":    m.otherMachine,
 		"growth":     growthRowName,
 		"tail":       tailRowName,
 		"half":       func(n int) int { return n / 2 },
@@ -64,18 +63,11 @@ func (m *measurement) render(text string) ([]byte, error) {
 	return page.Bytes(), err
 }
 
-// otherMachine returns the machine of a row, unless it is that of the page.
-func (m *measurement) otherMachine(name string) string {
-	if machine := m.find(name).Machine; machine != m.Machine {
-		return machine
-	}
-	return ""
-}
-
 // summary is the data of page.tmpl.
 type summary struct {
 	conditions
 	Days             string
+	OtherMachines    map[string]string // the days on which each was used
 	SustainedSeconds float64
 	ServerCounts     []int
 	FailedRows       []string
@@ -88,9 +80,9 @@ func (m *measurement) summary() summary {
 	s := summary{conditions: m.conditions, ServerCounts: growthServerCounts}
 	s.SustainedSeconds = sustainedFactor * m.Seconds
 	s.HasPlot = len(m.plottedResults()) > 0
-	var days []string
+	days := map[string][]string{}
 	for _, r := range m.results {
-		days = append(days, r.On)
+		days[r.Machine] = append(days[r.Machine], r.On)
 		if r.Begun > len(r.Ours) {
 			s.FailedRows = append(s.FailedRows, r.Row)
 		}
@@ -100,13 +92,22 @@ func (m *measurement) summary() summary {
 			}
 		}
 	}
-	slices.Sort(days)
-	days = slices.Compact(days)
-	s.Days = strings.Join(days, " and ")
-	if len(days) > 2 {
-		s.Days = days[0] + " to " + days[len(days)-1]
+	s.Days, s.OtherMachines = describeDays(days[m.Machine]), map[string]string{}
+	for machine := range days {
+		if machine != m.Machine {
+			s.OtherMachines[machine] = describeDays(days[machine])
+		}
 	}
 	return s
+}
+
+func describeDays(days []string) string {
+	slices.Sort(days)
+	days = slices.Compact(days)
+	if len(days) > 2 {
+		return days[0] + " to " + days[len(days)-1]
+	}
+	return strings.Join(days, " and ")
 }
 
 func (r *result) cellsAlone() string { return r.cells(r.ourFigure()) }
@@ -126,6 +127,8 @@ func (r *result) cells(figures ...string) string {
 
 func (r *result) ourFigure() string {
 	switch {
+	case len(r.Ours) > 0 && r.isFromOtherMachine:
+		return formatSpread(r.Ours, r.Unit) + " †"
 	case len(r.Ours) > 0:
 		return formatSpread(r.Ours, r.Unit)
 	case r.Begun > 0:

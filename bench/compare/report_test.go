@@ -110,6 +110,21 @@ func TestAPageHasOneMachine(t *testing.T) {
 	wantOnPage(t, readText(t, opts.out), "96 cores (elsewhere), on 2026-11-30", "| 9/s |")
 }
 
+func TestRowsOfAnotherMachineKeepTheirMachineAndDate(t *testing.T) {
+	opts := testOptions(t)
+	lines := `{"row":"unary","on":"2026-11-30","machine":"old","unit":"checks/s","ours":[9]}
+{"row":"json","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[8]}
+{"row":"raw","on":"2026-12-24","machine":"new","unit":"checks/s","ours":[7]}
+`
+	if err := os.WriteFile(filepath.Join(filepath.Dir(opts.out), "r.jsonl"), []byte(lines), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := rewriteReport(opts.out); err != nil {
+		t.Fatal(err)
+	}
+	wantOnPage(t, readText(t, opts.out), "new, on 2026-12-24.", "old, on 2026-11-30.", "| 9/s † |", "| 8/s |")
+}
+
 func TestAShorterTimeAndAHigherRateAreFaster(t *testing.T) {
 	for unit, want := range map[string]float64{"s": 0.25, "checks/s": 4} {
 		r := result{Unit: unit, Ours: []float64{8}, Theirs: []float64{2}}

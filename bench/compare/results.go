@@ -25,6 +25,8 @@ type result struct {
 	Missing  string    `json:"missing,omitempty"` // why this machine cannot measure the row
 	On       string    `json:"on"`                // the day of the last run
 	conditions
+
+	isFromOtherMachine bool // than most rows of the page
 }
 
 // conditions are the machine and the sizes of a measured row. A page has the conditions of most of its rows.
@@ -90,6 +92,9 @@ func loadMeasurement(pagePath string) (*measurement, error) {
 		if rows[r.conditions]++; rows[r.conditions] > rows[m.conditions] {
 			m.conditions = r.conditions
 		}
+	}
+	for _, r := range m.results {
+		r.isFromOtherMachine = r.Machine != m.Machine
 	}
 	return m, nil
 }
