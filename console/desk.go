@@ -103,7 +103,7 @@ var deskChanges = map[string]web.Access{
 	"POST /complaints/{id}": proposed("complaint.answer", web.Phrase("Respond to a complaint"), "act"),
 	"POST /report/{number}": proposed("report", web.Phrase("Report to the network"), ""),
 
-	"POST /decisions/{id}/release": proposed("exception.add", web.Phrase("Release a false positive"), ""),
+	"POST /decisions/{id}/release": proposed("false_positive", web.Phrase("Release a false positive"), ""),
 
 	"POST /exceptions":           proposed("exception.add", web.Phrase("Add an exception"), ""),
 	"POST /exceptions/extend":    proposed("exception.extend", web.Phrase("Extend an exception"), ""),
