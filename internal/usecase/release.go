@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -92,6 +93,19 @@ func StopSourceOf(r *apiv1.Reason) StopSource {
 	return StoppedByNetworkRule
 }
 
+// OwnStopRemedy says how to release a payment that the institution's own rule, list or exception stopped.
+// It returns false for any other reason.
+func OwnStopRemedy(r *apiv1.Reason) (i18n.Text, bool) {
+	source := StopSourceOf(r)
+	if source == StoppedByOwnRule {
+		return i18n.Textf("rule %s is your own; change it, or exempt the customer with a named list", r.Rule), true
+	}
+	if source == StoppedByOwnAdvice {
+		return i18n.Textf("your own list or exception stopped this payment; remove the row from the list and import it again with --sync, or run risknet override put --kind KIND VALUE --advice allow --comment TEXT, which also hides shared listings"), true
+	}
+	return i18n.Text{}, false
+}
+
 // OtherReasons returns the reasons besides listings that stopped the payment. A release does not change them.
 func (r Release) OtherReasons() (reasons []*apiv1.Reason) {
 	for _, reason := range r.Decision.Answer.GetReasons() {
@@ -157,10 +171,15 @@ func (p *ReleasePlan) Err() error {
 	if len(p.Obstacles) > 0 {
 		return problem.Errorf("no exception was added: %s", p.Obstacles[0].Text)
 	}
-	if len(p.Parties) == 0 {
-		return problem.Errorf("no current listing stopped this payment, so no exception is needed")
+	if len(p.Parties) > 0 {
+		return nil
 	}
-	return nil
+	for _, reason := range p.OtherReasons() {
+		if remedy, ok := OwnStopRemedy(reason); ok {
+			return problem.Errorf("no exception was added: %s", remedy)
+		}
+	}
+	return problem.Errorf("no current listing stopped this payment, so no exception was added; see risknet decision show")
 }
 
 // Apply records the outcome, files the missing complaints, and then adds the exceptions. It returns the filed

@@ -107,12 +107,13 @@ func (s *releaseSteps) addObstacles(obstacles []usecase.ReleaseObstacle) {
 
 func (s *releaseSteps) addOtherReasons(reasons []*apiv1.Reason) {
 	for _, r := range reasons {
+		if remedy, ok := usecase.OwnStopRemedy(r); ok {
+			s.add(cli.Tr("%s", remedy))
+		}
 		switch usecase.StopSourceOf(r) {
 		case usecase.StoppedByOwnRule:
-			s.add(cli.Tr("rule %s is your own; change it, or exempt the customer with a named list", r.Rule))
 			s.addCommand("rules", "show", "--here")
 		case usecase.StoppedByOwnAdvice:
-			s.add(cli.Tr("review your own exceptions and lists"))
 			s.addCommand("override", "list")
 		case usecase.StoppedByNetworkRule:
 			s.add(cli.Tr("rule %s still runs; unless it matched because of a listing, ask the hub to change it", r.Rule))

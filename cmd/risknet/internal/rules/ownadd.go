@@ -49,6 +49,7 @@ func (o *ownCommand) add() error {
 	program := plan.Program
 	if isSet(o.cmd, "dry-run") {
 		o.notePlan(plan)
+		cli.Note(o.cmd, "Nothing was changed.")
 		out.Set, out.State, out.Name = rules.OwnSetID(program.Hash()), "merged", program.Name()
 		out.Rules, out.Source = uint32(len(program.Rules())), string(merged.Source)
 		return cli.Emit(o.cmd, out, func(w io.Writer) { _, _ = w.Write(merged.Source) })
@@ -78,6 +79,9 @@ func (o *ownCommand) mergeAddition() (*rules.Merged, error) {
 	if problems, ok := errors.AsType[rules.Problems](err); ok {
 		first := *problems[0]
 		first.Line = 0 // the user has seen no file
+		if problems[0].Line == conditionLine {
+			return nil, problem.Usage.Errorf("%w (see risknet rules facts)", &first)
+		}
 		return nil, problem.Usage.Wrap(&first)
 	}
 	return merged, err

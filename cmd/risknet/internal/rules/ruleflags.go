@@ -61,6 +61,9 @@ func flagText(cmd *cobra.Command, name string) string {
 	return strings.TrimSpace(cmd.Flags().Lookup(name).Value.String())
 }
 
+// conditionLine is the line of --when in the result of [ruleFromFlags].
+const conditionLine = 2
+
 // ruleFromFlags returns the rule in the flags as YAML.
 func ruleFromFlags(cmd *cobra.Command) ([]byte, error) {
 	rule := struct {
