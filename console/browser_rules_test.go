@@ -11,6 +11,8 @@ import (
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // axePath is the path of the accessibility checker axe-core, which .ci/languages installs.
@@ -52,6 +54,9 @@ const watchFocusScript = `(() => {
 // or all rules if none is given.
 func (chrome *testBrowser) checkAccessible(name string, rules ...string) {
 	chrome.t.Helper()
+	await.Condition(chrome.t, "the stylesheet is loaded", func() bool { // elements are visible before that
+		return runAction(chrome, chromedp.Evaluate[bool](`document.readyState === "complete"`))
+	})
 	chrome.run(chromedp.Evaluate[chromedp.Void]("window.folded = [...document.querySelectorAll('details:not([open])')]; folded.forEach(d => d.open = true)"))
 	defer chrome.run(chromedp.Evaluate[chromedp.Void]("folded.forEach(d => d.open = false)"))
 	for _, violation := range runAction(chrome, chromedp.Evaluate[[]string](findTooWideScript)) {
