@@ -49,6 +49,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 		return result, nil
 	}
 	result.HeldBack = p.holdBackOwnList(list, &read)
+	if p.request.NamedList == "" { // rules read a named list despite an exception
+		result.Warnings = append(result.Warnings, list.warnOfAllowedEntries(ctx)...)
+	}
 	isOlderFile := read.Kept > 0
 	head := &apiv1.OwnList{
 		Source: list.source.String(), Advice: p.request.ownAdvice(), Epoch: list.epoch,

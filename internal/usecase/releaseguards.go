@@ -154,11 +154,11 @@ func (l *ReleasedListing) caseKey() string { return cmp.Or(l.CaseId, l.Id) }
 // readComplaints finds out which listings have or can get a complaint, and sets the party's deadline.
 func (p *ReleasePlan) readComplaints(ctx context.Context, party *ReleasedParty) error {
 	for _, l := range party.Listings {
-		refusals, err := p.node.ComplaintRefusals(ctx, l.id)
+		refusal, err := p.complaintRefusal(ctx, l)
 		if err != nil {
 			return err
 		}
-		switch refusal := cmp.Or(refusals...); {
+		switch {
 		case l.Reporter == p.node.Profile().Reporter:
 			p.addObstacle(ReleaseOwnListing, l.Listing, i18n.Textf("listing %s is your own; if it is wrong, lift it first", l.Id))
 		case risk.IsSecretRisk(l.Code):
@@ -179,6 +179,26 @@ func (p *ReleasePlan) readComplaints(ctx context.Context, party *ReleasedParty) 
 		party.UntilMS = max(party.UntilMS, min(deadline, now+risk.RetentionMillis))
 	}
 	return nil
+}
+
+// complaintRefusal returns why a complaint about a listing would be refused, or "". A complaint covers the whole
+// case, but while it waits at the hub, the node reports it only for the listing that it names.
+func (p *ReleasePlan) complaintRefusal(ctx context.Context, l *ReleasedListing) (string, error) {
+	refusals, err := p.node.ComplaintRefusals(ctx, l.id)
+	if refusal := cmp.Or(refusals...); err != nil || refusal != "" || len(l.Identifiers) == 0 {
+		return refusal, err
+	}
+	ids := make([]risk.ListingID, len(l.Identifiers))
+	for i, member := range l.Identifiers {
+		if ids[i], err = risk.ParseItemID(member.Listing); err != nil {
+			return "", err
+		}
+	}
+	refusals, err = p.node.ComplaintRefusals(ctx, ids...)
+	if err != nil || !slices.Contains(refusals, risk.AlreadyExists.String()) {
+		return "", err
+	}
+	return risk.AlreadyExists.String(), nil
 }
 
 // deadlineOf returns the next deadline of a listing's open complaint. If there is none, it returns the deadline
@@ -216,9 +236,20 @@ func (p *ReleasePlan) readOwnAdvice(ctx context.Context, party *ReleasedParty, s
 		case reason.Advice == risk.Allow.String():
 			party.AllowedUntilMS = max(party.AllowedUntilMS, reason.ExpiresAtMs)
 		default:
-			p.addObstacle(ReleaseOwnAdvice, nil,
-				i18n.Textf("your own exception or list advises %s (%s); if that is wrong, remove it first", i18n.Keyword(reason.Advice), reason.Text))
+			p.addOwnAdvice(reason.Advice, reason.Text)
 		}
 	}
+	if err != nil || party.AllowedUntilMS == 0 {
+		return err
+	}
+	hidden, err := privateListsOf(ctx, p.node, subject) // an allow exception hides them from the preview
+	for _, list := range hidden {
+		p.addOwnAdvice(list.Advice, list.Id+", "+list.Source)
+	}
 	return err
+}
+
+func (p *ReleasePlan) addOwnAdvice(advice, source string) {
+	p.addObstacle(ReleaseOwnAdvice, nil,
+		i18n.Textf("your own exception or list advises %s (%s); if that is wrong, remove it first", i18n.Keyword(advice), source))
 }

@@ -22,6 +22,7 @@ import (
 	paymentoutcome "github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 )
 
 type OutcomeOptions struct {
@@ -132,6 +133,7 @@ func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) e
 		out.WithoutDecision = 1
 		return cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) })
 	}
+	shared.NoteWarnings(cmd, usecase.WarnOfAllowedFraud(cmd.Context(), c, &o.outcome, results[0]))
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		answers := results[0].Decisions
 		cli.Printf(w, "%s recorded for %s\n",
