@@ -1,6 +1,7 @@
 package trials
 
 import (
+	"cmp"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -139,6 +140,22 @@ func (c ruleChanges) markMissingDecisions(result *apiv1.TrialResult) {
 	if c.removed != nil {
 		markIncomplete(result.Released)
 	}
+}
+
+// markPartialCoverage marks the counts of a trial of network rules or a policy as lower bounds if they lack members,
+// nodes or decisions.
+func markPartialCoverage(result *apiv1.TrialResult) {
+	reach := result.Reach
+	if reach.Quiet == 0 && len(reach.Missing) == 0 && reach.LeftOut == 0 {
+		return
+	}
+	// If no member has sent counts, these are still nil.
+	reach.Payments = cmp.Or(reach.Payments, &apiv1.Count{Incomplete: true})
+	result.Passing = cmp.Or(result.Passing, &apiv1.Count{Incomplete: true})
+	result.Stopped = cmp.Or(result.Stopped, &apiv1.Change{All: newTally("")})
+	result.Released = cmp.Or(result.Released, &apiv1.Change{All: newTally("")})
+	markIncomplete(result.Stopped)
+	markIncomplete(result.Released)
 }
 
 func markIncomplete(change *apiv1.Change) {

@@ -66,6 +66,9 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 		}
 		addMember(result, answer, name)
 	}
+	if result.Trial != nil {
+		markPartialCoverage(result.Trial)
+	}
 	return result, nil
 }
 

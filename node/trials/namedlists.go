@@ -15,8 +15,11 @@ type listCoverage struct {
 	lacksAny map[string]bool // by the id of an own set
 }
 
-func newListCoverage(programs ownPrograms, active, candidate *rules.Program) *listCoverage {
-	needed := slices.Concat(active.DecidingLists(), candidate.DecidingLists())
+func newListCoverage(programs ownPrograms, readers []*rules.Program) *listCoverage {
+	var needed []string
+	for _, p := range readers {
+		needed = append(needed, p.DecidingLists()...)
+	}
 	return &listCoverage{programs: programs, needed: needed, lacksAny: map[string]bool{"": len(needed) > 0}}
 }
 

@@ -80,12 +80,13 @@ func isBeforeFacts(d *apiv1.Decision, names []string) bool {
 
 // ownComparison is the part of a [Trial] for an own set.
 type ownComparison struct {
-	programs    ownPrograms
-	neededFacts []string
-	lists       *listCoverage
-	stored      []risk.Fact
-	read        rules.OwnFacts
-	recounter   *recounter // nil unless counters are being rebuilt
+	programs   ownPrograms
+	needed     *ownInputs // what the changed rules read
+	ruleInputs map[*rules.Rule]*ownInputs
+	decision   *apiv1.Decision // the one being compared
+	stored     []risk.Fact
+	read       rules.OwnFacts
+	recounter  *recounter // nil unless counters are being rebuilt
 }
 
 func (t *Trial) recounter() *recounter {
@@ -97,14 +98,15 @@ func (t *Trial) recounter() *recounter {
 
 func (s *Service) newOwnTrial(active, candidate *rules.Program, examples int) *Trial {
 	t := New(active, candidate, examples, s.lookupRecordedCounters)
-	t.own = &ownComparison{programs: s.ownProgram, neededFacts: decidingFacts(active, candidate)}
-	t.own.lists = newListCoverage(s.ownProgram, active, candidate)
+	t.own = &ownComparison{programs: s.ownProgram, ruleInputs: map[*rules.Rule]*ownInputs{}}
+	t.own.needed = t.own.inputsOf(t.changes.programs()...)
 	return t
 }
 
 // prepareOwnSets loads a decision's own facts, and returns its duties without own rules.
 func (t *Trial) prepareOwnSets(d *apiv1.Decision) duty.Fold {
 	t.own.stored = appendOwnFacts(t.own.stored[:0], d)
+	t.own.decision = d
 	t.facts.Own = &t.own.read
 	return stored.FoldAnswer(d.Answer, func(r *apiv1.Reason) bool { return !r.Own || r.Rule == risk.ReasonStale })
 }

@@ -226,6 +226,8 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *ap
 	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
 	if req.Own {
 		newRuleChanges(s.checker.Load().OwnRules().Program, candidate.program).markMissingDecisions(result)
+	} else {
+		markPartialCoverage(result)
 	}
 	return result, nil
 }

@@ -67,6 +67,10 @@ func (e *evaluator) decide(f *rules.Facts, fold duty.Fold) duty.Fold {
 		return fold
 	}
 	e.program.Decide(f, &e.decision)
+	return e.addEffects(fold)
+}
+
+func (e *evaluator) addEffects(fold duty.Fold) duty.Fold {
 	for _, effect := range e.decision.Effects {
 		fold.Add(effect.Advice, effect.Limit)
 	}
@@ -100,7 +104,7 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 	answer := decision.Answer
 	if t.own == nil {
 		decision.Answer = decision.Answer.NetworkPart()
-	} else if isBeforeFacts(decision, t.own.neededFacts) || t.own.lists.isBeforeLists(decision) {
+	} else if t.own.needed.areMissingFrom(decision) {
 		t.addCheck(decision, marks{isLeftOut: true}, false)
 		return nil
 	}
@@ -155,10 +159,13 @@ func (t *Trial) compare(decision *apiv1.Decision) (m marks) {
 
 // decide runs a set on t.facts, with the own facts as that set declares them.
 func (t *Trial) decide(e *evaluator, base duty.Fold) duty.Fold {
-	if t.own != nil {
-		e.program.ReadFacts(t.own.stored, t.facts.Own)
+	if t.own == nil || e.program == nil {
+		return e.decide(&t.facts, base)
 	}
-	return e.decide(&t.facts, base)
+	e.program.ReadFacts(t.own.stored, t.facts.Own)
+	e.program.Decide(&t.facts, &e.decision)
+	t.own.dropEffectsWithoutInputs(e)
+	return e.addEffects(base)
 }
 
 // maxExampleCandidates limits the pool from which examples are chosen. The pool holds the first

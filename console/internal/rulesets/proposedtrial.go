@@ -28,6 +28,7 @@ type proposedTrial struct {
 
 type triedSet struct {
 	result *apiv1.TrialResult
+	shadow shadowTrial
 	err    error
 }
 
@@ -53,13 +54,15 @@ func (h *Handlers) tryProposed(pc *web.Page, change *usecase.OwnRulesPlan) (*web
 	tried, endedAt := trial.Refresh(maxAge, h.Tasks.Running.Go, func() (tried triedSet, _ error) {
 		ctx, cancel := context.WithTimeout(h.Tasks.Context, 2*proposedTrialSeconds*time.Second)
 		defer cancel()
-		tried.result, tried.err = h.Node.AskTrial(ctx, request)
+		if tried.result, tried.err = h.Node.AskTrial(ctx, request); tried.err == nil {
+			tried.shadow, tried.err = h.tryShadowRules(ctx, request)
+		}
 		return tried, nil
 	})(web.SlowDataTimeout)
 	if endedAt == 0 || tried.err != nil {
 		return nil, tried.err
 	}
-	view := newTrialView(pc, &trialResult{tried.result, &trialInput{IsOwn: true}, proposedTrialDays})
+	view := newTrialView(pc, &trialResult{tried.result, &trialInput{IsOwn: true}, proposedTrialDays, tried.shadow})
 	shown := &web.Trial{Period: view.Period, Lines: view.Summary, Caveats: view.Caveats}
 	if view.Charts != nil {
 		for _, row := range view.Charts.Legend {

@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -61,7 +62,20 @@ type exampleRow struct {
 type trialResult struct {
 	*apiv1.TrialResult
 	*trialInput
-	days int
+	days   int
+	shadow shadowTrial
+}
+
+// shadowTrial is the effect of enforcing a set's new shadow rules.
+type shadowTrial struct {
+	rules  usecase.ShadowRules
+	result *apiv1.TrialResult // nil if there are none
+}
+
+func (h *Handlers) tryShadowRules(ctx context.Context, request *apiv1.TryRulesRequest) (shadowTrial, error) {
+	ids := usecase.NewShadowRules(ctx, h.Node, request)
+	result, err := ids.Try(ctx, h.Node, request)
+	return shadowTrial{ids, result}, err
 }
 
 // trialInput is a rule set to try, and where the user goes on from the result.
@@ -128,12 +142,16 @@ func (h *Handlers) startTrial(pc *web.Page, input *trialInput) error {
 		if err != nil {
 			return nil, err
 		}
-		summary := client.DraftTrial{Text: formatOneLine(lang, explain.Trial(result))}
+		shadow, err := h.tryShadowRules(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+		summary := client.DraftTrial{Text: formatOneLine(lang, shadow.rules.Qualify(explain.Trial(result)))}
 		if stopped, isKnown := explain.StoppedShare(result); isKnown {
 			summary.Stopped = &stopped
 		}
 		h.signing.RememberTrial(source, summary)
-		return &trialResult{result, input, days}, nil
+		return &trialResult{result, input, days, shadow}, nil
 	})
 	return pc.Redirect("rules/trials/" + strconv.Itoa(number))
 }
@@ -167,7 +185,10 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	if view.HasNoise {
 		stopped = explain.RoughlyStopped
 	}
-	view.Summary = append(view.Summary, pc.Format(stopped(r.TrialResult)), pc.Format(explain.NewlyAllowed(r.TrialResult)))
+	view.Summary = append(view.Summary, pc.Format(r.shadow.rules.Qualify(stopped(r.TrialResult))), pc.Format(explain.NewlyAllowed(r.TrialResult)))
+	if r.shadow.result != nil {
+		view.Summary = append(view.Summary, pc.Format(r.shadow.rules.Heading()), pc.Format(explain.Trial(r.shadow.result)))
+	}
 	for _, b := range r.Blind { // Blind lists the rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
 			view.Caveats = append(view.Caveats,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -144,7 +143,7 @@ func (o *ownCommand) tryAddition(plan *usecase.OwnRulesPlan, merged *rules.Merge
 		}
 	}
 	if !bytes.Equal(enforced, o.status.Source) {
-		cli.Note(o.cmd, "shadow mode stops no payments; the following trial shows the effect of enforcing %s", strings.Join(inShadow, ", "))
+		cli.Note(o.cmd, "%s", usecase.ShadowRules(inShadow).Heading())
 		out.ShadowTrial = o.tryOnLastDay(enforced).Text
 	}
 	return nil
@@ -155,26 +154,26 @@ func (o *ownCommand) tryOnLastDay(source []byte) *client.DraftTrial {
 }
 
 // readOwnTrialSource reads an own set from a file or from standard input. If the input has only rules,
-// it returns the active set with these rules.
-func readOwnTrialSource(cmd *cobra.Command, path string) ([]byte, error) {
+// it returns the active set with these rules, and their ids.
+func readOwnTrialSource(cmd *cobra.Command, path string) ([]byte, []string, error) {
 	source, err := readRulesToAdd(cmd, path)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if !rules.IsRulesOnly(source) {
 		_, err = rules.CompileOwn(source)
-		return source, shared.NoteRuleProblems(cmd, err, path)
+		return source, nil, shared.NoteRuleProblems(cmd, err, path)
 	}
 	active, err := readOwnFileOrSet(cmd, "")
 	if err != nil && !errors.Is(err, usecase.ErrNoOwnRules) {
-		return nil, err
+		return nil, nil, err
 	}
 	merged, err := rules.MergeOwn(active, source)
 	if err != nil {
-		return nil, shared.NoteRuleProblems(cmd, err, path)
+		return nil, nil, shared.NoteRuleProblems(cmd, err, path)
 	}
 	for _, change := range explain.OwnSetChanges(active, merged.Source) {
 		cli.Note(cmd, "%s", change)
 	}
-	return merged.Source, nil
+	return merged.Source, withOwnPrefix(slices.Concat(merged.Added, merged.Replaced, merged.Same)), nil
 }

@@ -3,7 +3,6 @@ package rules
 import (
 	"context"
 	"crypto/sha256"
-	"io"
 	"strconv"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -72,7 +72,13 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 		if req.Seconds, err = parseWithinFlag(*within); err != nil {
 			return err
 		}
-		if req.Source, err = readTrialSource(cmd, args[0]); err != nil {
+		var given []string
+		if req.Own {
+			req.Source, given, err = readOwnTrialSource(cmd, args[0])
+		} else {
+			req.Source, err = readTrialSource(cmd, args[0])
+		}
+		if err != nil {
 			return err
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -81,7 +87,15 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 				return err
 			}
 			out := newTrialJSON(result)
-			return cli.Emit(cmd, out, func(w io.Writer) { out.print(w) })
+			out.ShadowRules = usecase.NewShadowRules(cmd.Context(), c, req, given...)
+			enforced, err := out.ShadowRules.Try(cmd.Context(), c, req)
+			if err != nil {
+				return err
+			}
+			if enforced != nil {
+				out.ShadowTrial = newTrialJSON(enforced)
+			}
+			return cli.Emit(cmd, out, out.printWithShadowTrial)
 		})
 	}
 	return cmd
@@ -92,9 +106,6 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 // the differences from the active set, because a rule omitted by accident would let more payments
 // through.
 func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
-	if isHere(cmd) {
-		return readOwnTrialSource(cmd, arg)
-	}
 	read := readRulesFromFileOrVersion
 	if arg == "-" {
 		read = readRulesToAdd
@@ -177,7 +188,7 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	case err != nil:
 		text = i18n.Textf("not tried: %s", i18n.Pair(cli.OneLine(err.Error()), cli.OneLine(problem.ChineseAlone(err))))
 	case trial.Payments.Payments > 0 || trial.EndedEarly:
-		text = explain.Trial(trial.result)
+		text = trial.ShadowRules.Qualify(explain.Trial(trial.result))
 		if stopped, ok := explain.StoppedShare(trial.result); ok {
 			out.Stopped = &stopped
 		}
@@ -212,5 +223,7 @@ func requestTrial(ctx context.Context, cmd *cobra.Command, req *apiv1.TryRulesRe
 	if err != nil {
 		return nil, err
 	}
-	return newTrialJSON(result), nil
+	out := newTrialJSON(result)
+	out.ShadowRules = usecase.NewShadowRules(ctx, c, req)
+	return out, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -62,6 +63,9 @@ type trialJSON struct {
 	Unknown          *shared.CountJSON   `json:"unknown,omitempty"` // for `policy try`: payments without a result
 	Examples         []trialExampleJSON  `json:"examples"`
 	BeforeFacts      uint64              `json:"before_facts,omitempty"` // for an own set: payments that were left out
+
+	ShadowRules usecase.ShadowRules `json:"shadow_rules,omitempty"`
+	ShadowTrial *trialJSON          `json:"shadow_trial,omitempty"` // as if ShadowRules were enforced
 
 	result *apiv1.TrialResult
 }
@@ -114,6 +118,12 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 		BeforeFacts:      r.BeforeFacts,
 		result:           r,
 	}
+	// Scripts need to check only one field of a total. Nodes up to v0.6.0 do not mark absent members.
+	for _, total := range []*shared.CountJSON{&out.Stopped.CountJSON, &out.NewlyAllowed.CountJSON} {
+		if total.Few > 0 || out.QuietMembers > 0 || out.Institutions == 0 {
+			*total = shared.NewCountJSON(&apiv1.Count{Payments: total.Payments, Few: total.Few, Incomplete: true})
+		}
+	}
 	if r.Unknown != nil {
 		out.Unknown = new(shared.NewCountJSON(r.Unknown))
 	}
@@ -129,6 +139,20 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 func (t *trialJSON) describeBeforeFacts() i18n.Text {
 	return i18n.Textf("skipped: %s from before a fact was declared or a rule read a named list; to collect both, publish the set with its rules in shadow mode",
 		i18n.Count(int(t.BeforeFacts), "payment"))
+}
+
+// printWithShadowTrial omits the trial of the set as written if only its shadow rules make a difference.
+func (t *trialJSON) printWithShadowTrial(w io.Writer) {
+	if t.ShadowTrial == nil {
+		t.print(w)
+		return
+	}
+	if none := (shared.CountJSON{}); t.Stopped.CountJSON != none || t.NewlyAllowed.CountJSON != none {
+		t.print(w)
+		fmt.Fprintln(w)
+	}
+	cli.Printf(w, "%s\n", t.ShadowRules.Heading())
+	t.ShadowTrial.print(w)
 }
 
 func (t *trialJSON) print(w io.Writer) {
