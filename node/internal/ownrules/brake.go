@@ -81,7 +81,7 @@ func (s *state) brakeState(nowMillis int64) string {
 	switch {
 	case s.isBrakeOff:
 		return "off"
-	case s.rules.Program == nil || s.running.Rollback:
+	case s.rules.Program == nil || !s.history.hasFirstDay(s.running):
 		return "idle"
 	case nowMillis >= firstDayEnd(s.running):
 		return "over"

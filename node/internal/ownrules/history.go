@@ -16,6 +16,7 @@ const (
 	publicationKind = "published" // the id of an OwnPublication
 	brakedKind      = "braked"    // SET/RULE, for a BrakeRule
 	brakeOffKind    = "off"       // SET, without a value
+	requestedKind   = "requested" // the id of an OwnPublication that has inherited a limit, for its own in decimal
 )
 
 func recordID(parts ...string) string { return strings.Join(parts, "/") }

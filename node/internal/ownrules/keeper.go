@@ -7,6 +7,7 @@
 //   - service.go: the calls
 //   - siblings.go: what a change asks the institution's other nodes
 //   - brake.go: reverts rules that stop too many payments
+//   - baseline.go: the set and the limit with which the brake compares
 //   - entries.go: what the inbox is told
 package ownrules
 

@@ -108,7 +108,7 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 		set = rules.OwnSetID(program.Hash())
 	}
 	_, isAboutBrake := call.Change.(*apiv1.OwnRulesCall_BrakeOff)
-	isNewLimit := call.MayStop != 0 && call.MayStop != stopLimit(newest)
+	isNewLimit := call.MayStop != 0 && call.MayStop != stopLimit(newest) && call.MayStop != k.requestedLimit(newest)
 	switch {
 	case set == newest.Set && !isNewLimit:
 		return nil, nil
@@ -119,33 +119,33 @@ func (k *Keeper) recordsFor(call *apiv1.OwnRulesCall, program *rules.Program, by
 	case isAboutBrake:
 		return s.switchBrake(call.GetBrakeOff()), nil
 	case program != nil:
-		return k.appendPublication(k.brakesFor(s, program, call.MayStop), s.newPublication(program, call), by)
+		return k.publicationRecords(s, program, call, by)
 	}
 	earlier := proto.CloneOf(s.history.find(set))
 	if earlier == nil {
 		return nil, unknownSetError(set)
 	}
 	earlier.Rollback = true
-	return k.appendPublication(nil, earlier, by)
+	return k.appendPublication(s.brakesAfterRollback(earlier), earlier, by)
 }
 
 // ErrNoSet is returned by calls that need an own set in force.
 var ErrNoSet = rpcerror.Errorf(problem.WrongState, "rules: your institution has no active own rule set; publish one with risknet rules publish --here")
 
-func (s *state) newPublication(program *rules.Program, call *apiv1.OwnRulesCall) *apiv1.OwnPublication {
+func (k *Keeper) publicationRecords(s *state, program *rules.Program, call *apiv1.OwnRulesCall, by string) ([]shared.Record, error) {
 	p := &apiv1.OwnPublication{
 		Set: rules.OwnSetID(program.Hash()), Source: call.GetSource(), Name: program.Name(), Rules: uint32(len(program.Rules())),
-		Before: s.history.newest().Set, Baseline: s.running.Set, MayStop: call.MayStop,
+		Before: s.history.newest().Set, MayStop: call.MayStop,
 	}
-	isSameSet := p.Set == p.Before // only the stop limit changes
-	if isSameSet {
+	if p.Set == p.Before { // only the stop limit changes
 		p.Before = s.history.newest().Before
 	}
-	if len(s.braked) > 0 || isSameSet && s.watch != nil { // a comparison with the faulty set would hide the same fault
-		p.Baseline = s.running.Baseline
-		p.MayStop = cmp.Or(call.MayStop, s.running.MayStop)
+	k.setBaseline(s, p)
+	records, err := k.appendPublication(k.brakesFor(s, program, call.MayStop), p, by)
+	if err == nil && p.MayStop != call.MayStop {
+		records = append(records, requestedLimitRecord(p, call.MayStop))
 	}
-	return p
+	return records, err
 }
 
 func (k *Keeper) appendPublication(records []shared.Record, p *apiv1.OwnPublication, by string) ([]shared.Record, error) {

@@ -96,7 +96,7 @@ func (s *state) requireUpgraded(name, feature string, answer *apiv1.OwnRulesStat
 }
 
 // requireSiblingsForRollback is like requireCapableSiblings, for an earlier set. A node may have been
-// added or downgraded since. The stop limit does not matter, because the brake ignores a rollback.
+// added or downgraded since. The stop limit does not matter, because v0.4.0 does not watch a rollback.
 func (k *Keeper) requireSiblingsForRollback(ctx context.Context, set string) error {
 	if k.current.Load().history.find(set) == nil {
 		k.records.Refresh(ctx) // a sibling may have just published it
