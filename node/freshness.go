@@ -59,8 +59,10 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 			}
 			return
 		}
-		n.lastGood.Confirm(at)
-		n.checker.MarkViewComplete(at)
+		if n.Head().Size >= uint64(len(n.recovery.founding.commands)) { // until then, the starter rules may be missing
+			n.lastGood.Confirm(at)
+			n.checker.MarkViewComplete(at)
+		}
 		if !hasCaughtUp {
 			return
 		}
