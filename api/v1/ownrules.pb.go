@@ -370,9 +370,9 @@ type OwnPublication struct {
 	// The set that a rollback restores, and the one with which the brake compares. Each may be "none".
 	Before   string `protobuf:"bytes,10,opt,name=before,proto3" json:"before,omitempty"`
 	Baseline string `protobuf:"bytes,11,opt,name=baseline,proto3" json:"baseline,omitempty"`
-	// The brake does not watch a rollback.
+	// The brake watches a rollback only if the restored set is less than a day old.
 	Rollback bool `protobuf:"varint,12,opt,name=rollback,proto3" json:"rollback,omitempty"`
-	// As in OwnRulesCall. Zero means 1%.
+	// The joint limit of all changes since the baseline, in millionths. Zero means 1%.
 	MayStop       uint32 `protobuf:"varint,13,opt,name=may_stop,json=mayStop,proto3" json:"may_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
