@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/outcome"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/node/internal/checklog"
@@ -76,7 +77,7 @@ func (r *Replay) Add(record []byte, count func(*apiv1.Decision), fetch func(id s
 	r.applyWaiting(order)
 	count(d)
 	r.remember(order, replayedCheck{id: d.Id, at: d.AtMs, record: record})
-	if advice := d.Answer.GetAdvice(); advice != risk.Allow.String() && advice != risk.Observe.String() {
+	if advice, err := risk.ParseAdvice(d.Answer.GetAdvice()); err != nil || payment.Stops(advice) {
 		r.troubled[key] = true
 	}
 }
