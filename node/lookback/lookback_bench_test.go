@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/sample/benchload"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -20,6 +21,8 @@ import (
 func BenchmarkAmongFiveMillion(b *testing.B) {
 	const checkCount, payeeCount = 5_000_000, 1_000
 	d := &rulesNode{testNode: newTestNode(b), sources: map[uint32][]byte{}}
+	// Counters that run out of memory would add a note to every record.
+	d.restart(func(*config.Config) { d.counterBytes = 2 << 30 })
 	d.activateSource(string(benchload.Rules(industry.Source)))
 	payments := benchload.New(1_000_000, 0)
 	var first *apiv1.CheckResponse

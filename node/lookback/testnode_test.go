@@ -38,6 +38,8 @@ type testNode struct {
 	answers *answers.Service
 	// writesNotes makes the node write a note for each check and mark no record, as v0.3.0 did.
 	writesNotes bool
+	// counterBytes is the memory for velocity counters. Zero is enough for a few hundred payments.
+	counterBytes int64
 }
 
 func newTestNode(t testing.TB) *testNode {
@@ -63,8 +65,9 @@ func (node *testNode) open() {
 		}
 	}
 	var err error
+	counters := check.NewVelocityCountersWithMemory(100, 0, node.counterBytes)
 	// The option Nobody is a function that recognizes placeholder identifiers.
-	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: check.NewVelocityCounters(100)})
+	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: counters})
 	must(err)
 	// The store calls OnCut after each transaction.
 	node.Store, err = store.Open(filepath.Join(node.env.Config.Data, "state"), store.Options{Logger: node.env.Log, OnCut: node.handleTransaction})
