@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -12,6 +13,9 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/risk"
 )
+
+// catchUpTimeout starts when the import and the restart command have ended.
+const catchUpTimeout = 2 * time.Minute
 
 // truthTrial judges every answer of three nodes while a million listings come in, the
 // leader is killed and comes back, and filters are built anew.
@@ -92,6 +96,8 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 	chunks := (count + risk.MaxItems - 1) / risk.MaxItems
 	group, inner := errgroup.WithContext(ctx)
 	next := make(chan int)
+	var restartErr error
+	started := time.Now()
 	group.Go(func() error {
 		defer close(next)
 		for i := range chunks {
@@ -99,7 +105,14 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 			case chunks / 3:
 				group.Go(func() error { return n.testnet(inner, "kill", "--node", first) })
 			case 2 * chunks / 3:
-				group.Go(func() error { return n.comeBack(inner, first) })
+				group.Go(func() error {
+					if err := n.requireOtherLeader(inner, first); err != nil {
+						return err
+					}
+					// On a slow machine, the command times out while the node is still following the import.
+					restartErr = n.testnet(inner, "restart", "--node", first)
+					return nil
+				})
 			}
 			select {
 			case next <- i:
@@ -127,7 +140,13 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 	if err := n.load(); err != nil {
 		return err
 	}
-	return n.together(ctx)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	if err := n.together(ctx); err != nil {
+		return errors.Join(fmt.Errorf("wait for all nodes to catch up: %w", err), restartErr)
+	}
+	fmt.Printf("all nodes have applied the import after %s\n", time.Since(started).Round(time.Second))
+	return nil
 }
 
 func (n *network) leader(ctx context.Context) (string, error) {
@@ -143,8 +162,8 @@ func (n *network) leader(ctx context.Context) (string, error) {
 	return "", fmt.Errorf("nobody leads")
 }
 
-// comeBack starts the leader of before again, which another must have followed.
-func (n *network) comeBack(ctx context.Context, first string) error {
+// requireOtherLeader fails unless another node has taken over from the killed leader.
+func (n *network) requireOtherLeader(ctx context.Context, first string) error {
 	now, err := n.leader(ctx)
 	if err != nil {
 		return err
@@ -152,7 +171,7 @@ func (n *network) comeBack(ctx context.Context, first string) error {
 	if now == first {
 		return fmt.Errorf("%s was killed and leads all the same", first)
 	}
-	return n.testnet(ctx, "restart", "--node", first)
+	return nil
 }
 
 // importChunk lists the members of one command, and says from which size on they are.
