@@ -146,6 +146,22 @@ func (n *network) trouble(ctx context.Context, judge *judge, count int) error {
 		return errors.Join(fmt.Errorf("wait for all nodes to catch up: %w", err), restartErr)
 	}
 	fmt.Printf("all nodes have applied the import after %s\n", time.Since(started).Round(time.Second))
+	return n.waitUntilReady(ctx)
+}
+
+// waitUntilReady waits until each node has reported that its data is current and complete.
+func (n *network) waitUntilReady(ctx context.Context) error {
+	for _, node := range n.nodes {
+		for {
+			ready, err := n.metric(ctx, node, "risknet_ready")
+			if err == nil && ready == 1 {
+				break
+			}
+			if !pause(ctx, 100*time.Millisecond) {
+				return fmt.Errorf("wait for %s to be ready: %w", node.Name, errors.Join(ctx.Err(), err))
+			}
+		}
+	}
 	return nil
 }
 
