@@ -200,9 +200,12 @@ func (n *network) awaitEqualRoots() {
 	}
 	var heads []risk.Head
 	for _, name := range n.runningNames() {
-		if err := n.Node(name).AwaitSize(n.ctx, size); err != nil {
-			n.t.Fatalf("%s does not reach size %d: %v", name, size, err)
-		}
+		// A node can reopen itself during the wait, so look up its current instance each time.
+		n.waitUntil(fmt.Sprintf("%s to reach size %d", name, size), func() bool {
+			ctx, cancel := context.WithTimeout(n.ctx, time.Second)
+			defer cancel()
+			return n.Node(name).AwaitSize(ctx, size) == nil
+		})
 		heads = append(heads, n.Node(name).Head())
 	}
 	if len(slices.Compact(heads)) != 1 {

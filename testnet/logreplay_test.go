@@ -152,8 +152,12 @@ func TestSoleVoterThatLosesItsLogIsRecoveredFromItsState(t *testing.T) {
 			t.Errorf("case %d: the node has kept its incarnation without its votes", i)
 		}
 	}
-	n.report("hub", "n1", risk.KindIP, testIPs(10, 1)...)
-	n.awaitEqualRoots() // the member follows without a rejoin
+	// The member follows without a rejoin. The first report can arrive in its third snapshot in a row,
+	// which makes it reopen. The second shows that it still follows after that.
+	for i := range 2 {
+		n.report("hub", "n1", risk.KindIP, testIPs(10+i, 1)...)
+		n.awaitEqualRoots()
+	}
 }
 
 func TestRecoveryWithoutLogRefusesAnOldState(t *testing.T) {
