@@ -187,7 +187,7 @@ func (a *nodeAdder) findFreeIndex(ctx context.Context) (int, error) {
 
 // join opens an invitation on a loopback port, and joins the new node with it.
 func (a *nodeAdder) join(ctx context.Context, added *Added) error {
-	addresses, err := freeAddresses(4) // Raft, API, HTTP and Redis
+	addresses, err := freeAddresses(a.plan.Dir, 4) // Raft, API, HTTP and Redis
 	if err != nil {
 		return err
 	}

@@ -78,7 +78,7 @@ func (n *network) startPrometheus() *prometheus {
 	}
 	config := filepath.Join(dir, "prometheus.yml")
 	n.must(os.WriteFile(config, []byte(strings.NewReplacer("n1.example:7003", strings.Join(targets, "\n          - "), "15s", "200ms").Replace(string(example))), 0o600))
-	addresses, err := freeAddresses(1)
+	addresses, err := freeAddresses(dir, 1)
 	n.must(err)
 	cmd := exec.CommandContext(n.ctx, "prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+addresses[0], "--log.level=warn")
 	cmd.Stdout, cmd.Stderr = n.t.Output(), n.t.Output()

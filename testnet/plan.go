@@ -164,7 +164,7 @@ func NewPlan(o Options) (*Plan, error) {
 
 // addNodes adds the nodes to the plan, each with a name, an institution and free ports.
 func (p *Plan) addNodes(o Options) error {
-	addresses, err := freeAddresses(4 * o.Nodes) // Raft, API, HTTP and Redis
+	addresses, err := freeAddresses(p.Dir, 4*o.Nodes) // Raft, API, HTTP and Redis
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"sync"
-	"sync/atomic"
 
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -20,10 +20,12 @@ const (
 	windowCount = (lastPort - firstPort) / windowSize
 )
 
-var (
-	firstOffset = rand.IntN(windowSize - 1)
-	triedPorts  atomic.Int32 // counts the ports that were tried
-)
+// ports records how this process has assigned the ports of its window.
+var ports = struct {
+	sync.Mutex
+	offset int                // of the last port that was tried
+	owners [windowSize]string // by offset, the directory of the network that got the port
+}{offset: rand.IntN(windowSize)}
 
 // reserveWindow reserves a range of windowSize ports (a window) for this process, and returns its
 // first port. The reservation is a listener on that port. Without it, two processes could choose
@@ -65,21 +67,30 @@ func isUnusedWindow(window int) bool {
 
 func acceptAnyWindow(int) bool { return true }
 
-// freeAddresses returns n addresses with free ports. It cycles through the window, to avoid reusing
-// the port of a node that is temporarily down.
-func freeAddresses(n int) ([]string, error) {
-	var addresses []string
+// freeAddresses returns n addresses with free ports for the network in dir. A stopped node needs its
+// ports again, so a network keeps them while its directory exists, unless no other port is left.
+func freeAddresses(dir string, n int) ([]string, error) {
 	window, _ := reserveWindow()
-	for range windowSize - 1 {
-		if len(addresses) == n {
-			return addresses, nil
+	ports.Lock()
+	defer ports.Unlock()
+	var addresses []string
+	for _, skipOwned := range []bool{true, false} {
+		for range windowSize - 1 {
+			ports.offset = ports.offset%(windowSize-1) + 1 // offset 0 is the reservation
+			if _, err := os.Stat(ports.owners[ports.offset]); err == nil && skipOwned {
+				continue
+			}
+			listener, err := listenOn(window + ports.offset)
+			if err != nil {
+				continue // the port is taken
+			}
+			defer listener.Close() // keep it open, so that no port is returned twice
+			ports.owners[ports.offset] = dir
+			addresses = append(addresses, listener.Addr().String())
+			if len(addresses) == n {
+				return addresses, nil
+			}
 		}
-		listener, err := listenOn(window + 1 + (firstOffset+int(triedPorts.Add(1)))%(windowSize-1))
-		if err != nil {
-			continue // the port is taken
-		}
-		defer listener.Close() // keep it open, so that no port is returned twice
-		addresses = append(addresses, listener.Addr().String())
 	}
 	return nil, problem.Errorf("failed to find %d free ports between %d and %d on 127.0.0.1; stop the programs that use ports in this range", n, window, window+windowSize)
 }
