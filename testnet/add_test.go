@@ -60,9 +60,7 @@ func TestNewNodeGetsWholeLedger(t *testing.T) {
 	if row := net.row("n4"); row == nil || row.Role != "follower" || row.Institution != "member-3" {
 		t.Fatalf("cluster status: %+v", row)
 	}
-	if err := net.Node("n4").AwaitSize(net.ctx, before.Size); err != nil {
-		t.Fatal(err)
-	}
+	net.awaitNodeSize("n4", before.Size)
 	own := net.client("member-3", "")
 	if own.Endpoint() != added.Node.API {
 		t.Errorf("the profile asks %s, the node listens at %s", own.Endpoint(), added.Node.API)

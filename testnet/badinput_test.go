@@ -137,9 +137,7 @@ func TestRetiredKeyCannotSign(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, nodeName := range n.runningNames() {
-		if err := n.Node(nodeName).AwaitSize(n.ctx, receipt.Leaf+1); err != nil {
-			t.Fatal(err)
-		}
+		n.awaitNodeSize(nodeName, receipt.Leaf+1)
 	}
 	before := n.Node("n1").Head()
 	for _, nodeName := range n.runningNames() {

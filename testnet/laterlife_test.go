@@ -32,7 +32,7 @@ func TestNodeWithFastClockRejoinsAfterDataLoss(t *testing.T) {
 	}})
 	n.addNode(false) // n4, a non-voter
 	report := n.report("member-1", "", risk.KindIP, "203.0.113.7")
-	n.must(n.Node("n4").AwaitSize(n.ctx, report.Size))
+	n.awaitNodeSize("n4", report.Size)
 	before := n.serverID("n4")
 	n.must(n.Kill("n4"))
 	for _, name := range []string{"data", "anchor"} {

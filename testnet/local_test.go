@@ -190,6 +190,17 @@ func (n *network) awaitLeader() (name string) {
 	return name
 }
 
+// awaitNodeSize waits until a node's ledger has at least size entries. A node can reopen itself
+// during the wait, so each attempt looks up its current instance.
+func (n *network) awaitNodeSize(name string, size uint64) {
+	n.t.Helper()
+	n.waitUntil(fmt.Sprintf("%s to reach size %d", name, size), func() bool {
+		ctx, cancel := context.WithTimeout(n.ctx, time.Second)
+		defer cancel()
+		return n.Node(name).AwaitSize(ctx, size) == nil
+	})
+}
+
 // awaitEqualRoots waits until the ledgers of all running nodes have the same size, and asserts that
 // their root hashes are equal.
 func (n *network) awaitEqualRoots() {
@@ -200,12 +211,7 @@ func (n *network) awaitEqualRoots() {
 	}
 	var heads []risk.Head
 	for _, name := range n.runningNames() {
-		// A node can reopen itself during the wait, so look up its current instance each time.
-		n.waitUntil(fmt.Sprintf("%s to reach size %d", name, size), func() bool {
-			ctx, cancel := context.WithTimeout(n.ctx, time.Second)
-			defer cancel()
-			return n.Node(name).AwaitSize(ctx, size) == nil
-		})
+		n.awaitNodeSize(name, size)
 		heads = append(heads, n.Node(name).Head())
 	}
 	if len(slices.Compact(heads)) != 1 {

@@ -29,9 +29,7 @@ func (n *network) revokeCertificates(certs ...*x509.Certificate) {
 			n.t.Fatal(err)
 		}
 		for _, name := range n.runningNames() {
-			if err := n.Node(name).AwaitSize(n.ctx, receipt.Leaf+1); err != nil {
-				n.t.Fatal(err)
-			}
+			n.awaitNodeSize(name, receipt.Leaf+1)
 		}
 	}
 }
@@ -153,9 +151,7 @@ func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Node("n3").AwaitSize(n.ctx, n.Node("n1").Head().Size); err != nil {
-		t.Fatal(err)
-	}
+	n.awaitNodeSize("n3", n.Node("n1").Head().Size)
 	n.eventually("n3 is a voter again", func() bool { return n.roleOf("n3") == "voter" || n.roleOf("n3") == "leader" })
 }
 
