@@ -24,6 +24,10 @@ func BenchmarkAmongFiveMillion(b *testing.B) {
 	// Counters that run out of memory would add a note to every record.
 	d.restart(func(*config.Config) { d.counterBytes = 2 << 30 })
 	d.activateSource(string(benchload.Rules(industry.Source)))
+	// A running node builds its filter at startup. Without it, every token is read from the store.
+	if err := d.checker.Rebuild(b.Context()); err != nil {
+		b.Fatal(err)
+	}
 	payments := benchload.New(1_000_000, 0)
 	var first *apiv1.CheckResponse
 	for i := range checkCount {
