@@ -265,3 +265,42 @@ func TestFindingWithAFarDateNeedsAMatchingParty(t *testing.T) {
 		}
 	}
 }
+
+// Each page reads all outcomes with the result again, so a search must not need many pages.
+func TestSearchForRareSubjectAmongManyFindingsNeedsFewPages(t *testing.T) {
+	node := openNode(t, t.TempDir(), Options{Bytes: 1 << 30})
+	subject := newSubject("payer", "card", 0xA7)
+	var want []string
+	for i := range maxRecordsPerKey + 100 {
+		node.now += int64(i%3/2) * 10_000 // three decisions share each time, also across a cursor
+		hasSubject := i%500 == 0 || 95 < i && i < 105
+		id := node.storeDecision(t, node.now, "acme", fmt.Sprint("T-", i), "allow", func(d *apiv1.Decision) {
+			if hasSubject {
+				d.Subjects = []*apiv1.Subject{subject}
+			}
+		})
+		node.mustReport(t, &apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_good"})
+		if hasSubject {
+			want = append(want, id)
+		}
+	}
+	slices.Reverse(want)
+	for _, source := range []string{"decisions", "copies"} {
+		if source == "copies" { // as if the decisions had been deleted
+			empty := newTinyNode(t).logs
+			node.logs.Allowed, empty.Allowed = empty.Allowed, node.logs.Allowed
+		}
+		var got []string
+		pages := 0
+		for cursor := firstIDAt(node.now + 1); cursor != ""; pages++ {
+			page := node.list(t, &apiv1.ListDecisionsRequest{Outcome: "confirmed_good", Subject: subject, After: cursor})
+			cursor = page.Next
+			for _, d := range page.Decisions {
+				got = append(got, d.Id)
+			}
+		}
+		if !slices.Equal(got, want) || pages > 2 {
+			t.Errorf("from the %s: got %d payments on %d pages, want %d in order on at most 2", source, len(got), pages, len(want))
+		}
+	}
+}

@@ -54,7 +54,11 @@ func (s *search) addCopies(ctx context.Context, key uint64, from int64) error {
 
 // addFindings merges a page of the Findings log into the page that s holds.
 func (s *search) addFindings(ctx context.Context) error {
-	kept := &search{Filter: s.Filter, archive: s.archive, budget: maxWork}
+	pageFilter := *s.Filter
+	if cursor, err := ParseID(s.next); err == nil { // older findings belong to later pages
+		pageFilter.from = max(s.from, cursor.Time())
+	}
+	kept := &search{Filter: &pageFilter, archive: s.archive, budget: maxWork}
 	if err := kept.findFindings(ctx); err != nil {
 		return err
 	}

@@ -96,6 +96,9 @@ const (
 	// maxRecordsPerKey is the maximum number of records to read for one key. Beyond that, the
 	// search falls back to scanning by time.
 	maxRecordsPerKey = 2_000
+	// maxLookupsPerPage limits the decisions that a search by outcome looks up for one page. Each page
+	// first reads up to maxWindowWork outcomes, so smaller pages would mostly repeat that work.
+	maxLookupsPerPage = maxWindowWork / 10
 )
 
 // Get returns a decision by its id.
@@ -357,11 +360,10 @@ func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error)
 		if _, err := s.findByKey(ctx, id.Key(), id.Time(), id.Time()+1); err != nil {
 			return false, err
 		}
-		if hasMore := i+1 < len(ids); hasMore && (len(s.found) >= s.limit || s.budget <= 0) {
+		if hasMore := i+1 < len(ids); hasMore && (len(s.found) >= s.limit || i+1 >= maxLookupsPerPage) {
 			s.next = id.String()
 			return true, nil
 		}
-		s.budget -= decodeCost * decodeCost // findByKey searches every file of the log
 	}
 	return true, nil
 }
