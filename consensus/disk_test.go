@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -59,8 +60,10 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 		n.startVoters(3)
 		leader := n.leader()
 		leader.store.setFault(faultOnAppend(func() error { n.sleep(time.Second); return nil }))
-		for range slowRun {
-			n.publish(leader, "slowly")
+		want := publishMany(n, leader, slowRun-1)
+		// This append starts the handover, so the successor may be the one to commit it.
+		if _, err := leader.propose(n.timeoutContext(5*time.Second), "in flight"); err != nil && !errors.Is(err, ErrUnknownOutcome) {
+			t.Fatal(err)
 		}
 		n.publish(n.leader(withoutServer(n.servers, leader)...), "by another")
 		if leader.Stats().Stalls != 0 {
@@ -68,6 +71,10 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 		}
 		leader.store.clearFault()
 		n.waitUntilAllEqual(n.servers...)
+		want = append(want, "in flight", "by another")
+		if got := leader.machine.texts(); !slices.Equal(got, want) {
+			t.Fatalf("applied %v, want %v", got, want)
+		}
 	})
 }
 
