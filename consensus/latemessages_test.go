@@ -106,6 +106,9 @@ func (r *lateRun) randomHold(oneIn int) hold {
 		}
 	}
 	return func(ctx context.Context, kind messageKind) {
+		if delays[kind] == 0 {
+			return // under synctest, concurrent receives from expired timers crash the race detector of Go 1.26
+		}
 		select {
 		case <-time.After(delays[kind]):
 		case <-ctx.Done():

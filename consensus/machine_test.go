@@ -162,7 +162,7 @@ type testStaging struct {
 }
 
 func (s *testStaging) Write(p []byte) (int, error) {
-	<-time.After(s.m.slow)
+	time.Sleep(s.m.slow)
 	return s.Buffer.Write(p)
 }
 

@@ -123,7 +123,7 @@ func (n *network) waitUntil(what string, ok func() bool) {
 	}
 }
 
-func (n *network) sleep(d time.Duration) { <-time.After(d) }
+func (n *network) sleep(d time.Duration) { time.Sleep(d) }
 
 func (n *network) leader(among ...*testServer) *testServer {
 	n.t.Helper()
