@@ -231,11 +231,12 @@ func OutcomesForPayment(
 	}
 	for _, decision := range decisions {
 		outcomes = append(outcomes, &apiv1.PaymentOutcome{
-			DecisionId: decision.Id,
-			Result:     outcome.Result,
-			AtMs:       outcome.AtMs,
-			DayEndMs:   outcome.DayEndMs,
-			Note:       outcome.Note,
+			DecisionId:  decision.Id,
+			Result:      outcome.Result,
+			AtMs:        outcome.AtMs,
+			DayEndMs:    outcome.DayEndMs,
+			MayBeRepeat: outcome.MayBeRepeat,
+			Note:        outcome.Note,
 		})
 	}
 	return outcomes

@@ -703,7 +703,11 @@ type PaymentOutcome struct {
 	// For a finding with only a date: the last millisecond of that day, whose start goes into at_ms. The finding
 	// counts from the end of the day, or from now if that is earlier. Resending it changes nothing. Send this
 	// field from protocol 11 on.
-	DayEndMs      int64 `protobuf:"varint,9,opt,name=day_end_ms,json=dayEndMs,proto3" json:"day_end_ms,omitempty"`
+	DayEndMs int64 `protobuf:"varint,9,opt,name=day_end_ms,json=dayEndMs,proto3" json:"day_end_ms,omitempty"`
+	// Set this if the outcome may have been sent before, as a row of a file may. A confirmed_fraud or
+	// confirmed_good without a time is then refused if a later finding has replaced the same result.
+	// Send this field from protocol 11 on.
+	MayBeRepeat   bool `protobuf:"varint,10,opt,name=may_be_repeat,json=mayBeRepeat,proto3" json:"may_be_repeat,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -799,6 +803,13 @@ func (x *PaymentOutcome) GetDayEndMs() int64 {
 		return x.DayEndMs
 	}
 	return 0
+}
+
+func (x *PaymentOutcome) GetMayBeRepeat() bool {
+	if x != nil {
+		return x.MayBeRepeat
+	}
+	return false
 }
 
 type GetDecisionRequest struct {
@@ -1661,7 +1672,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"fraudCount\x12!\n" +
 	"\frefund_count\x18\x1d \x03(\x03R\vrefundCount\x12#\n" +
 	"\rrefund_amount\x18\x1e \x03(\x03R\frefundAmount\x12\x14\n" +
-	"\x05lists\x18\x1f \x03(\tR\x05lists\"\xae\x02\n" +
+	"\x05lists\x18\x1f \x03(\tR\x05lists\"\xd2\x02\n" +
 	"\x0ePaymentOutcome\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +
@@ -1675,7 +1686,9 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\n" +
 	"paid_to_ms\x18\b \x01(\x03R\bpaidToMs\x12\x1c\n" +
 	"\n" +
-	"day_end_ms\x18\t \x01(\x03R\bdayEndMsJ\x04\bd\x10e\"c\n" +
+	"day_end_ms\x18\t \x01(\x03R\bdayEndMs\x12\"\n" +
+	"\rmay_be_repeat\x18\n" +
+	" \x01(\bR\vmayBeRepeatJ\x04\bd\x10e\"c\n" +
 	"\x12GetDecisionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tthis_node\x18\x02 \x01(\bR\bthisNode\x12 \n" +

@@ -800,6 +800,16 @@ func (m *PaymentOutcome) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MayBeRepeat {
+		i--
+		if m.MayBeRepeat {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.DayEndMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.DayEndMs))
 		i--
@@ -1894,6 +1904,9 @@ func (m *PaymentOutcome) SizeVT() (n int) {
 	}
 	if m.DayEndMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.DayEndMs))
+	}
+	if m.MayBeRepeat {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4698,6 +4711,26 @@ func (m *PaymentOutcome) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field MayBeRepeat", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.MayBeRepeat = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

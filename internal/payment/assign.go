@@ -103,6 +103,19 @@ func (p *Payment[S]) fitOfFinding(reported Outcome) int {
 	return rank(isRepeat, existed, clearsFraud, p.Authorization() == outcome.Approved, isPossible, continuesDispute, p.IsCounted())
 }
 
+// RestoresFinding reports whether result would replace the finding of p, although one of the candidates has had
+// that result before. Without a time, such a report is either a redelivery or a second correction. A chargeback
+// is never ambiguous, because [Assign] treats its repeat as stale.
+func RestoresFinding[S any](candidates []*Payment[S], p *Payment[S], result outcome.Result) bool {
+	if result != outcome.ConfirmedFraud && result != outcome.ConfirmedGood {
+		return false
+	}
+	if current := p.Finding().Result; current == outcome.None || current == result {
+		return false
+	}
+	return slices.ContainsFunc(candidates, func(other *Payment[S]) bool { return other.hasResult(result) })
+}
+
 // isStale detects a redelivery. Without a time, it would look like the newest outcome.
 func isStale[S any](candidates []*Payment[S], p *Payment[S], reported Outcome) bool {
 	if reported.AtMs != 0 {

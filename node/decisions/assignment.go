@@ -40,6 +40,9 @@ func assign(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]assignment, e
 	}
 	assignments := []assignment{payment.Assign(candidates, reported)}
 	chosen := assignments[0].Payment
+	if err := refuseAmbiguousRepeat(o, chosen, candidates...); err != nil {
+		return nil, err
+	}
 	if reported.Result != outcome.ConfirmedGood || !chosen.IsFraud() {
 		return assignments, nil
 	}
@@ -49,6 +52,16 @@ func assign(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]assignment, e
 		}
 	}
 	return assignments, nil
+}
+
+// refuseAmbiguousRepeat keeps a resent file from reversing a later finding. Ignoring the outcome could
+// lose a real correction, so the sender must decide.
+func refuseAmbiguousRepeat(o *apiv1.PaymentOutcome, chosen *stored.Payment, candidates ...*stored.Payment) error {
+	if !o.MayBeRepeat || o.AtMs != 0 || !payment.RestoresFinding(candidates, chosen, outcome.Parse(o.Result)) {
+		return nil
+	}
+	return problem.Errorf("time: %s was recorded before, and %s has replaced it; remove this outcome, or add the time of the finding",
+		o.Result, chosen.Finding().Result.String())
 }
 
 // assignToDecision handles an outcome that names decision d. It is stored only with d, but counts for

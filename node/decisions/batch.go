@@ -82,7 +82,11 @@ func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome,
 			return nil, nil, err
 		}
 		local = append(a.findOtherAnswers(ctx, o, named), named)
-		return local, []assignment{assignToDecision(o, named, slices.Concat(local, peers))}, ctx.Err()
+		only := assignToDecision(o, named, slices.Concat(local, peers))
+		if err := refuseAmbiguousRepeat(o, only.Payment, only.Payment); err != nil {
+			return nil, nil, err
+		}
+		return local, []assignment{only}, ctx.Err()
 	}
 	local, from, err := a.findAnswersFor(ctx, o, b.institution, peers)
 	if err != nil {

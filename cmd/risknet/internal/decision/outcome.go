@@ -315,6 +315,7 @@ func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 	if outcome.AtMs == 0 && apiv1.IsAuthorizationResult(outcome.Result) {
 		outcome.AtMs = outcome.PaidFromMs
 	}
+	outcome.MayBeRepeat = outcome.AtMs == 0 && paymentoutcome.Parse(outcome.Result).IsFinding()
 	switch {
 	case outcome.DecisionId != "":
 		outcome.TransactionId = "" // the decision id is more precise
