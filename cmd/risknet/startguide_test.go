@@ -21,9 +21,28 @@ func TestGuideFromBacktestToEnforcement(t *testing.T) {
 	for _, name := range guideSteps {
 		path := tutorialPath(name)
 		pages = append(pages, guidePage{path, readBlocks(t, path)})
+		if name == "jobs" {
+			pages = append(pages, jobsWithMissingFiles)
+		}
 	}
 	followGuide(t, pages)
 }
+
+// jobsWithMissingFiles runs each scheduled job without its first input file. The job must fail, so
+// that monitoring notices, but only after it has run its other commands.
+var jobsWithMissingFiles = guidePage{"jobsWithMissingFiles", []guideBlock{
+	{kind: "sh", text: `run_without() {
+  local code=0
+  mv "$1" missing
+  sh -x "$2" > /dev/null 2> trace || code=$?
+  mv missing "$1"
+  echo "$2: exit $code after $(grep -c '^+ risknet' trace) of $(grep -c ^risknet "$2") commands"
+}
+run_without outcomes.csv hourly.sh
+run_without blacklist.txt nightly.sh
+`},
+	{kind: "text", text: "hourly.sh: exit 1 after 2 of 2 commands\nnightly.sh: exit 1 after 3 of 3 commands\n"},
+}}
 
 func TestBacktestReference(t *testing.T) {
 	t.Parallel()

@@ -108,6 +108,31 @@ func TestEachGuideStepLinksToTheNext(t *testing.T) {
 	}
 }
 
+// An own list expires unless it is imported again.
+func TestNightlyJobRenewsEveryListInTheGuide(t *testing.T) {
+	var nightly string
+	var imports []string
+	for _, name := range guideSteps {
+		for _, b := range readBlocks(t, tutorialPath(name)) {
+			if b.file == "nightly.sh" {
+				nightly = b.text
+			} else if isShell(b) {
+				imports = append(imports, listImportPattern.FindAllString(b.text, -1)...)
+			}
+		}
+	}
+	if len(imports) == 0 {
+		t.Fatal("found no import in the guide")
+	}
+	for _, command := range imports {
+		if !strings.Contains(nightly, command) {
+			t.Errorf("nightly.sh does not repeat %q", command)
+		}
+	}
+}
+
+var listImportPattern = regexp.MustCompile(`risknet list import .*`)
+
 func TestMatchesOutput(t *testing.T) {
 	for name, test := range map[string]struct {
 		documented, actual string
