@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"slices"
@@ -72,8 +73,10 @@ func (n *openedRelease) resumeExport(t *testing.T, r *release) {
 		t.Fatal(err)
 	}
 	var payments []string
-	page := &apiv1.ReadFeedResponse{Cursor: position.Nodes["n1"].Cursor, More: true}
-	for page.More {
+	var untilMs int64
+	page := &apiv1.ReadFeedResponse{Cursor: position.Nodes["n1"].Cursor}
+	// The feed is empty until the node has synced its logs once, so More alone does not mark the end.
+	await.Condition(t, "the feed to reach the time of the first request", func() bool {
 		page, err = apiv1.NewFeedClient(conn).ReadFeed(await.Context(t), &apiv1.ReadFeedRequest{Cursor: page.Cursor})
 		if err != nil {
 			t.Fatal(err)
@@ -84,7 +87,9 @@ func (n *openedRelease) resumeExport(t *testing.T, r *release) {
 		for _, decision := range page.Decisions {
 			payments = append(payments, decision.GetPayment().GetTransactionId())
 		}
-	}
+		untilMs = cmp.Or(untilMs, page.NowMs)
+		return !page.More && page.CompleteUntilMs >= untilMs
+	})
 	if !slices.Equal(payments, []string{unexportedPayment}) {
 		t.Errorf("the feed resumes with %q, want only %s", payments, unexportedPayment)
 	}
