@@ -30,6 +30,9 @@
 //	desk.tar.gz         the desk's settings and folder, and its network
 //	desk-backup.tar.gz  a backup of the desk
 //
+// Do not record in the hour before 16:00 UTC, when the rule sets' day ends. Tests continue from the
+// time of the recording, and expect that day's spending totals.
+//
 // Each release is frozen only once, with its own program. The command appends the checksums of the
 // files to released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
 // these test networks.

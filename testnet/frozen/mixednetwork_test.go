@@ -31,11 +31,26 @@ var legacySpellings = []string{
 	"wallet\tkplus:0812345678", "wallet\tk-plus:+66812345679", "wallet\ttng:60123456789", "wallet\tecny:0022000012345678", "wallet\tmy-new-pay:user-0815",
 }
 
+// forEachUpgrade runs a test with the newest release, which may already have the current protocol, and
+// with the last release before protocol 11, which changed the advice.
+func forEachUpgrade(t *testing.T, test func(t *testing.T, from releases.Release)) {
+	for _, from := range []releases.Release{releases.Before(dutiesProtocol), releases.Newest()} {
+		t.Run(from.Name, func(t *testing.T) {
+			t.Parallel()
+			test(t, from)
+		})
+	}
+}
+
 // The network runs an earlier release, except for one institution and its node, which run the
 // current version. An identifier that one version blacklists must be found by the other.
 func TestOldAndNewProgramsFindEachOthersListings(t *testing.T) {
 	t.Parallel()
-	oldProgram := releases.Newest().Program(t)
+	forEachUpgrade(t, findEachOthersListings)
+}
+
+func findEachOthersListings(t *testing.T, from releases.Release) {
+	oldProgram := from.Program(t)
 	newProgram := releases.CurrentProgram(t)
 	for _, c := range []struct{ name, reporterProgram, reporter, checkerProgram, checker string }{
 		{"the release creates the listings", oldProgram, "member-2", newProgram, "member-1"},

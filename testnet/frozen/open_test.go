@@ -22,6 +22,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// quickReleases is how many recent releases the quick tests open besides the first release, so that they
+// do not get slower with each release. The long tests open all releases.
+const quickReleases = 4
+
 // The current version must open the data saved by each release and find everything in it.
 func TestOpenReleasedData(t *testing.T) {
 	releases, err := os.ReadDir("testdata")
@@ -29,6 +33,9 @@ func TestOpenReleasedData(t *testing.T) {
 		t.Fatalf("found no release in testdata: %v", err)
 	}
 	for i, entry := range releases {
+		if i > 0 && i < len(releases)-tier.Count(quickReleases, len(releases)) {
+			continue
+		}
 		r := loadRelease(t, filepath.Join("testdata", entry.Name()))
 		t.Run(entry.Name()+"/stopped", func(t *testing.T) {
 			t.Parallel()
@@ -45,6 +52,9 @@ func TestOpenReleasedData(t *testing.T) {
 			}
 			if r.hasPaymentRecords() {
 				wantRecorded(t, r.facts, paymentRecordFacts)
+			}
+			if r.hasProtocol11Data() {
+				wantRecorded(t, r.facts, protocol11Facts)
 			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
@@ -64,6 +74,10 @@ func TestOpenReleasedData(t *testing.T) {
 			}
 			if r.hasPaymentRecords() {
 				n.continueSplitOrder(t)
+			}
+			if r.hasProtocol11Data() {
+				n.continueVerifiedPayments(t)
+				n.continueOutcomes(t)
 			}
 		})
 		if i < len(releases)-tier.Count(1, len(releases)) {
@@ -86,6 +100,10 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasPaymentRecords() {
 				n.continueSplitOrder(t)
 			}
+			if r.hasProtocol11Data() {
+				n.continueVerifiedPayments(t)
+				n.continueOutcomes(t)
+			}
 		})
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
@@ -98,6 +116,10 @@ func TestOpenReleasedData(t *testing.T) {
 			}
 			if r.hasPaymentRecords() {
 				n.continueSplitOrder(t)
+			}
+			if r.hasProtocol11Data() {
+				n.continueVerifiedPayments(t)
+				n.continueOutcomes(t)
 			}
 		})
 		if r.hasOwnData() {

@@ -39,9 +39,9 @@ func (s *fixtureBuilder) makePaymentRecords() {
 
 func splitAccount(part int) string { return fmt.Sprintf("0189/%d", 63000+part) }
 
-func (s *fixtureBuilder) checkPayment(transaction string, flags ...string) {
+func (s *fixtureBuilder) checkPayment(transaction string, flags ...string) []byte {
 	args := []string{"check", "--transaction-id", transaction, "--phase", "in", "--amount", "1000", "--currency", "HKD"}
-	s.run(hubAppProfile, "", append(args, flags...)...)
+	return s.run(hubAppProfile, "", append(args, flags...)...)
 }
 
 // reportFraudAutomatically names no risk type, so the report goes to the list of automatic reports.

@@ -123,7 +123,11 @@ func (r *rehearsal) startPaying() func() []string {
 // The steps are those of docs/operate/upgrade.md.
 func TestRehearseTheUpgrade(t *testing.T) {
 	t.Parallel()
-	oldProgram := releases.Newest().Program(t)
+	forEachUpgrade(t, rehearseUpgrade)
+}
+
+func rehearseUpgrade(t *testing.T, from releases.Release) {
+	oldProgram := from.Program(t)
 	newProgram := releases.CurrentProgram(t)
 	r := startRehearsal(t, oldProgram)
 	identifiers := r.listIdentifiers()
@@ -157,7 +161,11 @@ func TestRehearseTheUpgrade(t *testing.T) {
 	// An entry gets a new cursor when n1 merges the copy of n2.
 	facts = withoutFields(t, facts, factInbox+" ", "cursor")
 	node.wantFacts(t, withoutRecounts(t, facts))
-	node.wantAnswers(t, node.underProtocol11(t, answers))
+	wantedAnswers := answers
+	if from.Protocol < dutiesProtocol {
+		wantedAnswers = node.underProtocol11(t, answers)
+	}
+	node.wantAnswers(t, wantedAnswers)
 	for i, answer := range r.checkFile(newProgram, hubAppProfile, identifiers) {
 		if !reflect.DeepEqual(answer, answers[i]) {
 			t.Logf("the changelog must explain why %+v is now %+v", answers[i], answer)

@@ -19,7 +19,11 @@ import (
 // exchange hold requests and complaints in both directions.
 func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	t.Parallel()
-	oldProgram := releases.Newest().Program(t)
+	forEachUpgrade(t, exchangeRequests)
+}
+
+func exchangeRequests(t *testing.T, from releases.Release) {
+	oldProgram := from.Program(t)
 	newProgram := releases.CurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	if protocol := n.protocol(newProgram); protocol < 7 {

@@ -27,6 +27,7 @@ type fixtureBuilder struct {
 // reply holds the fields of the program's JSON output that the script needs.
 type reply struct {
 	ID         string `json:"id"`
+	DecisionID string `json:"decision_id"`
 	Reporter   string `json:"reporter"`
 	Salt       string `json:"salt"`
 	Accepted   int    `json:"accepted"`

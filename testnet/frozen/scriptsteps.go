@@ -95,6 +95,9 @@ func (s *fixtureBuilder) runAll() {
 		s.useProtocol10()
 		s.makePaymentRecords()
 	}
+	if s.firstProtocol >= dutiesProtocol {
+		s.useProtocol11()
+	}
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()
 	s.run("auditor", "", "audit", "prove", "--leaf", "9", "--since", s.networkPath("profiles", savedCheckpoint), "--out", s.networkPath("profiles", savedProof))

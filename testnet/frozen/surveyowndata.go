@@ -36,6 +36,9 @@ func (s *surveyor) readOwnData(localClient *client.Client) {
 		s.readProtocol10(localClient)
 		s.readPaymentRecords(localClient)
 	}
+	if network.GetProtocol() >= dutiesProtocol {
+		s.readProtocol11(localClient)
+	}
 }
 
 // readOwnRules records each publication with its set, and the answer to a payment that a rule stops.

@@ -22,6 +22,7 @@ var All = []Release{
 	{"v0.4.0", "867b47ad", 9},
 	{"v0.5.0", "0658fde04", 10},
 	{"v0.6.0", "a38a22ed1", 10},
+	{"v0.7.0", "7f8967156", 11},
 }
 
 // Newest returns the last release.
