@@ -3,7 +3,7 @@ package check
 import (
 	"errors"
 
-	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/internal/sys/pace"
 	"github.com/risknet/risknet/risk"
 )

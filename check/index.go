@@ -8,7 +8,7 @@ import (
 
 	"github.com/bits-and-blooms/bloom/v3"
 
-	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/internal/sys/prefetch"
 )
 

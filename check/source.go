@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 

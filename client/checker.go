@@ -27,7 +27,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
-	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/ui/tally"
 	"github.com/risknet/risknet/risk"
 )
 

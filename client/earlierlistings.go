@@ -6,8 +6,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/decided"
-	"github.com/risknet/risknet/internal/rulingstate"
+	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 

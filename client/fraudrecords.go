@@ -9,8 +9,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/internal/payment/blame"
-	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 

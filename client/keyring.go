@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc/peer"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rulingstate"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"

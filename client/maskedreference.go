@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )

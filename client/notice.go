@@ -8,11 +8,11 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/risk"
 )
 

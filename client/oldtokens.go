@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/risknet/risknet/internal/decided"
-	"github.com/risknet/risknet/internal/rulingstate"
+	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/listing/rulingstate"
 	"github.com/risknet/risknet/risk"
 )
 

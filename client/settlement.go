@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/ui/tally"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/ui/tally"
 	"github.com/risknet/risknet/risk"
 )
 

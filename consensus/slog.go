@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 // levelTrace is below slog's lowest named level, so raft's trace messages appear only if the log

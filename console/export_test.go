@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/auditor"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/alarmtext"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ui/alarmtext"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )

@@ -4,7 +4,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/ownkinds"
+	"github.com/risknet/risknet/internal/ui/ownkinds"
 )
 
 // explainDataLoss explains an inbox entry about a node that has lost or restored its own data.

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/decided"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"

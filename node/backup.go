@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	backupformat "github.com/risknet/risknet/internal/backup"
+	backupformat "github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/risk"

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"log/slog"
 )

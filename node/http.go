@@ -18,7 +18,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/node/connect"
 	"github.com/risknet/risknet/node/internal/conflicts"

@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 // maxReservedDescriptors limits the reserve. It is mainly for compactions, which open their new

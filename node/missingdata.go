@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
-	"github.com/risknet/risknet/internal/envelope"
+	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/peerledger"

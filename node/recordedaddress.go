@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )

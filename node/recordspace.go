@@ -3,7 +3,7 @@ package node
 import (
 	"log/slog"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 // errRecordsCapped has no byte counts, because other members can read it.

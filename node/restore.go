@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/internal/losses"

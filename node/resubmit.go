@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/envelope"
+	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )

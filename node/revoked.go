@@ -2,7 +2,7 @@ package node
 
 import (
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 

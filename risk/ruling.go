@@ -3,7 +3,7 @@ package risk
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/rulingstate"
+	"github.com/risknet/risknet/internal/listing/rulingstate"
 )
 
 // A ruling is the hub's decision to cap a listing's advice, or to treat its subject as a victim. From

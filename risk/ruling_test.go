@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/risknet/risknet/internal/rulingstate"
+	"github.com/risknet/risknet/internal/listing/rulingstate"
 )
 
 // rulingTest is a network in which the acquirer reports one merchant again and again.

@@ -9,8 +9,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/risknet/risknet/fault"
-	"github.com/risknet/risknet/internal/envelope"
-	"github.com/risknet/risknet/internal/listinghint"
+	"github.com/risknet/risknet/internal/format/envelope"
+	"github.com/risknet/risknet/internal/listing/listinghint"
 	"github.com/risknet/risknet/internal/sys/cores"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"

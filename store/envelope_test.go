@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/risknet/risknet/internal/envelope"
+	"github.com/risknet/risknet/internal/format/envelope"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/risknet/risknet/internal/packcodec"
+	"github.com/risknet/risknet/internal/format/packcodec"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/node"
 )
 

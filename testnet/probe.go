@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 )
 
 // probe asks nodes over HTTP whether they are ready.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/settings"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/ui/tally"
 	"github.com/risknet/risknet/risk"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/desk/desktest"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
 )

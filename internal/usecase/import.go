@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listname"
 	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"

@@ -13,7 +13,7 @@ package alarms
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 type kind struct {

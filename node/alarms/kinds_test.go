@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 // newRecordingLog returns a logger that records alarms, using *now as its clock.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 // eventAlarmDuration is how long an alarm about an event stays raised, so that monitoring can pick

@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 func raisedKinds(t *testing.T, m *Metric) (names []string) {

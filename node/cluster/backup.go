@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/node/env"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )

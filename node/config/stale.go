@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 )
 
 const (

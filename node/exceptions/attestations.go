@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"

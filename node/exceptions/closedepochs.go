@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
 )
 

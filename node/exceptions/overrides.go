@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 )
 
 // ReadAsCredential is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be

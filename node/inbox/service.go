@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/partner"

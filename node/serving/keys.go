@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/alarmkind"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 	"github.com/risknet/risknet/token"

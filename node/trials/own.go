@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

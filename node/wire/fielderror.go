@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 )
 
 // Refuse returns an error with a gRPC code and the text of its cause.

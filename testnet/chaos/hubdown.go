@@ -12,7 +12,7 @@ import (
 
 	"github.com/risknet/risknet/ask"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 )
 
 // hubDownOptions gives the hub all three voters, and one member two nodes with the default settings.

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/risknet/risknet/internal/packcodec"
+	"github.com/risknet/risknet/internal/format/packcodec"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/internal/testkit/tier"
 )

@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/console/internal/columnchart"
 	"github.com/risknet/risknet/console/internal/ledgercount"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/ledgertext"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/ui/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 

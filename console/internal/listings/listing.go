@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )

@@ -12,8 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/internal/alarmtext"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/ui/alarmtext"
 	"github.com/risknet/risknet/risk"
 )
 

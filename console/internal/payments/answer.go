@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )

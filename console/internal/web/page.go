@@ -17,10 +17,10 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/offers"
 	"github.com/risknet/risknet/internal/desk/team"
-	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sample/demostory"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/usecase/ownwrites"
 )
 
 var ErrPageNotFound = Errorf("path: page not found; choose one from the menu")

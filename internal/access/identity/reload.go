@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/alarmkind"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 )
 
 // Reload rereads the files if they have changed, and uses them for new connections. Existing

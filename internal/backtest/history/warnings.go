@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/ui/tally"
 )
 
 // oddRows counts the rows that were read, but may make the figures misleading.

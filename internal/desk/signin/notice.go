@@ -6,7 +6,7 @@ import (
 
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/webstatic"
+	"github.com/risknet/risknet/internal/ui/webstatic"
 )
 
 // noticePage has both languages, because no session knows the reader's.

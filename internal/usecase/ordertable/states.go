@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/tally"
+	"github.com/risknet/risknet/internal/ui/tally"
 )
 
 // orderStateColumns are the optional columns that show whether a purchase order was paid or

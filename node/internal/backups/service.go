@@ -1,5 +1,5 @@
 // Package backups sends a node's own data to a backup, and makes backups by itself if backup.dir is set.
-// The format is that of package internal/backup.
+// The format is that of package internal/format/backup.
 package backups
 
 import (

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/internal/readiness"
+	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/risk"

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/alarmkind"
-	"github.com/risknet/risknet/internal/ownkinds"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
+	"github.com/risknet/risknet/internal/ui/ownkinds"
 )
 
 // entryDone is the state of an inbox entry that a person has closed.

@@ -3,7 +3,7 @@ package losses
 import (
 	"testing"
 
-	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/format/backup"
 )
 
 // The operator records the payouts since the time in the entry. A backup from after the loss has no escrows.

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"

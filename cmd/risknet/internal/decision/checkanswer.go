@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/appealtext"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/risk"
 )
 

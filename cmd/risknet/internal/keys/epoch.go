@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/decided"
+	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/internal/sys/wallclock"

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/ledgertext"
+	"github.com/risknet/risknet/internal/ui/ledgertext"
 	"github.com/risknet/risknet/risk"
 )
 

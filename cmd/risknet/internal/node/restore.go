@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/format/backup"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 )

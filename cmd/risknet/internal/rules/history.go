@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/ledgertext"
+	"github.com/risknet/risknet/internal/ui/ledgertext"
 )
 
 var ruleSetStatesInChinese = map[string]string{

@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
-	"github.com/risknet/risknet/internal/ledgertext"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/ui/ledgertext"
 )
 
 // maxEntriesForPeriods is the longest ledger that "rules history" reads without --periods. The

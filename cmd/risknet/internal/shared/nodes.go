@@ -11,8 +11,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/access/identity"
-	"github.com/risknet/risknet/internal/alarmtext"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/ui/alarmtext"
 )
 
 // certificateWarningPeriod is how far in advance "cluster status" warns of a certificate's expiry.

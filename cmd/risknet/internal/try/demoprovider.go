@@ -16,7 +16,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/webstatic"
+	"github.com/risknet/risknet/internal/ui/webstatic"
 )
 
 // demoProvider is a made-up OpenID Connect provider that asks for no password. It sends people only to the
