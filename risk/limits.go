@@ -177,7 +177,6 @@ const (
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol version that this program supports. Protocol 10 was
-// released with v0.5.0 and v0.6.0, and must not change. A new command or record belongs to
-// protocol 11.
+// ProtocolVersion is the newest protocol version that this program supports. Protocol 11 was
+// released with v0.7.0, and must not change. A new command or record belongs to protocol 12.
 const ProtocolVersion uint32 = 11
