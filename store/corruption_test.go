@@ -345,7 +345,7 @@ func (f *fixture) installDamaged(dir string, c corruption) (string, error) {
 // the last sync, because raft delivers later entries again.
 //
 // RISKNET_CORRUPTIONS=N tests N damages, and RISKNET_CORRUPTIONS_REPORT names a file for their
-// outcomes, as JSON lines.
+// outcomes, as JSON lines. RISKNET_CORRUPTIONS_SEED selects other damages.
 func TestDamageIsRefusedOrHarmless(t *testing.T) {
 	t.Parallel()
 	count := tier.Count(10, 60)
@@ -356,7 +356,10 @@ func TestDamageIsRefusedOrHarmless(t *testing.T) {
 		}
 		count = n
 	}
-	seed := rand.Uint64()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("RISKNET_CORRUPTIONS_SEED"), "1"), 10, 64)
+	if err != nil {
+		t.Fatalf("RISKNET_CORRUPTIONS_SEED: %v", err)
+	}
 	t.Logf("seed %d", seed)
 	rnd := rand.New(rand.NewPCG(seed, 0))
 	f := newFixture(t)

@@ -25,6 +25,7 @@ func TestMatrix(t *testing.T) {
 	m := &rowRunner{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 5),
 		seed: uint64(intFromEnv(t, "RISKNET_CHAOS_SEED", int(time.Now().Unix())))}
 	t.Logf("RISKNET_CHAOS_SEED=%d", m.seed)
+	t.Setenv("RISKNET_CORRUPTIONS_SEED", strconv.FormatUint(m.seed, 10))
 	allCrashPoints, err := CrashPoints(root)
 	if err != nil {
 		t.Fatal(err)

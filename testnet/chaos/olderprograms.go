@@ -5,7 +5,6 @@ package chaos
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,18 +16,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// protocolByRelease maps the commit of each release that lacks today's protocol version to the newest
-// one that it supports.
-var protocolByRelease = olderProtocols()
-
-func olderProtocols() map[string]uint32 {
-	protocols := map[string]uint32{}
-	for _, release := range releases.All {
-		if release.Protocol < risk.ProtocolVersion {
-			protocols[release.Commit] = release.Protocol
-		}
-	}
-	return protocols
+// olderReleases returns the releases that lack today's protocol version.
+func olderReleases() []releases.Release {
+	return slices.DeleteFunc(slices.Clone(releases.All), func(r releases.Release) bool { return r.Protocol >= risk.ProtocolVersion })
 }
 
 // missingReleaseError counts as a missing program.
@@ -39,7 +29,8 @@ func (missingReleaseError) Is(target error) bool { return target == exec.ErrNotF
 // checkReleasesAvailable returns an error if neither the binaries nor the sources of the releases are
 // available.
 func checkReleasesAvailable() error {
-	for _, commit := range slices.Sorted(maps.Keys(protocolByRelease)) {
+	for _, release := range olderReleases() {
+		commit := release.Commit
 		if dir := os.Getenv("RISKNET_CHAOS_RELEASES"); dir != "" {
 			if _, err := os.Stat(filepath.Join(dir, commit)); err != nil {
 				return missingReleaseError{fmt.Errorf("RISKNET_CHAOS_RELEASES: %w", err)}
@@ -51,20 +42,25 @@ func checkReleasesAvailable() error {
 	return nil
 }
 
-// buildReleases builds the earlier releases from the git history, unless RISKNET_CHAOS_RELEASES
-// points to prebuilt binaries.
+// buildReleases chooses a release for each run. It builds only these from the git history, unless
+// RISKNET_CHAOS_RELEASES points to prebuilt binaries.
 func buildReleases(ctx context.Context, r *rig, _ *networkOptions) (func(), error) {
+	r.releases = olderReleases()
+	for len(r.releases) > r.runs {
+		unused := r.random.IntN(len(r.releases))
+		r.releases = slices.Delete(r.releases, unused, unused+1)
+	}
 	r.releasesDir = os.Getenv("RISKNET_CHAOS_RELEASES")
 	if r.releasesDir != "" {
 		return nil, nil
 	}
 	r.releasesDir = filepath.Join(r.dir, "releases")
 	cleanup := func() { _ = os.RemoveAll(r.releasesDir) }
-	for commit := range protocolByRelease {
+	for _, release := range r.releases {
 		build := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c",
-			`"$(git rev-parse --show-toplevel)/.ci/build-release" "$2" "$1/$2"`, "build", r.releasesDir, commit)
+			`"$(git rev-parse --show-toplevel)/.ci/build-release" "$2" "$1/$2"`, "build", r.releasesDir, release.Commit)
 		if text, err := build.CombinedOutput(); err != nil {
-			return cleanup, fmt.Errorf("build %s: %w: %s", commit, err, text)
+			return cleanup, fmt.Errorf("build %s: %w: %s", release.Name, err, text)
 		}
 	}
 	return cleanup, nil
@@ -73,17 +69,18 @@ func buildReleases(ctx context.Context, r *rig, _ *networkOptions) (func(), erro
 // startOlderProgram raises the protocol version, and then starts an older release on a random
 // node's data. The release does not support that version, so it must never become ready.
 func startOlderProgram(ctx context.Context, r *rig) error {
-	protocol, err := r.raiseProtocol(ctx)
+	release := r.releases[(r.run-1)%len(r.releases)]
+	protocol, err := r.raiseProtocol(ctx, release.Protocol+1)
 	if err != nil {
 		return err
 	}
-	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(protocolByRelease)), func(commit string) bool { return protocolByRelease[commit] >= protocol })
-	release, name := olderReleases[r.random.IntN(len(olderReleases))], r.randomNode()
+	name := r.randomNode()
+	r.logf("starting %s on the data of %s, at protocol %d", release.Name, name, protocol)
 	r.expectFailures(name)
 	if err := r.Stop(name); err != nil {
 		return err
 	}
-	r.programs[name] = filepath.Join(r.releasesDir, release)
+	r.programs[name] = filepath.Join(r.releasesDir, release.Commit)
 	err = r.startProcess(name)
 	delete(r.programs, name)
 	if err != nil {
@@ -92,7 +89,7 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	for deadline := time.Now().Add(r.randomDuration(5*time.Second, 15*time.Second)); time.Now().Before(deadline) && wait(ctx, 50*time.Millisecond); {
 		if status, err := r.nodeStatus(ctx, name); err == nil && status.Ready {
 			// The node wrongly claims that its data is current, which violates AnswersShowAge.
-			r.witness.Violate(AnswersShowAge, name, "release %s became ready although it does not support protocol version %d", release, protocol)
+			r.witness.Violate(AnswersShowAge, name, "release %s became ready although it does not support protocol version %d", release.Name, protocol)
 			break
 		}
 	}
@@ -102,19 +99,14 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	return r.startNodes(ctx, name)
 }
 
-// raiseProtocol raises the network's protocol version to 7, or sometimes by one more, and returns
-// the new version. A network's version cannot be lowered. So once the newest version is reached,
-// raiseProtocol sometimes requests a fresh network for the next run.
-func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
+// raiseProtocol raises the network's protocol version to at least target, and returns the new version.
+func (r *rig) raiseProtocol(ctx context.Context, target uint32) (uint32, error) {
 	hub := r.clientsByNode["n1"]
 	network, err := hub.Network(ctx)
 	if err != nil {
 		return 0, err
 	}
-	protocol, target := network.Protocol, uint32(7)
-	if protocol >= target && r.random.IntN(2) == 0 {
-		target = min(protocol+1, risk.ProtocolVersion)
-	}
+	protocol := network.Protocol
 	author, err := client.NewAuthor(ctx, hub)
 	for ; err == nil && protocol < target; protocol++ {
 		_, err = client.RaiseProtocol(ctx, hub, author, protocol+1)
@@ -122,6 +114,5 @@ func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	if err != nil {
 		return 0, fmt.Errorf("raise the protocol version to %d: %w", protocol, err)
 	}
-	r.replaceNetwork = protocol == risk.ProtocolVersion && r.random.IntN(3) == 0
 	return protocol, nil
 }
