@@ -11,7 +11,7 @@ const readme = "../../README.md"
 
 // readmeCommands lists the commands of the README's first block. TestReadmeGuide runs the first, and
 // .ci/run runs the second. TestReadmeGuideAfterTheDemo runs the other blocks.
-var readmeCommands = []string{"go run ./cmd/risknet demo\n", "go test ./...\n"}
+var readmeCommands = []string{"go run -v ./cmd/risknet demo\n", "go test ./...\n"}
 
 func TestReadmeIsShortAndHasOnlyTestedCommands(t *testing.T) {
 	for _, path := range []string{readme, chinesePagePath(readme)} {
