@@ -20,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/ledger"
@@ -29,7 +30,10 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(quicktests.New(m)) }
+func TestMain(m *testing.M) {
+	timelimit.Extend()
+	goleak.VerifyTestMain(quicktests.New(m))
+}
 
 // testNetwork is a running local network with listings. profile and tls belong to its auditor.
 type testNetwork struct {

@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/access/savednodes"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 )
 
 // Client calls the nodes of one network with one profile.
@@ -143,7 +144,7 @@ func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.Client
 	var explainedErr error // from a node that is up, which says more than a sibling's silence
 	var refused certFailures
 	for tries, wait := 1, minRetryPause; ; tries, wait = tries+1, nextWait(wait) {
-		attemptCtx, cancel := context.WithTimeout(ctx, askTimeout)
+		attemptCtx, cancel := context.WithTimeout(ctx, timelimit.Of(askTimeout))
 		conn, err := c.attemptWithConn(attemptCtx, !c.pinned, call)
 		allRefusedCert := refused.addAndCheckAllFailed(conn, err)
 		cancel()

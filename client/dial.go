@@ -24,6 +24,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/usecase/ownwrites"
 	"github.com/risknet/risknet/risk"
 )
@@ -120,7 +121,7 @@ func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles
 		grpc.WithTransportCredentials(&nodeCredentials{credentials.NewTLS(config), config, files}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReceiveBytes), grpc.ForceCodecV2(newCodec())),
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow),
-		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 3 * time.Second,
+		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: timelimit.Of(3 * time.Second),
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
 		grpc.WithNoProxy(), // ignore HTTPS_PROXY, which is meant for web traffic

@@ -26,6 +26,7 @@ import (
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/rpcerror"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/ledgerhttp"
@@ -67,7 +68,7 @@ func (p *peers) dial(address nodeAddress) (*grpc.ClientConn, error) {
 		grpc.WithTransportCredentials(&nodeCredentials{TransportCredentials: credentials.NewTLS(&tls.Config{}), own: p.creds, expected: expected}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.NewCodec()), grpc.MaxCallRecvMsgSize(16<<20)),
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow),
-		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 2 * time.Second,
+		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: timelimit.Of(2 * time.Second),
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),
 		grpc.WithIdleTimeout(peerIdleTimeout),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * time.Second}))

@@ -21,6 +21,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/node"
@@ -34,6 +35,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(max(6, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
+	timelimit.Extend()
 	goleak.VerifyTestMain(quicktests.New(m))
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/installed"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -97,7 +98,7 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 		Certificate: privateCA.file("member.pem"), Key: privateCA.file("member.key")}, "")
 	n.must(err)
 	defer c.Close()
-	asker, err := client.NewAsker(n.ctx, c, client.AskerConfig{})
+	asker, err := client.NewAsker(n.ctx, c, client.AskerConfig{Timeout: await.Patience})
 	n.must(err)
 	defer asker.Close()
 	var q client.Question

@@ -7,13 +7,17 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/internal/testkit/quicktests"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )
 
-func TestMain(m *testing.M) { os.Exit(quicktests.New(m).Run()) }
+func TestMain(m *testing.M) {
+	timelimit.Extend()
+	os.Exit(quicktests.New(m).Run())
+}
 
 // network has real nodes in the test's process. Its profiles are hub, member-1 and so on, and auditor.
 type network struct {

@@ -16,12 +16,18 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/sys/timelimit"
 	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
 )
+
+func TestMain(m *testing.M) {
+	timelimit.Extend()
+	m.Run()
+}
 
 // network has the nodes n1 to n3 of hub, member-1 and member-2. Only n1 votes. Their log is in dir.
 type network struct {
@@ -72,9 +78,12 @@ func (n *network) author(institution string) *client.Author {
 	return must(client.NewAuthor(n.ctx, n.clients[institution]))
 }
 
-// catchUp waits until all nodes have the leader's ledger.
+// catchUp waits until all nodes have the longest ledger.
 func (n *network) catchUp() {
-	size := n.Node("n1").Head().Size
+	var size uint64
+	for _, planned := range n.Plan.Nodes { // a follower can apply an entry before the leader does
+		size = max(size, n.Node(planned.Name).Head().Size)
+	}
 	for _, planned := range n.Plan.Nodes {
 		n.require(n.Node(planned.Name).AwaitSize(n.ctx, size))
 	}

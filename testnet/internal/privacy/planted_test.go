@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -23,6 +24,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/testkit/await"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -219,6 +221,7 @@ func TestPlantedNumbersAreNotStored(t *testing.T) {
 
 // readCopies returns the backups, the exported listings, and the feed that risknet-export copies.
 func (n *network) readCopies() map[string][]byte {
+	n.catchUp()
 	copies := map[string][]byte{}
 	for name, c := range n.clients {
 		var backup bytes.Buffer
@@ -230,10 +233,13 @@ func (n *network) readCopies() map[string][]byte {
 		add("the export", l)
 		return nil
 	}))
-	for page := (&apiv1.ReadFeedResponse{More: true}); page.More; {
+	// The feed lags behind the node's logs, so More alone does not mark its end.
+	page, untilMs := &apiv1.ReadFeedResponse{}, time.Now().UnixMilli()
+	await.Condition(n.t, "the feed to be complete", func() bool {
 		page = must(apiv1.NewFeedClient(n.conn("member-1")).ReadFeed(n.ctx, &apiv1.ReadFeedRequest{Cursor: page.Cursor}))
 		add("the feed", page)
-	}
+		return !page.More && page.CompleteUntilMs >= untilMs
+	})
 	own := must(apiv1.NewOwnDataClient(n.conn("member-1")).BackupOwnData(n.ctx, &apiv1.BackupOwnDataRequest{}))
 	for part, err := own.Recv(); err == nil; part, err = own.Recv() {
 		add("the backup of own data", part)
