@@ -1,5 +1,5 @@
-# Builds the release files for a tag. A maintainer signs and publishes a release; see CONTRIBUTING.md.
-# This workflow has never run on GitHub.
+# Builds the release files for a tag, after all steps have passed. A maintainer signs and publishes
+# a release; see CONTRIBUTING.md. This workflow has never run on GitHub.
 name: release
 
 on:
@@ -10,7 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   build:
+    needs: test
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:

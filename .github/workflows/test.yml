@@ -1,10 +1,11 @@
-# Runs each step of .ci/run as a separate job. This workflow has never run on GitHub.
+# Runs each step of ".ci/run release" as a separate job. This workflow has never run on GitHub.
 name: test
 
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -20,20 +21,24 @@ jobs:
           - repotest
           - catalog
           - vet
-          - install
+          - quick
           - lint
+          - scripts
+          - install
           - consistency
-          - compute
-          - race-check
-          - faults
+          - packages
+          - commands
+          - networks
+          - console
+          - browser
           - examples
           - warehouse
           - cleanroot
           - upgrade
-          - browser
-          - race
+          - faults
           - crashes
-          - tests
+          - race-check
+          - race
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # The steps install Debian packages, and create mounts and network namespaces.

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Slow tests need the build tag "guides". .ci/run runs them before a change lands.
+// Slow tests need the build tag "guides". The gate runs TestLongScripts, and ".ci/run commands" the others.
 
 // TestLongScripts runs the scripts that start a network, except the few in TestScripts.
 func TestLongScripts(t *testing.T) { runScripts(t, "testdata/script/long") }

@@ -1,5 +1,5 @@
 // Package tier lets a test do less work in a plain "go test" than with the build tag guides, which
-// .ci/run passes.
+// the slow steps of .ci/run pass.
 package tier
 
 // Count returns full if the tests were built with the tag guides, and quick otherwise.
