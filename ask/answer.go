@@ -35,7 +35,7 @@ type Answer struct {
 	// has no fixed end. In either case, check again before you pay out.
 	SettlementUntilMillis int64 `json:"settlementUntilMs,string"`
 	// PayerWarning is a neutral sentence to show to the payer if the merchant might fail to deliver
-	// prepaid goods. PayerWarningZH is the same in Chinese. Both are usually empty.
+	// prepaid goods, or the payee might be a scam. PayerWarningZH is the same in Chinese. Both are usually empty.
 	PayerWarning   string `json:"payerWarning"`
 	PayerWarningZH string `json:"payerWarningZh"`
 	// AdvisoryOnly means that your institution has not gone live on the network yet. Let your
@@ -86,6 +86,8 @@ type Reason struct {
 	Advice  Advice `json:"advice"`
 	Text    string `json:"text"`
 	TextZH  string `json:"textZh"`
+	// LimitAmount is the amount of a rule that advises Limit, or nil.
+	LimitAmount *int64 `json:"limitAmount,string,omitempty"`
 	// PublicText is what a customer may be told about a rule. It may be empty. Text may reveal thresholds.
 	PublicText   string `json:"publicText,omitempty"`
 	PublicTextZH string `json:"publicTextZh,omitempty"`

@@ -36,7 +36,7 @@ const (
 	Dropped  Status = "dropped"   // in shadow: the queue is full or closed
 )
 
-// Result is how a check has ended. Act on Action and Settlement.
+// Result is how a check has ended. Carry out its [Result.Duties].
 type Result struct {
 	// Action is Advice, or OwnSystemDecides in shadow and while your institution is not live. With
 	// the status NoAnswer, it is Config.OnNoAnswer.

@@ -41,12 +41,37 @@ func main() {
 		if _, err := fmt.Scanln(&transaction, &amountFen, &merchant); err != nil {
 			return
 		}
-		result := node.Decide(context.Background(), ask.Payment{
+		payment := ask.Payment{
 			TransactionID: transaction, Amount: amountFen, Currency: "CNY",
 			Subjects: []ask.Subject{ask.Payee("merchant", merchant)},
-		})
+		}
+		result := node.Decide(context.Background(), payment)
 		fmt.Printf("%s: %s\n", transaction, describe(result))
+		fmt.Println(transaction, carryOut(node, payment, result))
 	}
+}
+
+const limitCap = 100_000 // fen, for a limit that names no amount
+
+// verifyPayer stands in for your authentication. If you name the payer, also call RecordIdentityCheck.
+func verifyPayer() bool { return os.Getenv("PAYER_VERIFICATION") == "passed" }
+
+// carryOut verifies the payer at most once, and checks a lowered amount again.
+func carryOut(node *ask.Client, payment ask.Payment, result ask.Result) string {
+	duties := result.Duties(limitCap)
+	if duties.Deny || duties.MaxAmount != nil && *duties.MaxAmount == 0 || duties.Verify && !verifyPayer() {
+		return "is declined"
+	}
+	if duties.MaxAmount != nil && payment.Amount > *duties.MaxAmount {
+		payment.Amount = *duties.MaxAmount // if the payer agrees
+		again := node.Decide(context.Background(), payment).Duties(limitCap)
+		isTooHigh := again.MaxAmount != nil && payment.Amount > *again.MaxAmount
+		if again.Deny || isTooHigh || again.Verify && !duties.Verify && !verifyPayer() {
+			return "is declined"
+		}
+		duties.Settlement = cmp.Or(again.Settlement, duties.Settlement)
+	}
+	return fmt.Sprintf("may proceed with %d fen, settlement %s", payment.Amount, cmp.Or(duties.Settlement, "as usual"))
 }
 
 func logAdvice(payment ask.Payment, result ask.Result) {

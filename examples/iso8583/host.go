@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"sync"
 	"time"
 
 	"github.com/moov-io/iso8583"
@@ -15,7 +16,7 @@ import (
 // deadline is how long an authorization can wait for risknet.
 const deadline = time.Second
 
-// maxLimitedAmount is the largest amount to authorize if risknet advises a limit, in fen (0.01 CNY).
+// maxLimitedAmount is the largest amount to authorize under a limit that names no amount, in fen (0.01 CNY).
 const maxLimitedAmount = 100_000
 
 // Response codes (DE 39), as UnionPay uses them. Only "00" approves a payment.
@@ -91,42 +92,32 @@ func (h *host) decide(p *payment) responseFields {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
 	answer, err := h.node.Check(ctx, p.nodeRequest())
-	if err != nil { // never approve if the check fails
+	if err != nil { // the empty answer requires verification
 		log.Printf("%q: step_up, because %v", p.Reference, err)
-		return responseFields{Code: verifyPayer}
+	} else {
+		log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
 	}
-	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
 	if answer.AdvisoryOnly { // the institution is not in production yet or is suspended, so ignore the advice
 		return h.systems.authorize(p)
 	}
-	switch answer.Advice {
-	case ask.Allow, ask.Observe, ask.DelaySettlement, ask.HoldFunds:
-		return h.authorize(p, answer)
-	case ask.Limit:
-		if p.Currency != "156" || p.Amount > maxLimitedAmount { // 156 is CNY
-			return responseFields{Code: overLimit}
-		}
-		return h.authorize(p, answer)
-	case ask.Deny:
+	var limitCap int64
+	if p.Currency == "156" { // CNY; in another currency, only a limit with an amount lets a payment pass
+		limitCap = maxLimitedAmount
+	}
+	duties := ask.Result{Action: answer.Advice, Settlement: answer.Settlement, Answer: answer}.Duties(limitCap)
+	switch {
+	case duties.Deny:
 		return responseFields{Code: suspectedFraud}
-	default: // step_up, or advice added in a later version
+	case duties.MaxAmount != nil && p.Amount > *duties.MaxAmount: // a lower amount is a new request
+		return responseFields{Code: overLimit}
+	case duties.Verify && !h.systems.hasVerifiedPayer(p):
 		return responseFields{Code: verifyPayer}
-	}
-}
-
-// authorize handles a payment that risknet has not rejected. It forwards any settlement advice, and
-// then runs the institution's usual authorization.
-func (h *host) authorize(p *payment, answer ask.Answer) responseFields {
-	settlement := answer.Settlement // may be set regardless of answer.Advice
-	if settlement == "" && (answer.Advice == ask.DelaySettlement || answer.Advice == ask.HoldFunds) {
-		settlement = answer.Advice // older nodes do not set Settlement
-	}
-	if settlement == "" {
+	case duties.Settlement == "":
 		return h.systems.authorize(p)
 	}
 	// Notify the settlement system before authorizing. In the opposite order, a crash between the
 	// two steps could let the merchant be paid.
-	if err := h.systems.withhold(p, settlement, answer.SettlementUntilMillis); err != nil {
+	if err := h.systems.withhold(p, duties.Settlement, answer.SettlementUntilMillis); err != nil {
 		log.Printf("%q: failed to notify the settlement system: %v", p.Reference, err)
 		return responseFields{Code: verifyPayer}
 	}
@@ -137,6 +128,14 @@ func (h *host) authorize(p *payment, answer ask.Answer) responseFields {
 // calls. They are called again for a repeated request, and must not book that payment twice.
 type backend struct {
 	settlement io.Writer
+	verified   sync.Map // reference numbers
+}
+
+// hasVerifiedPayer reports whether the payer was verified for this payment, after the response code 01. That
+// settles the duty even if the node asks again, as a stale node does. This example verifies nobody.
+func (b *backend) hasVerifiedPayer(p *payment) bool {
+	_, isVerified := b.verified.Load(p.Reference)
+	return isVerified
 }
 
 // authorize is the institution's usual authorization. In this example, every card has a balance of

@@ -19,6 +19,7 @@ type testNetwork struct {
 	t       *testing.T
 	dir     string
 	program string // path of the risknet binary
+	source  string // directory of the risknet module
 }
 
 // startNetwork builds risknet from the module that go.mod selects, and starts a network.
@@ -26,8 +27,8 @@ func startNetwork(t *testing.T) *testNetwork {
 	t.Helper()
 	n := &testNetwork{t: t, dir: t.TempDir()}
 	n.program = filepath.Join(n.dir, "risknet")
-	source := strings.TrimSpace(n.output(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/risknet/risknet")))
-	n.output(exec.Command("go", "build", "-C", source, "-o", n.program, "./cmd/risknet"))
+	n.source = strings.TrimSpace(n.output(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/risknet/risknet")))
+	n.output(exec.Command("go", "build", "-C", n.source, "-o", n.program, "./cmd/risknet"))
 	t.Cleanup(func() { n.run("hub", "testnet", "down", "--dir", "net") })
 	n.run("", "testnet", "up", "--dir", "net", "--institutions", "hub,member-1,member-1")
 	return n

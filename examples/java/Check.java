@@ -7,6 +7,7 @@
 // merchant. With RISKNET_MODE=shadow, your own system decides. See docs/integrate/java.md.
 
 import io.github.risknet.Action;
+import io.github.risknet.Duties;
 import io.github.risknet.Mode;
 import io.github.risknet.Payment;
 import io.github.risknet.Result;
@@ -17,6 +18,8 @@ import java.util.Locale;
 import java.util.Scanner;
 
 class Check {
+  static final long LIMIT_CAP = 100_000; // fen, for a limit that names no amount
+
   public static void main(String[] args) {
     String chosen = System.getenv().getOrDefault("RISKNET_MODE", "enforce");
     Mode mode = Mode.valueOf(chosen.toUpperCase(Locale.ROOT));
@@ -24,12 +27,38 @@ class Check {
     try (Risknet risknet = Risknet.settings(mode).nodes(nodes).tls(Paths.get(args[0])).open()) {
       risknet.addListener(Check::logAdvice);
       for (Scanner in = new Scanner(System.in); in.hasNext(); ) {
-        Payment payment = Payment.of(in.next())
-            .amount(in.nextLong(), "CNY")
-            .payee("merchant", in.next());
-        System.out.println(payment.transactionId() + ": " + describe(risknet.check(payment)));
+        String id = in.next();
+        long fen = in.nextLong();
+        Payment payment = Payment.of(id).amount(fen, "CNY").payee("merchant", in.next());
+        Result result = risknet.check(payment);
+        System.out.println(id + ": " + describe(result));
+        System.out.println(id + " " + carryOut(risknet, payment, fen, result));
       }
     }
+  }
+
+  // Stands in for your authentication. If you name the payer, also call recordIdentityCheck.
+  static boolean verifyPayer() {
+    return "passed".equals(System.getenv("PAYER_VERIFICATION"));
+  }
+
+  // Verifies the payer at most once, and checks a lowered amount again.
+  static String carryOut(Risknet risknet, Payment payment, long fen, Result result) {
+    Duties duties = result.duties(LIMIT_CAP);
+    long max = duties.maxAmount().orElse(Long.MAX_VALUE);
+    if (duties.deny() || max == 0 || duties.verify() && !verifyPayer()) {
+      return "is declined";
+    }
+    String settlement = duties.settlement().map(Check::word).orElse("as usual");
+    if (fen > max) { // and the payer agrees to the lower amount
+      Duties again = risknet.check(payment.amount(max, "CNY")).duties(LIMIT_CAP);
+      boolean isTooHigh = max > again.maxAmount().orElse(max);
+      if (again.deny() || isTooHigh || again.verify() && !duties.verify() && !verifyPayer()) {
+        return "is declined";
+      }
+      settlement = again.settlement().map(Check::word).orElse(settlement);
+    }
+    return "may proceed with " + Math.min(fen, max) + " fen, settlement " + settlement;
   }
 
   static void logAdvice(Payment payment, Result result) {

@@ -9,8 +9,32 @@ merchant. With RISKNET_MODE=shadow, your own system decides. See docs/integrate/
 """
 import os
 import sys
+from dataclasses import replace
 
 from risknet import Action, Client, Payment, Result, payee
+
+LIMIT_CAP = 100_000  # fen, for a limit that names no amount
+
+
+def verify_payer() -> bool:
+    """Stands in for your authentication. If you name the payer, also call record_identity_check."""
+    return os.environ.get("PAYER_VERIFICATION") == "passed"
+
+
+def carry_out(risknet: Client, payment: Payment, result: Result) -> str:
+    """Verifies the payer at most once, and checks a lowered amount again."""
+    duties = result.duties(LIMIT_CAP)
+    if duties.deny or duties.max_amount == 0 or (duties.verify and not verify_payer()):
+        return "is declined"
+    settlement = duties.settlement
+    if duties.max_amount is not None and payment.amount > duties.max_amount:
+        payment = replace(payment, amount=duties.max_amount)  # if the payer agrees
+        again = risknet.check(payment).duties(LIMIT_CAP)
+        is_too_high = again.max_amount is not None and payment.amount > again.max_amount
+        if again.deny or is_too_high or (again.verify and not duties.verify and not verify_payer()):
+            return "is declined"
+        settlement = again.settlement or settlement
+    return f"may proceed with {payment.amount} fen, settlement {settlement or 'as usual'}"
 
 
 def log_advice(payment: Payment, result: Result) -> None:
@@ -38,9 +62,11 @@ def main() -> None:
     with Client(mode=mode, tls=sys.argv[1], nodes=sys.argv[2:], on_result=log_advice) as risknet:
         for line in sys.stdin:
             transaction, fen, merchant = line.split()
-            result = risknet.check(Payment(transaction, int(fen), "CNY", [payee("merchant", merchant)]))
-            # One write for the whole line, because other threads log at the same time.
-            sys.stdout.write(f"{transaction}: {describe(result)}\n")
+            payment = Payment(transaction, int(fen), "CNY", [payee("merchant", merchant)])
+            result = risknet.check(payment)
+            outcome = carry_out(risknet, payment, result)
+            # One write for both lines, because other threads log at the same time.
+            sys.stdout.write(f"{transaction}: {describe(result)}\n{transaction} {outcome}\n")
             sys.stdout.flush()
 
 

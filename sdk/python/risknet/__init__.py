@@ -6,13 +6,14 @@ from ._nodes import NodeState
 from ._payment import Outcome, Payment, Subject, payee, payer
 from ._report import Report, ReportStatus
 from ._request import RisknetError
-from ._result import Action, Mode, Reason, Result, Status
+from ._result import Action, Duties, Mode, Reason, Result, Status
 
 __all__ = [
     "Action",
     "Alert",
     "AlertPage",
     "Client",
+    "Duties",
     "Mode",
     "NodeState",
     "Outcome",

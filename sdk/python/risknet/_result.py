@@ -56,8 +56,18 @@ class Reason:
 
 
 @dataclass(frozen=True)
+class Duties:
+    """What the payment system must do; see docs/integrate/answer.md."""
+
+    deny: bool = False
+    verify: bool = False  # once for each payment
+    max_amount: int | None = None  # in minor units; it may be 0. Check a lowered amount again
+    settlement: Action | None = None  # also beside deny, before a payout
+
+
+@dataclass(frozen=True)
 class Result:
-    """Act on action and settlement."""
+    """Carry out its duties()."""
 
     action: Action  # OWN_SYSTEM_DECIDES in shadow, while your institution is not live, or by on_no_answer
     status: Status
@@ -78,6 +88,22 @@ class Result:
     network_advice: Action | None = None  # the advice without that set
     shadow: tuple[str, ...] = ()  # the rules in shadow mode that matched
     own_controls_old: bool = False  # the node may lack changes made at your other nodes
+
+    def duties(self, limit_cap: int) -> Duties:
+        """Returns all duties that follow from action. limit_cap is your amount for a limit without one."""
+        if self.action is Action.OWN_SYSTEM_DECIDES:
+            return Duties()
+        if self.action in (Action.ALLOW, Action.OBSERVE, Action.DENY):
+            return Duties(deny=self.action is Action.DENY, settlement=self.settlement)
+        limits = [reason.limit_amount for reason in self.reasons if reason.advice is Action.LIMIT]
+        if self.limit_amount is not None or (self.action is Action.LIMIT and not limits):
+            limits.append(self.limit_amount)
+        is_about_funds = self.action in (Action.DELAY_SETTLEMENT, Action.HOLD_FUNDS)
+        return Duties(
+            verify=self.action is Action.STEP_UP or any(r.advice is Action.STEP_UP for r in self.reasons),
+            max_amount=min((limit_cap if limit is None else limit for limit in limits), default=None),
+            settlement=self.settlement or (self.action if is_about_funds else None),  # older nodes send none
+        )
 
 
 _ADVICE = {action.value: action for action in Action if action is not Action.OWN_SYSTEM_DECIDES}

@@ -10,7 +10,7 @@ public enum Action {
   OBSERVE,
   /** Verify the payer, and authorize if that succeeds. */
   STEP_UP,
-  /** Authorize up to {@link Result#limitAmount}. Without an amount, follow each reason. */
+  /** Limit the amount, and possibly verify the payer; see {@link Result#duties}. */
   LIMIT,
   /** Authorize, and settle with the merchant later. */
   DELAY_SETTLEMENT,

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** How a check has ended. Act on {@link #action} and {@link #settlement}. */
+/** How a check has ended. Carry out its {@link #duties}. */
 public final class Result {
   /** Whether there is an answer, and why not. */
   public enum Status {
@@ -53,6 +53,14 @@ public final class Result {
       return Action.OWN_SYSTEM_DECIDES;
     }
     return status == Status.NO_ANSWER ? onNoAnswer : advice();
+  }
+
+  /**
+   * Returns all duties that follow from {@link #action}. The argument is your own largest amount,
+   * in minor units, for a LIMIT that names none.
+   */
+  public Duties duties(long limitCap) {
+    return new Duties(this, limitCap);
   }
 
   /** Returns the advice even in shadow. It is STEP_UP if it is missing or unknown. */
