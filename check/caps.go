@@ -15,6 +15,19 @@ type subjectStanding struct {
 	weight       risk.Weight            // of listings
 	protection   *risk.ProtectionDetail // nil unless a protection applies
 	isOverridden bool                   // an exception replaces the listings
+	isPayee      bool
+	isRefund     bool
+}
+
+// sparesRefund reports whether a listing must not stop the payment, because that would keep a victim's money with
+// the accused payee.
+func (s *subjectStanding) sparesRefund(detail *risk.ListingDetail) bool {
+	return s.isRefund && (s.isPayee || detail.Body.Part == risk.CaseRoleVictim) &&
+		!isFromAuthority(detail) && !risk.IsSecretRisk(uint32(detail.Listing.Item.Code))
+}
+
+func isFromAuthority(detail *risk.ListingDetail) bool {
+	return detail.ByHub && detail.Listing.Item.Origin.Kind == risk.OriginAuthority
 }
 
 // Weigh weighs all listings of a subject under the view's policy and protocol.
@@ -46,7 +59,7 @@ func (v *View) standingOf(tokens []risk.TokenLookup, listings []*risk.ListingDet
 
 // mayBind reports whether a listing in force comes from an authority, and no complaint keeps it from denying.
 func mayBind(detail *risk.ListingDetail, now int64) bool {
-	return detail.ByHub && detail.Listing.Item.Origin.Kind == risk.OriginAuthority && detail.Body.Part != risk.CaseRoleVictim &&
+	return isFromAuthority(detail) && detail.Body.Part != risk.CaseRoleVictim &&
 		detail.ActiveAt(now) && capByComplaint(&detail.Listing, now) == risk.Deny
 }
 
@@ -79,6 +92,9 @@ func (v *View) capListing(detail *risk.ListingDetail, s *subjectStanding) risk.W
 	}
 	if s.protection != nil && !isBinding || detail.IsTentative() || detail.Listing.IsMerchantLink() {
 		support.AtMost = min(support.AtMost, risk.StepUp)
+	}
+	if s.sparesRefund(detail) {
+		support.AtMost = min(support.AtMost, risk.Observe)
 	}
 	// A link shares the complaints about its source.
 	support.AtMost = min(support.AtMost, capByComplaint(&detail.Listing, s.now), capByComplaint(&detail.Report().Listing, s.now))

@@ -122,7 +122,7 @@ func (w *workspace) reset(view *View, q *Query) {
 	w.resetVelocity()
 	w.facts.ResetOnly(w.filledFacts)
 	w.filledFacts = rules.FilledSubjects{}
-	w.facts.Payment = q.Payment
+	w.facts.Payment, w.facts.Protocol = q.Payment, view.protocol
 	w.isLookUp = q.IsLookUp
 	if w.phase = q.Payment.Phase; !w.phase.Valid() {
 		w.phase = risk.PhaseIn

@@ -71,13 +71,18 @@ func (w *workspace) addImpliedReasons() {
 	}
 	for i := range reasons {
 		r := &reasons[i]
+		isAboutPayee := (r.Rule == "" || r.Rule == risk.ReasonOverride) && w.subjects[r.Subject].isOnPayeesSide()
+		if isAboutPayee && r.Advice == risk.Deny && duty.DenyHoldsPayout(w.view.protocol, &w.facts.Payment) {
+			repeat(*r, risk.HoldFunds)
+		}
 		if r.Rule != "" {
 			continue
 		}
 		if isHiddenByCase(r, reasons) {
 			repeat(*r, r.Advice)
 		}
-		if duty.KeepsVerification(r.Advice, w.subjects[r.Subject].isOnPayeesSide()) {
+		canWithhold := isAboutPayee && (duty.IsAcquired(r.Kind) || w.view.protocol < duty.CallerProtocol)
+		if duty.KeepsVerification(r.Advice, canWithhold) {
 			repeat(*r, risk.StepUp)
 		}
 	}
@@ -91,7 +96,7 @@ func isHiddenByCase(r *risk.Reason, reasons []risk.Reason) bool {
 	}
 	for i := range reasons {
 		other := &reasons[i]
-		if other.Rule == "" && other.Advice > r.Advice && duty.Of(r.Advice)&^duty.Of(other.Advice) != 0 && r.SameCase(other.Listing) {
+		if other.Rule == "" && other.Advice > r.Advice && !duty.Covers(other.Advice, r.Advice) && r.SameCase(other.Listing) {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/risknet/risknet/risk"
@@ -30,7 +31,8 @@ type Exception struct {
 	Reporter risk.ID
 	// Leaf is a ledger index at which the tied listing was current, or zero if unknown. A listing
 	// that was first reported after Leaf is a different listing. For a manual exception, Leaf is the
-	// last ledger index at the time Since.
+	// last ledger index at the time Since. With allow, it marks the release of a false positive, which
+	// yields to later evidence.
 	Leaf uint64
 	// Since is when a manual exception or an own-list entry was first added. A renewal keeps it. Zero
 	// means Changed.
@@ -97,10 +99,11 @@ type ExceptionChange struct {
 // shorter recentRows.
 type Exceptions struct {
 	hasher     hasher
-	filter     *index         // only its bloom filter is used; nil for the empty set
-	distinct   []Exception    // the exceptions that the rows refer to
-	recentRows []exceptionRow // sorted; replaces rows of baseRows with the same key
-	baseRows   []exceptionRow // sorted
+	filter     *index           // only its bloom filter is used; nil for the empty set
+	distinct   []Exception      // the exceptions that the rows refer to
+	holders    []*atomic.Uint64 // one for each of distinct, shared with derived sets; see verification.Record
+	recentRows []exceptionRow   // sorted; replaces rows of baseRows with the same key
+	baseRows   []exceptionRow   // sorted
 }
 
 // exceptionRow is a token and the index of its exception in distinct.
@@ -119,15 +122,23 @@ func (x *Exceptions) mayContain(fingerprint uint64) bool {
 
 // Lookup returns the last change for a key, or nil. The exception may have ended.
 func (x *Exceptions) Lookup(k Key) *Exception {
+	if i, ok := x.indexOf(k); ok {
+		return &x.distinct[i]
+	}
+	return nil
+}
+
+// indexOf returns the position of a key's last change in distinct.
+func (x *Exceptions) indexOf(k Key) (uint32, bool) {
 	for _, rows := range [...][]exceptionRow{x.recentRows, x.baseRows} {
 		pos, _ := slices.BinarySearchFunc(rows, k, func(r exceptionRow, k Key) int {
 			return cmp.Or(bytes.Compare(r.token[:], k.Token[:]), cmp.Compare(x.distinct[r.exception].Kind, k.Kind))
 		})
 		if pos < len(rows) && rows[pos].token == k.Token && x.distinct[rows[pos].exception].Kind == k.Kind {
-			return &x.distinct[rows[pos].exception]
+			return rows[pos].exception, true
 		}
 	}
-	return nil
+	return 0, false
 }
 
 // find returns the last change for k, and reports whether it is in force at now.
@@ -207,6 +218,7 @@ func (x *Exceptions) With(now int64, changes []ExceptionChange) (*Exceptions, []
 				index = uint32(len(next.distinct))
 				indexes[exception] = index
 				next.distinct = append(next.distinct, exception)
+				next.holders = append(next.holders, new(atomic.Uint64))
 				applied = append(applied, ExceptionChange{Exception: exception})
 			}
 			position := int(index) - len(x.distinct)
@@ -278,16 +290,19 @@ func (x *Exceptions) mergeRecentIntoBase(now int64) {
 	rows := x.merge(x.recentRows, x.baseRows)
 	total, kept := len(rows), rows[:0]
 	distinct, indexes := []Exception(nil), make([]uint32, len(x.distinct)) // indexes maps an old index to the new index plus one
+	var holders []*atomic.Uint64
 	for _, r := range rows {
 		if x.distinct[r.exception].Keep <= now {
 			continue
 		}
 		if indexes[r.exception] == 0 {
 			distinct = append(distinct, x.distinct[r.exception])
+			holders = append(holders, x.holders[r.exception])
 			indexes[r.exception] = uint32(len(distinct))
 		}
 		kept = append(kept, exceptionRow{r.token, indexes[r.exception] - 1})
 	}
+	x.holders = holders
 	added := x.recentRows
 	if blocks := bloomBlocks(len(kept)); x.filter == nil || blocks != x.filter.blocks || len(kept) < total {
 		x.distinct, x.baseRows, x.recentRows = distinct, kept, nil

@@ -13,7 +13,7 @@ import (
 // then to submit the payment again. The results of identity checks are stored in a separate
 // [Exceptions] set. Each key combines a payer identifier with a device; see [IdentityKeys]. A card
 // payment at a terminal has no device, so its identity check is valid for that payment only; see
-// [PaymentKeys]. An identity check that names a payment on a device has other keys; see verifiedpayment.go.
+// [PaymentKeys]. An identity check that names a payment has other keys; see verifiedpayment.go.
 
 // IsPayer reports whether the subject identifies the payer.
 func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payment.IdentifiesPayer(s.Kind) }
@@ -136,10 +136,13 @@ func (w *workspace) findVerification(q *Query) (reason risk.Reason, isFound bool
 	if w.view.identities.filter == nil || q == nil || q.Foreign != nil || w.isRecheck || w.verdict.Stale {
 		return reason, false
 	}
+	isDemanded := false // by an own list or exception, for each payment
 	for i := range w.verdict.Reasons {
-		if !allowsIdentityCheck(&w.verdict.Reasons[i]) {
+		r := &w.verdict.Reasons[i]
+		if !allowsIdentityCheck(r) {
 			return reason, false
 		}
+		isDemanded = isDemanded || r.Rule == risk.ReasonOverride && r.Advice == risk.StepUp
 	}
 	scope := identityScope{institution: q.Institution}
 	if q.Payment.TransactionID != "" && !q.hasPayersDevice() {
@@ -149,13 +152,17 @@ func (w *workspace) findVerification(q *Query) (reason risk.Reason, isFound bool
 	for _, listing := range w.inForce {
 		newestLeaf = max(newestLeaf, listing.Listing.ID.Leaf, listing.Listing.Rev.Leaf, listing.Listing.Cause.Leaf)
 	}
-	if passed, ok := w.findIdentityCheck(q, scope); ok && passed.leaf >= newestLeaf {
-		return identityReason(passed.subject, passed.expires, scope.payment != nil), true
-	}
-	if w.view.predatesDuties() || !q.hasPayersDevice() {
+	passed, ok := w.findIdentityCheck(q, scope)
+	isCovered, isAtPlace := ok && passed.leaf >= newestLeaf, scope.payment != nil
+	switch {
+	case isCovered && isAtPlace && !w.view.predatesDuties():
+		return w.findVerifiedPayment(q, passed, newestLeaf)
+	case isCovered && !isDemanded:
+		return identityReason(passed.subject, passed.expires, isAtPlace), true
+	case w.view.predatesDuties():
 		return reason, false
 	}
-	return w.findVerifiedPayment(q, newestLeaf)
+	return w.findVerifiedPayment(q, identityCheck{}, newestLeaf)
 }
 
 func (q *Query) hasPayersDevice() bool {
@@ -168,18 +175,16 @@ func (q *Query) hasPayersDevice() bool {
 }
 
 // allowsIdentityCheck reports whether an identity check can override step_up in a verdict with this
-// reason. It cannot if the node's data was stale or damaged, if a failed rule or unreadable input
-// imposes a duty, or if the institution's own exception demands step_up.
+// reason. It cannot if the node's data was stale or damaged, or if a failed rule or unreadable input
+// imposes a duty.
 func allowsIdentityCheck(r *risk.Reason) bool {
 	switch r.Rule {
 	case risk.ReasonStale, risk.ReasonDamage:
 		return false
 	case risk.ReasonError, risk.ReasonInput:
 		return r.Advice <= risk.Observe
-	case risk.ReasonOverride:
-		return r.Advice != risk.StepUp
 	}
-	return true // a listing or a rule
+	return true
 }
 
 // identityCheck combines the identity checks of all of a payer's identifiers. It holds the lowest
@@ -188,6 +193,7 @@ type identityCheck struct {
 	subject int    // index of an identifier of the payer
 	leaf    uint64 // the last ledger index at the time of the identity check
 	expires int64
+	changed int64
 }
 
 // findIdentityCheck returns the identity check that covers a query. Every payer identifier must
@@ -209,7 +215,7 @@ func (w *workspace) findIdentityCheck(q *Query, scope identityScope) (result ide
 			case e == nil:
 				return identityCheck{}, false
 			case !ok:
-				result, ok = identityCheck{i, e.Leaf, e.Expires}, true
+				result, ok = identityCheck{i, e.Leaf, e.Expires, e.Changed}, true
 			}
 			result.leaf, result.expires = min(result.leaf, e.Leaf), min(result.expires, e.Expires)
 		}

@@ -18,7 +18,7 @@ var lawWorlds = flag.Int("worlds", tier.Count(4, 40), "the number of random rule
 func TestLaws(t *testing.T) {
 	for seed := range uint64(*lawWorlds) {
 		random := rand.New(rand.NewPCG(seed, 11))
-		w := newWorld(t, random, risk.FirstProtocolWithDuties)
+		w := newWorld(t, random, risk.ProtocolVersion)
 		for range 60 {
 			l := lawTest{w, random, seed}
 			s := randomSituation(random)
@@ -66,13 +66,13 @@ func (l lawTest) floorForListings(s situation) {
 	more := s.with(randomListing(l.random, situationKeys[subject]))
 	before, after := l.check(s), l.check(more)
 	lost := dutiesOf(before) &^ dutiesOf(after)
-	// A payee's listing may rise from step_up to advice about funds, and the rules that it capped rise with it.
+	// A merchant's listing may rise from step_up to advice about funds, and the rules that it capped rise with it.
 	hasNotRisen := func(old risk.Reason) bool {
 		return asksForStepUp(old) && !slices.ContainsFunc(after.Reasons, func(r risk.Reason) bool {
 			return r.Rule == old.Rule && r.Listing == old.Listing && r.Advice.IsAboutMoney()
 		})
 	}
-	if isPayee := subject < 2; isPayee && !slices.ContainsFunc(before.Reasons, hasNotRisen) {
+	if isMerchant := subject == 0; isMerchant && !slices.ContainsFunc(before.Reasons, hasNotRisen) {
 		lost &^= duty.Verify
 	}
 	if lost != 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An exception other than allow is a judgment on the evidence at its time, so it must not hide later evidence.
+// An exception other than a manual allow is a judgment on the evidence at its time, so it must not hide later evidence.
 
 func (e *Exception) asManual() duty.Exception {
 	return duty.Exception{Advice: e.Advice, Since: cmp.Or(e.Since, e.Changed), Leaf: e.Leaf}
@@ -93,14 +93,14 @@ func (w *workspace) isAllowedUnderOlderKey(lookups []risk.TokenLookup, index int
 		if !duty.IsOlderToken(lookups, i, index) {
 			continue
 		}
-		if e, isInForce := w.findIn(w.exceptions, Key{lookups[i].Kind, lookups[i].Token}); isInForce && e.Advice == risk.Allow {
+		if e, isInForce := w.findIn(w.exceptions, Key{lookups[i].Kind, lookups[i].Token}); isInForce && e.asManual().IsAllowlist() {
 			return true
 		}
 	}
 	return false
 }
 
-// OwnListedSince returns since when the own lists have given a token at least this advice, in Unix milliseconds. It
+// OwnListedSince returns since when the own lists have given a token the duties of this advice, in Unix milliseconds. It
 // returns zero if they do not give it at time now.
 func (v *View) OwnListedSince(k Key, advice risk.Advice, now int64) (since int64) {
 	if v.ownLists == nil {
@@ -108,7 +108,7 @@ func (v *View) OwnListedSince(k Key, advice risk.Advice, now int64) (since int64
 	}
 	for _, set := range v.ownLists.byAdvice {
 		e, isInForce := set.find(set.hasher.fingerprint(k), k, now)
-		if isInForce && e.Advice >= advice {
+		if isInForce && duty.Covers(e.Advice, advice) {
 			since = e.Since // the closest advice comes last
 		}
 	}

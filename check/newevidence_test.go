@@ -23,6 +23,9 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 	note := Exception{Kind: merchantKey.Kind, Leaf: 7, Keep: farFuture, Comment: string(baseline)}
 	otherPhase := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Body.Phases = 8, 1<<risk.PhasePost }
 	withdrawn := func(d *risk.ListingDetail) { d.Listing.ID.Leaf, d.Listing.State = 8, risk.Withdrawn }
+	release := Exception{Advice: risk.Allow, Leaf: 7, Changed: reportTime}
+	disputed := func(d *risk.ListingDetail) { d.Listing.Dispute = risk.Dispute{Complaint: risk.ID{1}, Late: farFuture} }
+	upheld := func(d *risk.ListingDetail) { d.Listing.Dispute.Complaint = risk.ID{1} }
 	for name, c := range map[string]struct {
 		protocol   uint32
 		exception  Exception
@@ -31,6 +34,14 @@ func TestExceptionYieldsToLaterEvidence(t *testing.T) {
 		want       risk.Advice
 	}{
 		"earlier evidence":                  {11, delay, same, reportTime, risk.DelaySettlement},
+		"a release":                         {11, release, disputed, reportTime, risk.Allow},
+		"a release, and a renewal":          {11, release, renewed, 0, risk.Allow},
+		"a release, and a later report":     {11, release, later, 0, risk.Deny},
+		"a release, and a later entry":      {11, release, same, reportTime + 1, risk.Deny},
+		"a release, and a graver level":     {11, release, graver, 0, risk.Deny},
+		"a release, and an upheld listing":  {11, release, upheld, 0, risk.Deny},
+		"allow, and an upheld listing":      {11, allow, upheld, 0, risk.Allow},
+		"a delay, and an upheld listing":    {11, delay, upheld, 0, risk.DelaySettlement},
 		"a later report":                    {11, delay, later, 0, risk.Deny},
 		"a later entry":                     {11, delay, same, reportTime + 1, risk.Deny},
 		"a renewed report":                  {11, delay, renewed, 0, risk.DelaySettlement},
@@ -95,6 +106,19 @@ func TestAllowHidesAdviceThatMovedToANewKey(t *testing.T) {
 		q.Subjects[0].Asked = []risk.TokenLookup{{Kind: kind, Epoch: 2, Token: merchantKey.Token}, {Kind: kind, Epoch: c.epoch, Token: oldToken}}
 		if v := mustCheck(t, checker, q); v.Advice != c.want {
 			t.Errorf("%s: got %s, want %s", name, v.Advice, c.want)
+		}
+	}
+}
+
+// A new complaint can wait at the hub, so a listing's last complaint may have ended before the release.
+func TestReleaseYieldsOnlyToALaterComplaint(t *testing.T) {
+	listing := newFirstHandReport(merchantKey, 1, 12, risk.Deny)
+	listing.Listing.Dispute.Complaint = risk.ID{1}
+	release, baseline := duty.Exception{Advice: risk.Allow, Leaf: 7}, duty.NewBaseline([]risk.ListingDetail{listing}, 7)
+	for complaint, want := range map[risk.ID]bool{{1}: false, {2}: true} {
+		listing.Listing.Dispute.Complaint = complaint
+		if got := release.YieldsToRevision(&listing, baseline); got != want {
+			t.Errorf("complaint %s: got %t, want %t", complaint, got, want)
 		}
 	}
 }

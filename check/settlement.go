@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,8 +18,8 @@ type payeeListings struct {
 	// since then are included.
 	delayingListings []*risk.ListingDetail
 
-	unconfirmed        []unconfirmedReport
-	prepaymentListings []*risk.ListingDetail // scratch buffer for weighPrepayments
+	unconfirmed []unconfirmedReport
+	weighed     []*risk.ListingDetail // scratch buffer for credibleListings
 }
 
 // unconfirmedReport is a credible report that prepayments to a merchant are at risk. No independent
@@ -51,34 +52,50 @@ func (w *workspace) recordDelayingListings(s *Subject, list []risk.ListingDetail
 	}
 }
 
-// weighPrepayments evaluates the current subject's listings that warn of a risk to prepayments.
-// They are evaluated separately from the other listings, because a report about something else does
-// not confirm them. The subject must be the last entry in Verdict.Weights.
-func (w *workspace) weighPrepayments(standing subjectStanding) {
-	list := w.payee.prepaymentListings[:0]
+// credibleListings returns the subject's listings of some risk types that justify at least step_up, and the weight of
+// those types. They are weighed separately, because a report about something else does not confirm them. The caller
+// must clear the result.
+func (w *workspace) credibleListings(standing subjectStanding, hasRisk func(code uint16) bool) ([]*risk.ListingDetail, risk.Weight) {
+	list := w.payee.weighed[:0]
 	for _, detail := range standing.listings {
-		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
+		if hasRisk(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
 			list = append(list, detail)
 		}
 	}
-	if w.payee.prepaymentListings = list; len(list) == 0 {
-		return
+	if w.payee.weighed = list; len(list) == 0 {
+		return nil, risk.Weight{}
 	}
-	defer clear(list)
-	weight, last := w.view.Weigh(w.now, list), len(w.verdict.Weights)-1
-	result := &w.verdict.Weights[last].Prepayments
 	maxAdvice := standing.weight.AtMost
-	standing.weight = weight
+	standing.weight = w.view.Weigh(w.now, list)
+	isWeak := func(detail *risk.ListingDetail) bool {
+		return adviceOf(detail, min(maxAdvice, w.view.capListing(detail, &standing).AtMost)) < risk.StepUp
+	}
+	return slices.DeleteFunc(list, isWeak), standing.weight
+}
+
+// warnOfScam warns the payer if the subject, which is the last entry in Verdict.Weights, is reported for a scam.
+func (w *workspace) warnOfScam(standing subjectStanding) {
+	list, _ := w.credibleListings(standing, duty.IsScam)
+	if v := w.verdict; len(list) > 0 && w.view.protocol >= duty.CallerProtocol {
+		v.WarnsOfScam, v.Weights[len(v.Weights)-1].Prepayments.WarnsPayer = true, true
+	}
+	clear(list)
+}
+
+// weighPrepayments evaluates the subject's listings that warn of a risk to prepayments. The subject must be the last
+// entry in Verdict.Weights.
+func (w *workspace) weighPrepayments(standing subjectStanding) {
+	list, weight := w.credibleListings(standing, risk.EndangersPrepayments)
+	defer clear(list)
+	last, isOnlyReport := len(w.verdict.Weights)-1, len(w.payee.weighed) == 1
+	result := &w.verdict.Weights[last].Prepayments
 	for i, detail := range list {
-		if adviceOf(detail, min(maxAdvice, w.view.capListing(detail, &standing).AtMost)) < risk.StepUp {
-			continue
-		}
 		result.WarnsPayer = true
 		switch {
 		case w.view.protocol < risk.FirstProtocolWithSettlement || !detail.Listing.MayDelayMoneyAt(w.now):
 		case weight.Origins >= 2 || weight.Authority: // two independent sources, or an authority
 			result.Delays = true
-		case len(list) == 1 || w.view.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
+		case isOnlyReport || w.view.Weigh(w.now, list[i:i+1]).AtMost >= risk.StepUp:
 			w.payee.unconfirmed = append(w.payee.unconfirmed, unconfirmedReport{&detail.Listing, last})
 		}
 	}

@@ -5,12 +5,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// findVerifiedPayment is the part of findVerification for identity checks that named a payment on a device.
-func (w *workspace) findVerifiedPayment(q *Query, newestLeaf uint64) (reason risk.Reason, isFound bool) {
+// findVerifiedPayment is the part of findVerification for identity checks that named a payment. atPlace is one that
+// was found under [PaymentKeys], or zero.
+func (w *workspace) findVerifiedPayment(q *Query, atPlace identityCheck, newestLeaf uint64) (reason risk.Reason, isFound bool) {
 	p := &w.verifiedPayment
 	*p = verification.Payment{
 		Institution: q.Institution, TransactionID: q.Payment.TransactionID,
 		Amount: q.Payment.Amount, Currency: q.Payment.Currency, Subjects: p.Subjects[:0],
+		IsPost: w.phase == risk.PhasePost, IsAttempt: w.isPayment(&q.Payment),
 	}
 	for i := range q.Subjects {
 		p.Subjects = append(p.Subjects, verification.Subject(q.Subjects[i]))
@@ -20,7 +22,13 @@ func (w *workspace) findVerifiedPayment(q *Query, newestLeaf uint64) (reason ris
 	}
 	defer w.resetVerifiedPayment()
 	records := verification.Records{Lookup: w.lookupVerification, Now: w.now}
+	if atPlace.expires != 0 && !records.HasEnded(p, atPlace.changed) {
+		return identityReason(atPlace.subject, atPlace.expires, true), true
+	}
 	if m, ok := records.FindClearance(p, newestLeaf); ok {
+		return identityReason(m.Subject, m.Expires, true), true
+	}
+	if m, ok := records.TakeRetry(p, newestLeaf); ok {
 		return identityReason(m.Subject, m.Expires, true), true
 	}
 	if !w.isStepUpOnlyForPayersListings() {
@@ -38,12 +46,16 @@ func (w *workspace) resetVerifiedPayment() {
 }
 
 func (w *workspace) lookupVerification(token risk.Token) verification.Record {
-	key := Key{risk.KindDevice, token}
-	e, _ := w.view.identities.find(w.checker.hasher.fingerprint(key), key, w.now)
-	if e == nil {
+	set, key := w.view.identities, Key{risk.KindDevice, token}
+	if !set.mayContain(w.checker.hasher.fingerprint(key)) {
 		return verification.Record{}
 	}
-	return verification.Record{Changed: e.Changed, Expires: e.Expires, Leaf: e.Leaf, Terms: e.Comment}
+	i, ok := set.indexOf(key)
+	if !ok {
+		return verification.Record{}
+	}
+	e := &set.distinct[i]
+	return verification.Record{Changed: e.Changed, Expires: e.Expires, Leaf: e.Leaf, Terms: e.Comment, Holder: set.holders[i]}
 }
 
 // isStepUpOnlyForPayersListings reports whether every step_up comes from a listing that casts doubt on who is paying.

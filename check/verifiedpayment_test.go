@@ -2,6 +2,7 @@ package check
 
 import (
 	"testing"
+	"time"
 
 	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/risk"
@@ -109,5 +110,23 @@ func TestPlaceholderDeviceNeedsNoVerification(t *testing.T) {
 		if v := mustCheck(t, c, q); v.Advice != want {
 			t.Errorf("devices %v: got %s, want %s", devices, v.Advice, want)
 		}
+	}
+}
+
+func TestRetryKeepsItsHolderWhenTheSetIsCompacted(t *testing.T) {
+	source := newTestSource()
+	c := newChecker(t, source, 0, Config{Now: func() time.Time { return time.UnixMilli(2) }})
+	batch := source.list()
+	batch.Rules = []RuleSet{{1, []byte(largeRule)}}
+	c.ApplyBatch(batch)
+	q, v := newPayerQuery(1, 2, 3, 4), &risk.Verdict{}
+	q.Payment = risk.Payment{TransactionID: "T-1", Amount: 600}
+	verifyPayment(c, q)
+	for _, id := range []string{"T-2", "T-3", "T-2"} {
+		q.Payment.TransactionID = id
+		if n := testing.AllocsPerRun(2, func() { _ = c.Check(q, v) }); n != 0 || (v.Advice == risk.Allow) != (id == "T-2") {
+			t.Errorf("%s: got %s with %v allocations", id, v.Advice, n)
+		}
+		c.SetIdentityChecks(c.Load().identities.Pruned(2))
 	}
 }

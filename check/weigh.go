@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -33,14 +34,17 @@ func (w *workspace) collectMatchingListings(lookup *risk.TokenLookup, list []ris
 func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden bool) {
 	if found := w.inForce[firstInForce:]; len(found) > 0 {
 		standing := w.view.standingOf(s.Asked, w.matching, isOverridden, w.phase, w.now)
+		standing.isPayee = s.isOnPayeesSide()
+		standing.isRefund = w.facts.Payment.IsRefund && w.view.protocol >= duty.CallerProtocol
 		if standing.protection != nil {
 			w.addReason(protectedReason(standing.protection, found[0].subject))
 		}
 		w.verdict.Listed = true
 		if slices.ContainsFunc(found, func(f subjectListing) bool { return f.Body.Part != risk.CaseRoleVictim }) {
 			w.verdict.Weights = append(w.verdict.Weights, risk.SubjectWeight{Subject: found[0].subject, Weight: standing.weight})
-			if s.isOnPayeesSide() && standing.protection == nil && !standing.isOverridden {
+			if standing.isPayee && standing.protection == nil && !standing.isOverridden {
 				w.weighPrepayments(standing)
+				w.warnOfScam(standing)
 			}
 		}
 		if w.view.predatesDuties() {

@@ -41,7 +41,7 @@ func (x *ownExceptions) findSecond(lookup *risk.TokenLookup, first *ownException
 // a.buffer[index].
 func (a *exceptionApplier) isAllowedUnderOlderKey(index int, now int64) bool {
 	for i := range a.buffer {
-		if e := a.exceptions.find(&a.buffer[i], now); e != nil && e.advice == risk.Allow && duty.IsOlderToken(a.buffer, i, index) {
+		if e := a.exceptions.find(&a.buffer[i], now); e != nil && e.asManual().IsAllowlist() && duty.IsOlderToken(a.buffer, i, index) {
 			return a.keys.hasDuties
 		}
 	}

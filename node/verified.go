@@ -32,7 +32,9 @@ func (v verifiedPayments) Complete(ctx context.Context, caller Identity, subject
 		return err
 	}
 	addPayees(&passed.Payment, payees)
-	if passed.HasPayee() && passed.Amount != 0 && passed.Currency != "" {
+	// A terminal or store alone leaves out its merchant.
+	namesPayee := slices.ContainsFunc(payees, func(s check.Subject) bool { return len(s.Asked) > 0 && !s.IsPlace() })
+	if namesPayee && passed.Amount != 0 && passed.Currency != "" {
 		return nil
 	}
 	asked := v.findLastCheck(ctx, &passed.Payment)
@@ -42,7 +44,7 @@ func (v verifiedPayments) Complete(ctx context.Context, caller Identity, subject
 	}
 	passed.Amount = cmp.Or(passed.Amount, asked.Payment.Amount)
 	passed.Currency = cmp.Or(passed.Currency, strings.ToUpper(asked.Payment.Currency))
-	if !passed.HasPayee() {
+	if !namesPayee {
 		addPayees(&passed.Payment, asked.Subjects)
 	}
 	return nil
@@ -81,7 +83,7 @@ func (f *features) endIdentityChecks(ctx context.Context, approved, frauds []*ap
 	isDevice := func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() }
 	var outcomes []verification.Outcome
 	for _, d := range approved {
-		if slices.ContainsFunc(d.Subjects, isDevice) {
+		if slices.ContainsFunc(d.Subjects, isDevice) || neededVerification(d) {
 			outcomes = append(outcomes, verificationOutcome(d, false))
 		}
 	}
@@ -99,8 +101,9 @@ func verificationOutcome(d *apiv1.Decision, isFraud bool) verification.Outcome {
 	for _, s := range q.Subjects {
 		p.Subjects = append(p.Subjects, verification.Subject(s))
 	}
-	isStepUp := func(r *apiv1.Reason) bool { return r.AdviceBeforeVerification() == risk.StepUp.String() }
-	return verification.Outcome{
-		Payment: p, IsFraud: isFraud, CheckedAt: d.AtMs, NeededVerification: slices.ContainsFunc(d.Answer.GetReasons(), isStepUp),
-	}
+	return verification.Outcome{Payment: p, IsFraud: isFraud, CheckedAt: d.AtMs, NeededVerification: neededVerification(d)}
+}
+
+func neededVerification(d *apiv1.Decision) bool {
+	return slices.ContainsFunc(d.Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.AdviceBeforeVerification() == risk.StepUp.String() })
 }

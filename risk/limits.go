@@ -179,4 +179,4 @@ const (
 
 // ProtocolVersion is the newest protocol version that this program supports. Protocol 11 was
 // released with v0.7.0, and must not change. A new command or record belongs to protocol 12.
-const ProtocolVersion uint32 = 11
+const ProtocolVersion uint32 = 12

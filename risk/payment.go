@@ -124,6 +124,7 @@ type Verdict struct {
 
 	Settlement      Advice // for the payee's money: DelaySettlement, HoldFunds or zero
 	WarnsPayer      bool   // the payer should be shown [PayerWarning]
+	WarnsOfScam     bool   // with WarnsPayer: the warning is about a scam instead
 	SettlementUntil int64  // Unix milliseconds; zero if Settlement has no fixed end
 
 	RulesVersion uint32

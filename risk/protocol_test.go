@@ -22,6 +22,7 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 		9: {"end_import", "strike_errors"},
 		// Protocol 10 has no command. It lets the hub's rules read declines, frauds and refunds.
 		11: {"testimony"},
+		// Protocol 12 has no command. It changes the advice for transfers, payouts and refunds.
 	}
 	got := map[uint32][]string{}
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
@@ -37,8 +38,8 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 	}
 }
 
-// New commands, operations, refusals and outcomes belong to protocol 11, because nodes of the released
-// protocols would refuse or misread them. Add to this test what protocol 11 brings.
+// New commands, operations, refusals and outcomes belong to protocol 12, because nodes of the released
+// protocols would refuse or misread them. Add to this test what protocol 12 brings.
 func TestReleasedProtocolsDoNotChange(t *testing.T) {
 	for name, c := range map[string]struct{ got, want int }{
 		"refusals":                     {int(refusalCount), 22},
@@ -46,16 +47,16 @@ func TestReleasedProtocolsDoNotChange(t *testing.T) {
 		"reasons for ending a listing": {len(liftNames), 4},
 	} {
 		if c.got != c.want {
-			t.Errorf("there are %d %s, but protocol 10 has %d; make sure that it never records a new one", c.got, name, c.want)
+			t.Errorf("there are %d %s, but protocol 11 has %d; make sure that it never records a new one", c.got, name, c.want)
 		}
 	}
-	for kind := CommandKind(42); kind < commandKindCount; kind++ {
-		if kind.Protocol() < 11 {
+	for kind := CommandKind(43); kind < commandKindCount; kind++ {
+		if kind.Protocol() < 12 {
 			t.Errorf("command %s is accepted under protocol %d, whose nodes do not know it", kind, kind.Protocol())
 		}
 	}
 	for op := ItemOp(10); op < itemOpCount; op++ {
-		if op.Protocol() < 11 {
+		if op.Protocol() < 12 {
 			t.Errorf("operation %d is accepted under protocol %d, whose nodes do not know it", op, op.Protocol())
 		}
 	}

@@ -109,6 +109,9 @@ func (d *Decision) addEvaluation(e *evaluation, listed subjects) {
 				d.Effects = append(d.Effects, e.effect(result, advice))
 			}
 		}
+		if found.advice == risk.Deny && duty.DenyHoldsPayout(e.facts.Protocol, &e.facts.Payment) && e.restsOnPayee(result) {
+			d.Effects = append(d.Effects, e.effect(result, risk.HoldFunds))
+		}
 	}
 }
 
@@ -180,12 +183,25 @@ func (e *evaluation) dutiesOfWeakerEvidence(view selection, result outcome, advi
 		duties |= duty.Limit
 	}
 	ofPayee := view.above(risk.Limit) & payeeEvidence
+	if e.facts.Protocol >= duty.CallerProtocol {
+		ofPayee &= acquiredEvidence
+	}
 	others := view.above(risk.Observe) &^ ofPayee
 	isAboutPayee := others&e.read == 0 || e.run(ofPayee) == result && e.run(others) != result
 	if duty.KeepsVerification(advice, isAboutPayee) {
 		duties |= duty.Verify
 	}
 	return duties
+}
+
+// restsOnPayee reports whether the payee's listings are sufficient or necessary for an outcome. Only those count whose
+// cap permits a hold.
+func (e *evaluation) restsOnPayee(result outcome) bool {
+	strong := e.facts.allEvidence.above(risk.DelaySettlement)
+	if strong&payeeEvidence&e.read == 0 || e.run(0) == result {
+		return false
+	}
+	return e.run(strong&payeeEvidence) == result || e.run(strong&^payeeEvidence) != result
 }
 
 func (e *evaluation) effect(result outcome, advice risk.Advice) Effect {

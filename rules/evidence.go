@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -34,19 +35,21 @@ type Evidence struct {
 	summary  *SubjectFacts // if not nil, the facts as a test file gives them
 }
 
-// selection selects evidence by class. Each cap has four bits, for the combinations of the payee's side and
-// secrecy. Victims that are capped at step_up have four bits of their own.
+// selection selects evidence by class. Each cap has six bits: a public and a secret class for other parties, for
+// payees, and for payees with an acquirer. Victims that are capped at step_up have six bits of their own.
 type selection uint64
 
 const (
-	bitsPerCap = 4
+	bitsPerCap = 6
 	victimRank = risk.Deny + 1
+	everyCap   = 0o01_01_01_01_01_01_01_01 << bitsPerCap // the lowest bit of each rank
 
-	payeeEvidence    selection = 0xcccccccc << bitsPerCap
-	secretEvidence   selection = 0xaaaaaaaa << bitsPerCap
-	observedEvidence selection = 0xf << (bitsPerCap * risk.Observe)
-	limitedEvidence  selection = 0xf << (bitsPerCap * risk.Limit)
-	victimEvidence   selection = 0xf << (bitsPerCap * victimRank)
+	payeeEvidence    selection = 0b111100 * everyCap
+	acquiredEvidence selection = 0b110000 * everyCap
+	secretEvidence   selection = 0b101010 * everyCap
+	observedEvidence selection = 0b111111 << (bitsPerCap * risk.Observe)
+	limitedEvidence  selection = 0b111111 << (bitsPerCap * risk.Limit)
+	victimEvidence   selection = 0b111111 << (bitsPerCap * victimRank)
 
 	// accusedVictims selects no evidence. It makes a subject a victim even if it is also a suspect.
 	accusedVictims selection = 1 << 63
@@ -63,6 +66,9 @@ func (e *Evidence) classify() selection {
 	}
 	if risk.IsOnPayeesSide(e.SubjectKind, e.Role) {
 		class <<= 2
+		if duty.IsAcquired(e.Kind) {
+			class <<= 2
+		}
 	}
 	return class
 }

@@ -25,6 +25,8 @@ type Facts struct {
 	ByRole  [risk.Roles]SubjectFacts // the payer, the payee, others
 	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
 	Own     *OwnFacts                // from [Program.ReadFacts] of the deciding program; nil means the defaults
+	// Protocol is the network's protocol. It selects the duties that evidence adds to a rule's advice. Reset keeps it.
+	Protocol uint32
 
 	evidence                   []Evidence
 	allEvidence, shownEvidence selection // see show

@@ -41,6 +41,7 @@ func (w Warning) Chinese() string {
 //   - are redundant, because another rule always gives the same or stricter advice
 //   - compare a field with an impossible value, or use yuan where fen (1/100 yuan) are expected
 //   - read payment counters but run only in the phase "post", in which payments are not counted
+//   - advise limit for an amount, but name none
 //   - multiply the result of a division, which has lost its fraction
 //   - divide by a counter or an own fact that can be zero
 //   - match the default of an own fact by accident, or are own rules that a listing caps
@@ -59,6 +60,7 @@ func (p *Program) Warnings() []Warning {
 		v.reportListingCap(r)
 		v.reportStopRate(r)
 		v.reportVelocity(r)
+		v.reportMissingLimit(r)
 	}
 	for _, r := range slices.Backward(v.rules) { // of two equal rules, report the later one
 		v.reportRedundant(r)
@@ -133,6 +135,13 @@ func (v *review) reportVelocity(r *reviewedRule) {
 		r.reads[i].name, strings.Join(r.PhaseNames(), " or "))
 }
 
+func (v *review) reportMissingLimit(r *reviewedRule) {
+	readsAmount := slices.ContainsFunc(r.reads, func(f *fact) bool { return f.name == "payment.amount" })
+	if r.Advice == risk.Limit && r.amount == nil && readsAmount {
+		v.warn(r, "tests payment.amount but names no limit, so each payment system applies its own cap; add the largest amount in the field limit")
+	}
+}
+
 // reportEarlyDivision warns if a rule multiplies a quotient. It skips a / n * n, because that rounds
 // a down on purpose.
 func (v *review) reportEarlyDivision(r *reviewedRule) {
@@ -202,7 +211,7 @@ func (v *review) reportRedundant(r *reviewedRule) {
 // rules at once.
 func (v *review) makesRedundant(other, r *reviewedRule) bool {
 	return other != r && other.Limit == "" && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil &&
-		other.Advice >= r.Advice && duty.Of(r.Advice)&^duty.Of(other.Advice) == 0 && canAdviseAsMuch(other, r) && v.implies(r, other)
+		other.Advice >= r.Advice && duty.Covers(other.Advice, r.Advice) && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
 // canAdviseAsMuch reports whether other's advice cap is at least as high as r's.

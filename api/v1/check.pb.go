@@ -213,9 +213,8 @@ type IdentityCheck struct {
 	// The size in the answer that asked for the check. What was listed or revised later is not
 	// answered by it. Left out, it is the node's size now.
 	Size uint64 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
-	// If the subjects have a terminal or a store and no device, the check holds for one payment: the
-	// one with this transaction id, amount and currency.
-	// With a device, it clears this payment up to this amount, and for ten minutes a retry under a new
+	// A passed check clears the payment with this transaction id and currency, up to this amount,
+	// until it is approved. With a device, it also clears for ten minutes one retry under a new
 	// id. For other payments, it waives only the payer's own listings. Without a transaction id, and
 	// before protocol 11, it clears all of the payer's payments on the device.
 	// A failed check takes the payment that they name out of paid_count_today and paid_amount_today.
@@ -900,7 +899,7 @@ type CheckResponse struct {
 	// settlement has no fixed end; in that case, check again before you pay out.
 	SettlementUntilMs int64 `protobuf:"varint,23,opt,name=settlement_until_ms,json=settlementUntilMs,proto3" json:"settlement_until_ms,omitempty"`
 	// A message that a wallet can show to the payer if the merchant might fail to deliver prepaid
-	// goods or services. It reveals neither the reporter nor the report.
+	// goods or services, or if the payee might be a scam. It reveals neither the reporter nor the report.
 	PayerWarning   string `protobuf:"bytes,24,opt,name=payer_warning,json=payerWarning,proto3" json:"payer_warning,omitempty"`
 	PayerWarningZh string `protobuf:"bytes,25,opt,name=payer_warning_zh,json=payerWarningZh,proto3" json:"payer_warning_zh,omitempty"`
 	// If the advice is limit, the maximum amount allowed, in minor units. It may be 0. It is present
@@ -1316,7 +1315,8 @@ type Weight struct {
 	TextZh string `protobuf:"bytes,9,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
 	// True if the subject is identified only by a name, which others may share.
 	NameOnly bool `protobuf:"varint,10,opt,name=name_only,json=nameOnly,proto3" json:"name_only,omitempty"`
-	// True if the subject is the payee, and has a credible report with code 09, 13 or 14.
+	// True if the subject is the payee, and has a credible report with code 09, 13 or 14, or
+	// from protocol 12 with code 1013 or 1031.
 	WarnsPayer bool `protobuf:"varint,11,opt,name=warns_payer,json=warnsPayer,proto3" json:"warns_payer,omitempty"`
 	// True if these reports delay settlement. The delay lasts until settlement_until_ms, if that is
 	// set.

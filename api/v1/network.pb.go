@@ -4348,7 +4348,8 @@ type Override struct {
 	// to an exception that was put by itself, and may last for five years.
 	Reporter string `protobuf:"bytes,7,opt,name=reporter,proto3" json:"reporter,omitempty"`
 	// A leaf of the ledger at which that listing stood, such as the receipt's. One that was
-	// first reported at a later leaf is another listing.
+	// first reported at a later leaf is another listing. With the advice allow, it marks the release
+	// of a false positive, which yields to evidence after this leaf and to an upheld listing.
 	ListedAtLeaf uint64 `protobuf:"varint,8,opt,name=listed_at_leaf,json=listedAtLeaf,proto3" json:"listed_at_leaf,omitempty"`
 	// The node sets it, and ignores it in a request.
 	Origin        *OverrideOrigin `protobuf:"bytes,9,opt,name=origin,proto3" json:"origin,omitempty"`
@@ -6325,7 +6326,7 @@ type ExceptionGroup struct {
 	// As in OverrideOrigin.
 	Certificate string `protobuf:"bytes,13,opt,name=certificate,proto3" json:"certificate,omitempty"`
 	Person      string `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"`
-	// When a manual exception other than allow was first added; zero means changed_at_ms. Its
+	// When a release, or a manual exception other than allow, was first added; zero means changed_at_ms. Its
 	// listed_at_leaf is the last ledger index at that time. A renewal keeps both.
 	SinceMs int64 `protobuf:"varint,15,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// True for an import's advice that is stored beside a manual exception. The last byte of each

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"maps"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -106,7 +107,9 @@ func (l *ownList) warnOfAllowedEntries(ctx context.Context) Warnings {
 	for _, part := range l.parts {
 		groups = append(groups, part.Groups...)
 	}
-	return readAllowExceptions(ctx, l.node).warningsFor(keysInForce(groups))
+	allowed := readAllowExceptions(ctx, l.node)
+	maps.DeleteFunc(allowed, func(_ kindAndToken, e *apiv1.Override) bool { return e.ListedAtLeaf != 0 }) // a release yields to the list
+	return allowed.warningsFor(keysInForce(groups))
 }
 
 // WarnOfAllowedFraud warns of allow exceptions for the parties of a payment that was just recorded as fraud.

@@ -61,7 +61,7 @@ func (p *ImportPlan) warningsAfter(result *client.ImportResult, keys *client.Key
 	w.addSuspended(result)
 	w.addUnmoved(result.Unmoved)
 	if result.OwnKept > 0 {
-		w.add(WarnAdviceKept, i18n.Textf("--here did not change the advice for %s, because a stricter exception from another of your listings, or a manual exception, takes precedence; to replace it, run risknet override remove and import again",
+		w.add(WarnAdviceKept, i18n.Textf("--here did not change the advice for %s, because that would drop a duty from another of your listings, or replace a manual exception; to add the advice, import with --only-here, or to replace it, run risknet override remove and import again",
 			i18n.Count(result.OwnKept, "identifier")))
 	}
 	w.addPredictedShrinkage(result.PredictedShrinkage)

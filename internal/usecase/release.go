@@ -17,7 +17,7 @@ import (
 
 // Release lets the parties of a false positive pass while the listings that stopped it are disputed.
 //
-// An allow exception hides everything about its subject. A release therefore adds exceptions only if every
+// Its exception hides all current evidence about a subject. A release therefore adds exceptions only if every
 // current listing of every party has a complaint, and the institution has no stricter advice of its own.
 type Release struct {
 	Decision *apiv1.Decision
@@ -38,8 +38,11 @@ type ReleasedParty struct {
 	Listings []*ReleasedListing
 	// UntilMS is the latest deadline of the listings' complaints.
 	UntilMS int64
-	// AllowedUntilMS is the expiry of the subject's current allow exception, or zero.
+	// AllowedUntilMS is the expiry of the subject's current allow exception. It is zero if there is none, or if
+	// that exception has yielded to later evidence.
 	AllowedUntilMS int64
+
+	leaf uint64 // the last ledger index before the listings were read
 }
 
 // ReleasedListing is a current listing that the exception would hide.
@@ -261,7 +264,9 @@ func (p *ReleasePlan) putExceptions(ctx context.Context, comment string) error {
 		if !party.NeedsException() {
 			continue
 		}
-		exception := &apiv1.Override{Kind: party.Subject.Kind, Advice: risk.Allow.String(), ExpiresAtMs: party.UntilMS, Comment: comment}
+		exception := &apiv1.Override{
+			Kind: party.Subject.Kind, Advice: risk.Allow.String(), ExpiresAtMs: party.UntilMS, Comment: comment, ListedAtLeaf: party.leaf,
+		}
 		for _, t := range party.Subject.Tokens {
 			exception.Tokens = append(exception.Tokens, &apiv1.AskedListing{Epoch: t.Epoch, Token: t.Token})
 			exception.Scope = t.Scope

@@ -80,7 +80,7 @@ func (p *ReleasePlan) addParty(ctx context.Context, subject *apiv1.Subject) erro
 		p.addObstacle(ReleaseOldTokenKey, nil, i18n.Textf("the token key was rotated after this decision; start from a newer payment"))
 		return nil
 	}
-	party := &ReleasedParty{Subject: &apiv1.Subject{Kind: subject.Kind, Role: subject.Role, Tokens: exact}}
+	party := &ReleasedParty{Subject: &apiv1.Subject{Kind: subject.Kind, Role: subject.Role, Tokens: exact}, leaf: network.Head.GetSize() - 1}
 	isClosed := func(t *apiv1.AskedToken) bool { return !slices.Contains(network.Epochs, t.Epoch) }
 	whole := &apiv1.Subject{Kind: subject.Kind, Role: subject.Role, Tokens: slices.DeleteFunc(slices.Clone(subject.Tokens), isClosed)}
 	if party.Listings, err = p.currentListings(ctx, whole); err != nil || len(party.Listings) == 0 {
@@ -238,6 +238,10 @@ func (p *ReleasePlan) readOwnAdvice(ctx context.Context, party *ReleasedParty, s
 		default:
 			p.addOwnAdvice(reason.Advice, reason.Text)
 		}
+	}
+	isApplied := func(r *apiv1.Reason) bool { return r.Rule == "" && r.Advice != risk.Allow.String() }
+	if slices.ContainsFunc(preview.GetReasons(), isApplied) {
+		party.AllowedUntilMS = 0
 	}
 	if err != nil || party.AllowedUntilMS == 0 {
 		return err

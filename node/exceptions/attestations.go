@@ -40,6 +40,11 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	if err != nil {
 		return nil, err
 	}
+	// A named payment needs no device. A failure frees its amount under every protocol.
+	isForPayment := namesPayment(req, subjects) && (expiresAt == 0 || checks.tracksPayments())
+	if len(keys) == 0 && !isForPayment {
+		return nil, missingSubjectError(subjects)
+	}
 	ledgerSize := checks.checker.Load().Head.Size
 	if ledgerSize == 0 {
 		return nil, rpcerror.From(check.ErrEmpty, problem.NotNow)
@@ -51,8 +56,9 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	switch {
 	case expiresAt == 0:
 		return checks.addFailure(ctx, req, subjects, keys)
-	case checks.namesPaymentOnDevice(req, subjects):
+	case isForPayment:
 		passed := &verification.Passed{Payment: namedPayment(caller.Institution, subjects, req), Leaf: ledgerSize - 1, Expires: expiresAt}
+		passed.PlaceKeys = placeKeys(subjects, keys)
 		changes, err = checks.addForPayment(ctx, passed, req.Subjects)
 	default:
 		changes, err = checks.add(keys, ledgerSize-1, expiresAt)
@@ -100,12 +106,6 @@ func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.Id
 		}
 		keys = check.PaymentKeys(institution, subjects, &risk.Payment{TransactionID: req.TransactionId, Amount: req.Amount, Currency: strings.ToUpper(req.Currency)})
 	}
-	// A failure needs no device, because it can also just free a payment.
-	namesPayer := slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPayer() && len(s.Asked) > 0 })
-	freesPayment := req.Result == "failed" && namesPayer && serving.UsableTransactionID(req.TransactionId) != ""
-	if len(keys) == 0 && !freesPayment {
-		return nil, missingSubjectError(subjects)
-	}
 	return keys, nil
 }
 
@@ -127,14 +127,13 @@ func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, erro
 
 // missingSubjectError explains why subjects do not identify both a payer and a device.
 func missingSubjectError(subjects []check.Subject) error {
-	isDevice := func(s check.Subject) bool { return s.IsPayersDevice() || s.IsPlace() }
 	// Asked holds a subject's tokens (hashes). A placeholder has none.
 	isPlaceholder := func(s check.Subject) bool { return len(s.Asked) == 0 }
 	switch {
 	case slices.ContainsFunc(subjects, isPlaceholder):
 		return rpcerror.Errorf(problem.Invalid, "subjects: the payer or the device is a placeholder, such as \"unknown\"; specify the real identifier")
-	case !slices.ContainsFunc(subjects, isDevice):
-		return rpcerror.Errorf(problem.Invalid, "subjects: no device was specified; an identity check applies either to the device used for verification or to one payment at a terminal or store")
+	case slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPayer() }):
+		return rpcerror.Errorf(problem.Invalid, "subjects: no device was specified; add the device, or, from protocol 11, the payment's transaction id")
 	}
 	return rpcerror.Errorf(problem.Invalid, "subjects: no payer was specified; add a phone, card, account, wallet, e-mail address or identity with the role \"payer\"")
 }

@@ -39,13 +39,19 @@ func keepUntil(e *check.Exception) int64 {
 }
 
 // setStart records which evidence a manual exception replaces. A renewal keeps the earlier exception's start, so that
-// it hides nothing that has arrived since.
+// it hides nothing that has arrived since. A release names its own leaf, and starts afresh with a new one.
 func (k *Keeper) setStart(e *check.Exception, tokens []*apiv1.AskedListing, set *check.Exceptions, now int64) {
-	if e.Advice == risk.Allow {
+	if e.Advice == risk.Allow && e.Leaf == 0 {
 		return
 	}
-	e.Since, e.Leaf = now, max(1, k.checker.Load().Head.Size)-1
-	if old, ok := findManual(set, e, tokens, now); ok && old.Advice != risk.Allow && old.Since != 0 {
+	old, ok := findManual(set, e, tokens, now)
+	isRenewal := old.Advice == risk.Allow && old.Leaf == e.Leaf
+	if e.Advice != risk.Allow {
+		isRenewal = old.Advice != risk.Allow
+		e.Leaf = max(1, k.checker.Load().Head.Size) - 1
+	}
+	e.Since = now
+	if ok && isRenewal && old.Since != 0 {
 		e.Since, e.Leaf = old.Since, old.Leaf
 	}
 }

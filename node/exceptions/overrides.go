@@ -62,7 +62,7 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 
 // put atomically adds a list of exceptions. An exception is either manual or tied to one of the
 // institution's listings, for example by an import. An exception tied to a listing never replaces
-// an unexpired manual exception, or a stricter exception of another listing.
+// an unexpired manual exception, or another listing's exception whose duties it lacks.
 func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
@@ -93,7 +93,7 @@ func (k *Keeper) put(ctx context.Context, overrides []*apiv1.Override) (*apiv1.O
 		e.Keep = keepUntil(&e)
 		for _, t := range override.Tokens {
 			changes.addToken(e, t)
-			if !e.HasListing() && e.Advice != risk.Allow {
+			if e.Since != 0 { // it yields to later evidence
 				k.keepNewerAdvice(&e, t, set, now, changes)
 				k.noteBaseline(&e, t, set, changes)
 				noteReplacedAdvice(&e, t, set, now, changes)
@@ -359,6 +359,8 @@ func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) b
 				}
 				if withListing {
 					override.Reporter, override.ListedAtLeaf = exception.Reporter.String(), exception.Leaf
+				} else if exception.Advice == risk.Allow {
+					override.ListedAtLeaf = exception.Leaf // so that an extended release remains one
 				}
 				if !yield(override) {
 					return

@@ -64,7 +64,7 @@ func repeatsReplacedAdvice(e *check.Exception, tokens []*apiv1.AskedListing, set
 		if note == nil || note.Keep <= now || e.Leaf > note.Leaf {
 			continue
 		}
-		if replaced, err := risk.ParseAdvice(note.Comment); err == nil && duty.Of(e.Advice)&^duty.Of(replaced) == 0 {
+		if replaced, err := risk.ParseAdvice(note.Comment); err == nil && duty.Covers(replaced, e.Advice) {
 			return true
 		}
 	}

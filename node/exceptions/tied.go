@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -71,7 +72,7 @@ func (own ownListings) isHeldByAnother(old, e *check.Exception, now int64) bool 
 }
 
 // fitToExisting adapts an imported exception to those that its tokens already have. It reports false if one
-// of them must stay, because it is manual, or is stricter and belongs to another listing.
+// of them must stay, because it is manual, or belongs to another listing and has a duty that e lacks.
 //
 // batchLeaf is the highest leaf in the request. It replaces the leaf of a subject's only listing, so that the
 // exceptions of a long list remain equal and share their memory.
@@ -100,7 +101,7 @@ func (k *Keeper) fitToExisting(
 			}
 		case isSameListing || !isShared:
 			e.Expires = max(e.Expires, old.Expires)
-		case old.Advice > e.Advice:
+		case !duty.Covers(e.Advice, old.Advice):
 			return false
 		}
 	}

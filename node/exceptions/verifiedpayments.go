@@ -19,9 +19,21 @@ func (checks *IdentityChecks) tracksPayments() bool {
 	return checks.Payments != nil && checks.checker.Load().Protocol() >= risk.FirstProtocolWithDuties
 }
 
-func (checks *IdentityChecks) namesPaymentOnDevice(req *apiv1.IdentityCheck, subjects []check.Subject) bool {
-	hasDevice := slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPayersDevice() })
-	return hasDevice && serving.UsableTransactionID(req.TransactionId) != "" && checks.tracksPayments()
+// namesPayment reports whether a request identifies both a payment and its payer.
+func namesPayment(req *apiv1.IdentityCheck, subjects []check.Subject) bool {
+	namesPayer := slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPayer() && len(s.Asked) > 0 })
+	return namesPayer && serving.UsableTransactionID(req.TransactionId) != ""
+}
+
+// placeKeys converts the keys of an identity check at a terminal or store. It returns nil for any other.
+func placeKeys(subjects []check.Subject, keys []check.IdentityKey) (converted []verification.Key) {
+	if !slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPlace() }) {
+		return nil
+	}
+	for _, k := range keys {
+		converted = append(converted, verification.Key{Token: k.Token, Epoch: k.Epoch})
+	}
+	return converted
 }
 
 func namedPayment(institution string, payer []check.Subject, req *apiv1.IdentityCheck) verification.Payment {
@@ -54,7 +66,7 @@ func (checks *IdentityChecks) cancelForPayments(p *verification.Payment) (change
 	return changes, hadValidCheck, err
 }
 
-// ApplyOutcomes ends the retries of approved payments, and the identity checks of payers and devices that took part in
+// ApplyOutcomes ends the identity checks of approved payments, and those of payers and devices that took part in
 // a fraud. It writes to the disk at most once.
 func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []verification.Outcome) {
 	if !checks.tracksPayments() {

@@ -3,6 +3,7 @@ package serving
 import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -34,7 +35,9 @@ func (r *reply) fill(v *risk.Verdict, isForeignCaller bool) {
 		m.OwnRules, m.NetworkAdvice = v.OwnRules, v.NetworkAdvice.String()
 	}
 	m.LimitAmount = amountMessage(v.Limit)
-	if v.WarnsPayer {
+	if v.WarnsOfScam {
+		m.PayerWarning, m.PayerWarningZh = duty.ScamWarning, duty.ScamWarningZH
+	} else if v.WarnsPayer {
 		m.PayerWarning, m.PayerWarningZh = risk.PayerWarning, risk.PayerWarningZH
 	}
 	if len(v.Shadow) > 0 {

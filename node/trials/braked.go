@@ -7,9 +7,10 @@ import (
 	"github.com/risknet/risknet/internal/payment/duty"
 )
 
-// withBrake makes the trial allow for the active rules that the brake has rolled back. They impose no duty today, so
-// they must not hide the duties that the candidate adds.
-func (t *Trial) withBrake(view *check.View) *Trial {
+// withView makes the trial decide under the view's protocol, and allow for the active rules that the brake has rolled
+// back. They impose no duty today, so they must not hide the duties that the candidate adds.
+func (t *Trial) withView(view *check.View) *Trial {
+	t.facts.Protocol = view.Protocol()
 	t.braked, t.brakeFallback.program = view.Braked(t.active.program)
 	for _, id := range t.braked {
 		if t.own != nil && t.candidate.program.StopsLike(t.active.program, id) {

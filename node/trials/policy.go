@@ -135,6 +135,7 @@ func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckRespons
 // copyListings replaces the facts about listings, and keeps the payment counters.
 func copyListings(from, to *rules.Facts) {
 	to.RemoveListings()
+	to.Protocol = from.Protocol
 	for _, e := range from.Evidence() {
 		to.AddEvidence(e)
 	}

@@ -65,7 +65,7 @@ func (s *Service) rebuildingTrial(c candidate, examples int) *Trial {
 		return nil
 	}
 	view := s.checker.Load()
-	trial := s.newOwnTrial(view.OwnRules().Program, c.program, examples).withBrake(view)
+	trial := s.newOwnTrial(view.OwnRules().Program, c.program, examples).withView(view)
 	if !trial.changes.neededFacts().Any {
 		return nil
 	}

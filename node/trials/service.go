@@ -305,10 +305,10 @@ func (s *Service) newTrial(view *check.View, c candidate, examples int) (*Trial,
 		return NewPolicyTrial(view.Program, c.policy, examples, s.checker.NewPastListings(), policies...), err
 	}
 	if c.isOwn {
-		return s.newOwnTrial(view.OwnRules().Program, c.program, examples).withBrake(view), nil
+		return s.newOwnTrial(view.OwnRules().Program, c.program, examples).withView(view), nil
 	}
 	active, _, err := s.activeAndStagedRules() // during a staged rollout, compare with the set being replaced
-	return New(active, c.program, examples, s.lookupRecordedCounters).withBrake(view), err
+	return New(active, c.program, examples, s.lookupRecordedCounters).withView(view), err
 }
 
 // knownPolicies returns the active policy, followed by any earlier policies still in the state.

@@ -21,8 +21,8 @@ const CompleteProtocol = 9
 //go:embed rules.yaml
 var Complete []byte
 
-// Source is Complete without the public reasons, so that a network of protocol 8 accepts it too.
-var Source = regexp.MustCompile(`(?m)^    public_reason:.*\n(      .*\n)*`).ReplaceAll(Complete, nil)
+// Source is Complete without the limit amounts and public reasons, so that a network of protocol 8 accepts it too.
+var Source = regexp.MustCompile(`(?m)^    (limit|public_reason):.*\n(      .*\n)*`).ReplaceAll(Complete, nil)
 
 // Tests has the tests of the rule set, as YAML.
 //

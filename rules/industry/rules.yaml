@@ -157,6 +157,7 @@ rules:
       payment.channel == "qr_static" && payment.currency == "CNY" &&
       payment.amount > 50000
     advice: limit
+    limit: "50000"
     reason:
       en: Static QR payment over 500 yuan.
       zh: 静态条码支付超过 500 元。

@@ -18,11 +18,18 @@ import (
 // v0.6.0 does, and an auditor must be able to reproduce those decisions at any later time.
 func TestReplayReproducesDecisionsOfProtocol10(t *testing.T) {
 	t.Parallel()
-	oldProgram, newProgram := releases.Before(11).Program(t), releases.CurrentProgram(t)
+	testAdviceBeforeProtocol(t, 11, (*combinations).prepare)
+}
+
+func testAdviceBeforeProtocol(t *testing.T, protocol uint32, prepare func(*combinations)) {
+	oldProgram, newProgram := releases.Before(protocol).Program(t), releases.CurrentProgram(t)
 	n := startReleasedNetwork(t, oldProgram, "--nodes", "3")
 	c := &combinations{mixedNetwork: n}
 	c.release = &fixtureBuilder{ctx: t.Context(), program: oldProgram, dir: filepath.Dir(n.dir)}
-	c.prepare()
+	prepare(c)
+	if c.release.err != nil {
+		t.Fatal(c.release.err)
+	}
 	n.wantEqualRoots(oldProgram)
 
 	original := c.check(oldProgram)
@@ -43,11 +50,11 @@ func TestReplayReproducesDecisionsOfProtocol10(t *testing.T) {
 	c.wantSame("check at an upgraded node", c.check(newProgram), original)
 	c.wantSame("replay before the raise", replay(), original)
 
-	n.raiseProtocol(newProgram, 11)
+	n.raiseProtocol(newProgram, int(protocol))
 	n.wantEqualRoots(newProgram)
 	c.wantSame("replay after the raise", replay(), original)
 	newReplay := c.decide(newProgram, "auditor", "audit", "replay", "--check")
-	c.wantSame("replay of decisions under protocol 11", newReplay, c.check(newProgram))
+	c.wantSame("replay of decisions under the new protocol", newReplay, c.check(newProgram))
 }
 
 // combinations is a network with payments to which several listings and rules apply.
@@ -87,9 +94,6 @@ func (c *combinations) prepare() {
 	c.addAdviceAboutFunds()
 	c.addCappedListings()
 	c.addRuling()
-	if c.release.err != nil {
-		c.t.Fatal(c.release.err)
-	}
 }
 
 // addAdviceAboutFunds adds payments where advice about funds meets step_up or limit.

@@ -27,7 +27,7 @@ type AnswerView struct {
 	Rules          []ruleView
 	Appeals        []AppealView
 	HasDevice      bool   // the check included a device id
-	IsOnSite       bool   // a payment at a terminal or store, without a device id
+	IsOnePayment   bool   // an identity check covers only this payment, because it has no device id
 	RollbackNotice string // notice about rules that the node rolled back locally
 	SettlementText string // what to do with the payee's money, if anything
 	LimitText      string // the amount that may go on, if the answer has one
@@ -35,10 +35,11 @@ type AnswerView struct {
 }
 
 // CanRecordIdentityCheck reports whether the page should let the user record that the payer passed
-// an identity check. The advice must be step_up, and the payment must either have a device id or be
-// made on site.
+// an identity check. That duty can also come with a limit.
 func (a *AnswerView) CanRecordIdentityCheck() bool {
-	return a.Advice == risk.StepUp.String() && (a.HasDevice || a.IsOnSite)
+	isStepUp := func(r reasonView) bool { return r.Advice == risk.StepUp.String() }
+	isDue := a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() && slices.ContainsFunc(a.Reasons, isStepUp)
+	return isDue && (a.HasDevice || a.IsOnePayment)
 }
 
 type reasonView struct {

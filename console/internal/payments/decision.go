@@ -144,10 +144,10 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == risk.KindDevice.String()
 	})
-	page.Answer.IsOnSite = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" &&
+	page.Answer.IsOnePayment = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" &&
 		decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
-			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
+			return s.Role == risk.RolePayer.String() && s.Kind != risk.KindIP.String()
 		})
 	reporterNames, err := h.LoadNames(pc)
 	if err != nil {

@@ -155,5 +155,5 @@ func describeSteps(l web.Locale, plan *usecase.ReleasePlan) []string {
 }
 
 func hidingWarning(l web.Locale) string {
-	return l.Translate("One good payment does not prove a listing wrong. The exception applies to all payments of these parties, and also hides listings that are added later.")
+	return l.Translate("One good payment does not prove a listing wrong. The exception applies to all payments of these parties, until a listing is upheld or new evidence arrives.")
 }

@@ -32,7 +32,7 @@ var watchPayersRules = []string{"unusual-amount", "unusual-amount-after-sign"}
 func (p *plan) compileRules() (err error) {
 	source := p.options.Rules
 	if source == nil {
-		source = industry.Source
+		source = industry.Complete
 	}
 	p.hasAmountRule = p.history.IsSimulated && !p.options.NoAmountRule
 	if p.networkRules, err = editRules(source, runBothPhases, p.watchPayers, p.addAmountRule); err != nil {

@@ -1,6 +1,8 @@
 package duty
 
 import (
+	"cmp"
+	"encoding/binary"
 	"fmt"
 	"strconv"
 
@@ -10,12 +12,14 @@ import (
 // Baseline records how strict a subject's listings were when a manual exception started. The state keeps earlier
 // versions of a listing for only a week, so it cannot tell an escalation from a renewal.
 //
-// Each listing has three hexadecimal fields: its leaf, its item and its strictness. This format is stored.
+// Each listing has three hexadecimal fields: its leaf, its item and its strictness. The top 16 bits of the last
+// field identify a complaint that had already ended. This format is stored.
 type Baseline string
 
 const (
 	leafEnd, itemEnd, entryBytes = 16, 20, 36
 	maxBaselineBytes             = 64 * entryBytes
+	complaintShift               = 48
 )
 
 // BaselineToken returns the token under which an identifier's baseline is stored.
@@ -29,24 +33,46 @@ func NewBaseline(listings []risk.ListingDetail, leaf uint64) Baseline {
 	var text []byte
 	for i := range listings {
 		if l := &listings[i].Listing; !l.State.Terminal() && contentLeaf(l) <= leaf && len(text) < maxBaselineBytes {
-			text = fmt.Appendf(text, "%016x%04x%016x", l.ID.Leaf, l.ID.Item, strictness(&listings[i]))
+			text = fmt.Appendf(text, "%016x%04x%016x", l.ID.Leaf, l.ID.Item, endedComplaint(&listings[i])<<complaintShift|strictness(&listings[i]))
 		}
 	}
 	return Baseline(text)
 }
 
 // YieldsToRevision reports whether a listing has become stricter since the exception started. If the baseline lacks
-// the listing, every revision counts.
+// the listing, every revision counts. A release also yields once the listing has outlasted a complaint.
 func (e Exception) YieldsToRevision(d *risk.ListingDetail, b Baseline) bool {
-	if e.Advice == risk.Allow || e.Leaf == 0 {
+	if e.Leaf == 0 {
 		return false
 	}
-	for id := d.Listing.ID; len(b) >= entryBytes; b = b[entryBytes:] {
+	before, isKnown := b.find(d.Listing.ID)
+	if ended := endedComplaint(d); e.Advice == risk.Allow && ended != 0 && ended != before>>complaintShift {
+		return true
+	}
+	if !isKnown {
+		return contentLeaf(&d.Listing) > e.Leaf
+	}
+	return strictness(d)&^before != 0
+}
+
+func (b Baseline) find(id risk.ListingID) (bits uint64, isFound bool) {
+	for ; len(b) >= entryBytes; b = b[entryBytes:] {
 		if b[:leafEnd].number() == id.Leaf && b[leafEnd:itemEnd].number() == uint64(id.Item) {
-			return strictness(d)&^b[itemEnd:entryBytes].number() != 0
+			return b[itemEnd:entryBytes].number(), true
 		}
 	}
-	return contentLeaf(&d.Listing) > e.Leaf
+	return 0, false
+}
+
+// endedComplaint returns 16 bits of the id of a listing's last complaint, or zero if there is none or it is open. A
+// link shares the complaints about its source.
+func endedComplaint(d *risk.ListingDetail) uint64 {
+	own, source := &d.Listing, &d.Report().Listing
+	id := cmp.Or(own.Dispute.Complaint, source.Dispute.Complaint)
+	if id.IsZero() || own.Disputed() || source.Disputed() {
+		return 0
+	}
+	return max(1, uint64(binary.BigEndian.Uint16(id[:])))
 }
 
 func (b Baseline) number() uint64 {

@@ -39,6 +39,9 @@ func Of(advice risk.Advice) Set {
 	}
 }
 
+// Covers reports whether advice imposes, or makes unnecessary, every duty of other.
+func Covers(advice, other risk.Advice) bool { return Of(other)&^Of(advice) == 0 }
+
 // OfReason returns the duties that one reason imposes on a payment of this amount.
 func OfReason(advice risk.Advice, limit risk.AmountLimit, amount int64) Set {
 	var f Fold
@@ -64,10 +67,10 @@ func (s Set) Advice() risk.Advice {
 }
 
 // KeepsVerification reports whether advice that rests on a listing must come with step_up. With less evidence, the
-// listing would be capped at step_up, and more evidence must not remove that duty. Only a payee's listing may
-// trade it for advice about the funds, because that advice reaches the accused party.
-func KeepsVerification(advice risk.Advice, isAboutPayee bool) bool {
-	return advice == risk.Limit || advice.IsAboutMoney() && !isAboutPayee
+// listing would be capped at step_up, and more evidence must not remove that duty. Advice about funds may replace it
+// only if the caller can withhold the listed party's funds.
+func KeepsVerification(advice risk.Advice, canWithhold bool) bool {
+	return advice == risk.Limit || advice.IsAboutMoney() && !canWithhold
 }
 
 // Fold combines reasons, in any order. The zero value has no duties.

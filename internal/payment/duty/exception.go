@@ -9,18 +9,22 @@ type Exception struct {
 	Leaf   uint64 // the last ledger index at that time; zero if unknown
 }
 
+// IsAllowlist reports whether the exception hides even later evidence. An allow exception with a leaf does not: it
+// releases a false positive.
+func (e Exception) IsAllowlist() bool { return e.Advice == risk.Allow && e.Leaf == 0 }
+
 // YieldsToListing reports whether a listing stops the exception from replacing its subject's listings. The exception
 // then only adds its own duty. leaf and reportedAt refer to the listing's first report, so a renewal is not new.
 func (e Exception) YieldsToListing(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
 		return e.YieldsToEntry(reportedAt)
 	}
-	return e.Advice != risk.Allow && leaf > e.Leaf
+	return leaf > e.Leaf
 }
 
 // YieldsToEntry is like [Exception.YieldsToListing], for an entry of an own list.
 func (e Exception) YieldsToEntry(importedAt int64) bool {
-	return e.Advice != risk.Allow && e.Since != 0 && importedAt > e.Since
+	return !e.IsAllowlist() && e.Since != 0 && importedAt > e.Since
 }
 
 // YieldsToAdvice is like [Exception.YieldsToListing], for the advice that an import stored at changedAt. The listing

@@ -27,6 +27,8 @@ type Passed struct {
 	// IsPartial means that the payment may have a payee, an amount or a currency that Payment omits. Under its own
 	// transaction id, an omitted part then matches any value. Otherwise the payer could never pass.
 	IsPartial bool
+	// PlaceKeys cover the exact amount at a terminal or store. Nodes up to v0.7.0 read only these.
+	PlaceKeys []Key
 }
 
 // Pass returns the changes that record a successful identity check.
@@ -40,7 +42,7 @@ func (r Records) Pass(passed *Passed) []Change {
 	upToAmount.Terms = strconv.FormatInt(p.Amount, 10)
 
 	kind := passed.clearanceKind()
-	changes := []Change{{upToAmount, p.keys(kind)}}
+	changes := []Change{{upToAmount, slices.Concat(p.keys(kind), p.keys(progress), passed.PlaceKeys)}}
 	if passed.IsPartial && p.Amount == 0 {
 		changes[0].Record = anyAmount
 	}
@@ -58,6 +60,9 @@ func (r Records) Pass(passed *Passed) []Change {
 
 func (passed *Passed) clearanceKind() recordKind {
 	kind := clearance
+	if !passed.has((*Subject).isDevice) {
+		kind |= anyDevice
+	}
 	if passed.IsPartial && !passed.HasPayee() {
 		kind &^= byPayee
 	}
@@ -73,7 +78,7 @@ func (r Records) Fail(p *Payment) []Change {
 	if len(keys) == 0 {
 		keys = p.revocationKeys((*Subject).isPayer)
 	}
-	return r.stamp(p, []Change{r.mark(keys)})
+	return r.stamp(p, append(r.endProgress(p), r.mark(keys)))
 }
 
 // Outcome is a payment that was just reported as approved, or as a fraud.
@@ -97,13 +102,21 @@ func (r Records) Apply(o *Outcome) []Change {
 	if !o.NeededVerification && (openedAt == 0 || o.CheckedAt < openedAt) {
 		return nil
 	}
-	changes := []Change{r.mark(p.keys(approval))}
+	changes := append(r.endProgress(p), r.mark(p.keys(approval)))
 	// A later identity check for another payment keeps its retry. An unknown retry is ended too, because another
 	// node may have it.
 	if clearedAt := r.lastChange(p.keys(clearance)); clearedAt == 0 || clearedAt >= openedAt {
 		changes = append(changes, Change{Keys: retryKeys})
 	}
 	return r.stamp(p, changes)
+}
+
+// endProgress ends the payment's own identity check. Most payments without a device have no records, and get none.
+func (r Records) endProgress(p *Payment) []Change {
+	if p.TransactionID == "" || !p.has((*Subject).isDevice) && r.findProgress(p).Expires == 0 {
+		return nil
+	}
+	return []Change{{Keys: p.keys(progress)}}
 }
 
 // mark returns a record that outlasts all earlier identity checks.

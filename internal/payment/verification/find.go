@@ -1,7 +1,9 @@
 package verification
 
 import (
+	"hash/maphash"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/risknet/risknet/risk"
 )
@@ -12,6 +14,8 @@ type Record struct {
 	Expires int64  // zero if the record was ended
 	Leaf    uint64 // the last ledger index that the identity check covers
 	Terms   string // the highest amount covered, in decimal; empty for any amount
+	// Holder is a hash of the transaction id that has taken a retry, or zero. It exists only in this node's memory.
+	Holder *atomic.Uint64
 }
 
 func (r Record) coversAmount(amount int64) bool {
@@ -34,18 +38,60 @@ type Match struct {
 	Expires  int64
 	leaf     uint64
 	changed  int64
-	verified uint64 // bit i is set if subject i has a record
+	verified uint64         // bit i is set if subject i has a record
+	holder   *atomic.Uint64 // of the oldest record
 }
 
-// FindClearance returns an identity check for this payment, or for an earlier try of it. newestLeaf is the ledger index
-// of the last change to the payment's listings, which the identity check must cover.
+// FindClearance returns an identity check for this payment. newestLeaf is the ledger index of the last change to the
+// payment's listings, which the identity check must cover.
 func (r Records) FindClearance(p *Payment, newestLeaf uint64) (Match, bool) {
-	for _, kind := range [...]recordKind{clearance, retry, clearance &^ byPayee, clearance &^ byCurrency, clearance &^ (byPayee | byCurrency)} {
-		if m, ok := r.findUnrevoked(p, kind); ok && m.leaf >= newestLeaf {
+	m, ok := r.findClearance(p, clearance, newestLeaf)
+	if !ok && r.findProgress(p).Changed != 0 { // most payments have no record, and skip four lookups
+		return r.findClearance(p, clearance|anyDevice, newestLeaf)
+	}
+	return m, ok
+}
+
+func (r Records) findClearance(p *Payment, kind recordKind, newestLeaf uint64) (Match, bool) {
+	for _, omitted := range [...]recordKind{0, byPayee, byCurrency, byPayee | byCurrency} {
+		if m, ok := r.findUnrevoked(p, kind&^omitted); ok && m.leaf >= newestLeaf && !r.HasEnded(p, m.changed) {
 			return m, true
 		}
 	}
 	return Match{}, false
+}
+
+// HasEnded reports whether the payment was approved, or failed verification, after its identity check at passedAt.
+// Checks before the payout remain covered, because the payer is gone by then.
+func (r Records) HasEnded(p *Payment, passedAt int64) bool {
+	last := r.findProgress(p)
+	return !p.IsPost && last.Expires == 0 && last.Changed > passedAt
+}
+
+func (r Records) findProgress(p *Payment) (newest Record) {
+	p.eachParties(progress, func(of parties) {
+		if record := r.findNewest(p, progress, of); record.Changed > newest.Changed {
+			newest = record
+		}
+	})
+	return newest
+}
+
+var holderSeed = maphash.MakeSeed()
+
+// TakeRetry returns an identity check for an earlier try of this payment. The first attempt that uses it keeps it for
+// its transaction id. It awaits no outcome, or a host that resends under a new id would verify the payer forever.
+func (r Records) TakeRetry(p *Payment, newestLeaf uint64) (Match, bool) {
+	m, ok := r.findUnrevoked(p, retry)
+	if !ok || m.leaf < newestLeaf {
+		return Match{}, false
+	}
+	id := maphash.String(holderSeed, p.TransactionID) | 1
+	if p.IsAttempt && p.TransactionID != "" {
+		m.holder.CompareAndSwap(0, id)
+	}
+	holder := m.holder.Load()
+	return m, holder == 0 || holder == id
 }
 
 // FindWaiver is like [Records.FindClearance], but accepts any payment by this payer on this device.
@@ -91,9 +137,12 @@ func (r Records) find(p *Payment, kind recordKind) (m Match, isFound bool) {
 			return
 		}
 		if !isFound {
-			m, isFound = Match{of.payer, record.Expires, record.Leaf, record.Changed, subjects}, true
+			m, isFound = Match{of.payer, record.Expires, record.Leaf, record.Changed, subjects, record.Holder}, true
 		}
-		m = Match{m.Subject, min(m.Expires, record.Expires), min(m.leaf, record.Leaf), min(m.changed, record.Changed), m.verified | subjects}
+		if record.Changed < m.changed {
+			m.changed, m.holder = record.Changed, record.Holder
+		}
+		m.Expires, m.leaf, m.verified = min(m.Expires, record.Expires), min(m.leaf, record.Leaf), m.verified|subjects
 	})
 	return m, isFound && !isMissing
 }

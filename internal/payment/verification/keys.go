@@ -1,4 +1,4 @@
-// Package verification defines what an identity check covers if it names a payment on a device; see
+// Package verification defines what an identity check covers if it names a payment; see
 // docs/integrate/identity.md. It derives the records that a node stores, and finds them during a check.
 //
 // Nodes merge records by key, and the later change wins. Keys and terms are stored, so their format is frozen.
@@ -50,12 +50,16 @@ type Payment struct {
 	Subjects      []Subject
 	// Placeholders has bit i set if Subjects[i] is a value such as "unknown", which needs no verification.
 	Placeholders uint64
+	// IsPost marks a check after the authorization, and IsAttempt one that can lead to an authorization.
+	IsPost, IsAttempt bool
 }
 
 // HasPayee reports whether a subject says where the money goes.
-func (p *Payment) HasPayee() bool {
+func (p *Payment) HasPayee() bool { return p.has((*Subject).isPayee) }
+
+func (p *Payment) has(isWanted func(*Subject) bool) bool {
 	for i := range p.Subjects {
-		if p.Subjects[i].isPayee() {
+		if isWanted(&p.Subjects[i]) {
 			return true
 		}
 	}
@@ -70,13 +74,15 @@ const (
 	byTransaction recordKind = 1
 	byPayee       recordKind = 2
 	byCurrency    recordKind = 4
+	anyDevice     recordKind = 8 // the payer identifier takes the place of the device
 
 	waiver     recordKind = 0x10 // the payer's own listings are waived
 	clearance             = 0x20 | byTransaction | byPayee | byCurrency
 	retry                 = 0x30 | byPayee | byCurrency
 	approval              = 0x40 | byTransaction
-	distrust              = 0x50 | byTransaction // the payment was a fraud, or its identity check was revoked
-	revocation recordKind = 0x60                 // its key includes only one subject
+	distrust              = 0x50 | byTransaction             // the payment was a fraud, or its identity check was revoked
+	revocation recordKind = 0x60                             // its key includes only one subject
+	progress              = 0x70 | byTransaction | anyDevice // in force from an identity check until an approval or a failure
 )
 
 // Key is the key of a record, with the epoch of the tokens from which it was derived.
@@ -115,8 +121,15 @@ const noPayee = -1
 func (p *Payment) eachParties(kind recordKind, visit func(parties)) {
 	needsPayee := kind&byPayee != 0 && p.HasPayee()
 	for payer := range p.Subjects {
+		if !p.Subjects[payer].isPayer() {
+			continue
+		}
 		for device := range p.Subjects {
-			if !p.Subjects[payer].isPayer() || !p.Subjects[device].isDevice() {
+			isPair := p.Subjects[device].isDevice()
+			if kind&anyDevice != 0 {
+				isPair = device == payer
+			}
+			if !isPair {
 				continue
 			}
 			if !needsPayee {

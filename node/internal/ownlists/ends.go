@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/format/listname"
+	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/node/internal/endings"
 	"github.com/risknet/risknet/risk"
 )
@@ -123,12 +124,14 @@ func lastingPartsAmong(lists []*apiv1.OwnList, values map[string][]string) []end
 		return cmp.Or(cmp.Compare(parts[b.part].EndsAt, parts[a.part].EndsAt), cmp.Compare(b.advice, a.advice),
 			cmp.Compare(parts[b.part].ControlID, parts[a.part].ControlID))
 	})
-	var strictest entry
+	var lasting duty.Set // of the token's entries that end later
 	for i, e := range entries {
-		if i > 0 && e.token == strictest.token && e.advice <= strictest.advice {
+		if i == 0 || e.token != entries[i-1].token {
+			lasting = 0
+		} else if duty.Of(e.advice)&^lasting == 0 {
 			continue
 		}
-		strictest = e
+		lasting |= duty.Of(e.advice)
 		parts[e.part].Count++
 		parts[e.part].Example.Token = e.token
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestOnlyALongerEntryWithTheSameAdviceOrAStricterOneRenews(t *testing.T) {
+func TestOnlyALongerEntryWithAllItsDutiesRenews(t *testing.T) {
 	var lists []*apiv1.OwnList
 	values := map[string][]string{}
 	add := func(id, advice string, endsAt int64, tokens ...byte) {
@@ -29,11 +29,14 @@ func TestOnlyALongerEntryWithTheSameAdviceOrAStricterOneRenews(t *testing.T) {
 	add("renewed", "step_up", 10, 1)
 	add("longer", "deny", 20, 1)
 	add("milder", "step_up", 20, 2)
+	add("verify", "step_up", 10, 4)
+	add("hold", "hold_funds", 20, 4)
+	add("delay", "delay_settlement", 10, 4)
 	var got []string
 	for _, part := range lastingParts(lists, values) {
 		got = append(got, fmt.Sprint(part.ControlID, " ", part.Count))
 	}
-	if want := []string{"first 2", "longer 1", "milder 1"}; !slices.Equal(got, want) {
+	if want := []string{"first 2", "longer 1", "milder 1", "verify 1", "hold 1"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

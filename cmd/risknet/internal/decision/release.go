@@ -77,7 +77,7 @@ func (s *releaseSteps) addRelease(plan *usecase.ReleasePlan) {
 			added = append(added, l.Id)
 		}
 	}
-	s.add(cli.Tr("the exception hides these listings, and any later ones, until the complaint's deadline: %s", strings.Join(hidden, ", ")))
+	s.add(cli.Tr("the exception hides these listings until the complaint's deadline, unless one is upheld or new evidence arrives: %s", strings.Join(hidden, ", ")))
 	if len(added) > 0 {
 		s.add(cli.Tr("review these first, because the decision does not include them: %s", strings.Join(added, ", ")))
 	}

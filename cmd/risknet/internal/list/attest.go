@@ -59,9 +59,8 @@ A passed identity check does not change advice that is stricter than step_up. A 
 step_up again if a new listing appears, or if the node's data is out of date. If you record a failed
 identity check, it cancels all earlier identity checks on that device.
 
-For a card payment at a terminal or in a store, specify the terminal or store instead of a device.
-Identify the payment with --transaction-id, --amount and --currency. The identity check is then
-valid only for this payment.
+With --transaction-id, the device is optional. Without a device, as at a terminal or in a store, the
+identity check is valid only for this payment. Approving the payment ends its identity check.
 
 A merchant that fails an inspection is put on the network's watch list. This listing expires 30 days
 after the date given with --next. It ends earlier if you record a passed inspection. Other listings

@@ -30,6 +30,9 @@ type statusJSON struct {
 	Network     string `json:"network"`
 	Endpoint    string `json:"endpoint"`
 
+	Protocol     uint32 `json:"protocol"`
+	NodeProtocol uint32 `json:"node_protocol"` // the newest that your nodes, or your host, support
+
 	OwnNodes  []nodeJSON `json:"nodes"`
 	NodeCount int        `json:"network_nodes"`
 	NodesUp   int        `json:"network_nodes_up"`
@@ -84,8 +87,8 @@ func NewStatusCommand() *cobra.Command {
 of its inbox, with the earliest deadline first. The hub also sees the number of drafts on its nodes.
 For details, run "risknet cluster status" or "risknet inbox tail".
 
-JSON: {"institution","role","stage","network","endpoint","nodes","network_nodes",
-"network_nodes_up","leaders","admissions","inbox","drafts","braked_own_rules"}. "inbox" and "drafts"
+JSON: {"institution","role","stage","network","endpoint","protocol","node_protocol","nodes",
+"network_nodes","network_nodes_up","leaders","admissions","inbox","drafts","braked_own_rules"}. "inbox" and "drafts"
 are null if your role has none, or if they could not be read.`,
 		Example: "  risknet status\n  risknet status -o json",
 		Args:    cobra.NoArgs,
@@ -110,6 +113,7 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 		Institution: c.Profile().Institution,
 		Role:        c.Profile().Role(),
 		Network:     network.Name,
+		Protocol:    network.Protocol,
 		Endpoint:    cmp.Or(endpoint, c.Profile().Endpoint),
 	}
 	ownRows := out.addNodes(nodes.Rows)
@@ -119,6 +123,9 @@ func showStatus(cmd *cobra.Command, c *client.Client) error {
 	hostRows := out.hostRows(network.Nodes, nodes.Rows)
 	if len(hostRows) > 0 {
 		out.HostPayments = newPaymentsJSON(hostRows[0])
+	}
+	for _, row := range slices.Concat(ownRows, hostRows) {
+		out.NodeProtocol = max(out.NodeProtocol, row.AppliesProtocol)
 	}
 	if err := cli.Emit(cmd, out, out.print); err != nil {
 		return err
@@ -277,6 +284,10 @@ func (s *statusJSON) printNodes(w io.Writer) {
 	s.HostPayments.print(w)
 	s.printMissingSettings(w)
 	cli.Printf(w, "nodes that are up in the whole network: %d of %d\n", s.NodesUp, s.NodeCount)
+	if s.Protocol < s.NodeProtocol {
+		cli.Printf(w, "the network uses protocol %d, but your node supports %d; the older advice applies until the hub raises the protocol (docs/operate/upgrade.md)\n",
+			s.Protocol, s.NodeProtocol)
+	}
 	switch {
 	case len(s.Leaders) == 0:
 		cli.Printf(w, "the network has no leader, so it accepts no changes now; see risknet cluster status\n")
