@@ -14,6 +14,11 @@ func TestAdviceFitsWhatTheCallerCanDo(t *testing.T) {
 	twice := func(k Key, code uint16, advice risk.Advice) listings {
 		return listings{newFirstHandReport(k, 1, code, advice), newFirstHandReport(k, 2, code, advice)}
 	}
+	watched := func(k Key) listings { // it stops nothing itself, but lets rules give any advice
+		l := authorityListing(k, 1)
+		l.Body.Action = risk.Observe
+		return listings{l}
+	}
 	victim := newFirstHandReport(card, 1, 1004, risk.Deny, func(l *risk.ListingDetail) { l.Body.Part = risk.CaseRoleVictim })
 	suspicion := newFirstHandReport(accountKey, 3, 1031, risk.Deny, func(l *risk.ListingDetail) { l.Body.Tier = 0 })
 	pre, post := risk.Payment{Phase: risk.PhasePre}, risk.Payment{Phase: risk.PhasePost}
@@ -26,20 +31,20 @@ func TestAdviceFitsWhatTheCallerCanDo(t *testing.T) {
 	}{
 		"a merchant's funds":     {pre, twice(merchantKey, 12, risk.HoldFunds), "", "hold_funds hold_funds", "hold_funds hold_funds"},
 		"an account's funds":     {pre, twice(accountKey, 12, risk.HoldFunds), "", "hold_funds hold_funds", "step_up hold_funds"},
-		"a rule on a merchant":   {pre, twice(merchantKey, 12, risk.Observe), "hold_funds payee.listed", "hold_funds hold_funds", "hold_funds hold_funds"},
-		"a rule on an account":   {pre, twice(accountKey, 12, risk.Observe), "hold_funds payee.listed", "hold_funds hold_funds", "step_up hold_funds"},
+		"a rule on a merchant":   {pre, watched(merchantKey), "hold_funds payee.listed", "hold_funds hold_funds", "hold_funds hold_funds"},
+		"a rule on an account":   {pre, watched(accountKey), "hold_funds payee.listed", "hold_funds hold_funds", "step_up hold_funds"},
 		"a denial":               {pre, twice(merchantKey, 12, risk.Deny), "", "deny", "deny"},
 		"a payout":               {post, twice(accountKey, 12, risk.Deny), "", "deny", "deny hold_funds"},
-		"a payout and a rule":    {post, twice(merchantKey, 12, risk.Observe), "deny any.listed", "deny", "deny hold_funds"},
+		"a payout and a rule":    {post, watched(merchantKey), "deny any.listed", "deny", "deny hold_funds"},
 		"a payout and a payer":   {post, twice(card, 12, risk.Deny), "deny any.listed", "deny", "deny"},
-		"a rule for all payouts": {post, twice(merchantKey, 12, risk.Observe), "deny payee.listed || payment.amount == 0", "deny", "deny"},
+		"a rule for all payouts": {post, watched(merchantKey), "deny payee.listed || payment.amount == 0", "deny", "deny"},
 		"a refund":               {refund, twice(merchantKey, 12, risk.Deny), "deny payee.listed", "deny", "observe"},
 		"a refund to a victim":   {refund, listings{victim}, "", "step_up", "observe"},
 		"a refund to a mule":     {refund, twice(card, 1013, risk.Deny), "", "deny", "deny"},
 		"a laundering refund":    {refund, twice(merchantKey, 29, risk.Deny), "", "deny", "deny"},
 		"a refund and a court":   {refund, listings{authorityListing(merchantKey, 1)}, "", "deny", "deny"},
 		"a scam":                 {pre, twice(accountKey, 1031, risk.Deny)[:1], "", "step_up", "step_up warning"},
-		"a suspected scam":       {pre, append(twice(accountKey, 12, risk.StepUp), suspicion), "", "deny", "deny"},
+		"a suspected scam":       {pre, append(twice(accountKey, 12, risk.StepUp), suspicion), "", "step_up", "step_up"},
 	} {
 		for protocol, want := range map[uint32]string{11: c.under11, 12: c.under12} {
 			source := newTestSource()

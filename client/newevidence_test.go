@@ -16,7 +16,7 @@ func TestExceptionOnFailoverYieldsToLaterListing(t *testing.T) {
 		advice string
 		leaf   uint64
 		yields bool
-	}{{"delay_settlement", 7, true}, {"delay_settlement", 8, false}, {"allow", 7, false}} {
+	}{{"delay_settlement", 7, true}, {"delay_settlement", 8, false}, {"allow", 0, false}, {"allow", 7, true}, {"allow", 8, false}} {
 		set := &ownExceptions{}
 		if err := set.addPart(&apiv1.ExceptionsPart{Groups: []*apiv1.ExceptionGroup{
 			{Kind: "merchant", Advice: c.advice, ExpiresAtMs: 2, ListedAtLeaf: c.leaf, Tokens: lookup.Token[:]},

@@ -11,8 +11,8 @@ import (
 func TestTwoClicksReleaseAFalsePositive(t *testing.T) {
 	s := newReleaseSite(t)
 	for _, tc := range []struct{ language, outcomeNote, warning, result string }{
-		{"en", "releases nobody", "listings that are added later", "Released:"},
-		{"zh-CN", "不会解除拦截", "此后新增的名单记录", "已放行"},
+		{"en", "releases nobody", "new evidence", "Released:"},
+		{"zh-CN", "不会解除拦截", "出现新证据", "已放行"},
 	} {
 		merchant := "0102/M-" + tc.language
 		s.Report("member-2", merchant)

@@ -105,7 +105,10 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 	if len(node.identifiedDecisions) != 1 || node.identifiedDecisions[0] != decisionID {
 		t.Errorf("got identity checks for %v, want 1 for the decision", node.identifiedDecisions)
 	}
-	if decision.Subjects = decision.Subjects[:1]; strings.Contains(web.get(200, page), button) {
-		t.Error("page of a payment without a device offers to record a verification")
+	if decision.Subjects = decision.Subjects[:1]; !strings.Contains(web.get(200, page), button) {
+		t.Error("page of a payment without a device does not offer to record a verification")
+	}
+	if decision.Payment.TransactionId = ""; strings.Contains(web.get(200, page), button) {
+		t.Error("page of a payment without a device or a transaction id offers to record a verification")
 	}
 }

@@ -160,7 +160,7 @@ func TestReleaseAtTheDeskNeedsAnApprover(t *testing.T) {
 	proposal := officer.Post(page, form...).Want(200, "Nothing has changed yet")
 	s.wantExceptions(0)
 	s.wantRequestsAtHub(0)
-	seen := approver.Get(proposal.Path).Want(200, "High-risk merchant", "added later").Find(`name="seen" value="(\w+)"`)
+	seen := approver.Get(proposal.Path).Want(200, "High-risk merchant", "new evidence").Find(`name="seen" value="(\w+)"`)
 	approver.Post(proposal.Path+"/release", "seen", seen).Want(200, "Released:", "Customer receipt")
 	if got := s.wantExceptions(1)[0].Origin.GetPerson(); got != "olga + arno" {
 		t.Errorf("the exception was added by %q", got)

@@ -45,7 +45,11 @@ func warnings(t testing.TB, lines ...string) string {
 }
 
 func TestStarterSetHasNoWarnings(t *testing.T) {
-	for _, w := range compileStarterRules(t).Warnings() {
+	starter, err := rules.Compile(industry.Complete)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, w := range starter.Warnings() {
 		t.Error(w)
 	}
 	if len(industry.Source) == 0 {
@@ -79,7 +83,8 @@ func TestWarnHighStopRate(t *testing.T) {
 		"deny payee.listed || payer.listed":                             "",
 		"deny payee.listed && payee.level <= 1":                         "",
 		"observe payment.amount > 10000":                                "",
-		"limit payment.amount > 1000000":                                "",
+		`limit,"limit":"1000000" payment.amount > 1000000`:              "",
+		"limit payment.amount > 1000000":                                "names no limit",
 		`step_up payment.country != "" && payment.country != "CN"`:      "",
 		`step_up payment.amount >= 5000000 && payment.hour < 6`:         "",
 		`deny payment.mcc == "7995"`:                                    "",
@@ -96,7 +101,7 @@ func TestWarnHighStopRate(t *testing.T) {
 func TestOrdinaryRulesHaveNoWarnings(t *testing.T) {
 	for _, rule := range []string{
 		`step_up payer.count_1h > 10 && payment.amount > 100000`, `step_up payer.count_10m >= 8`, `step_up payer.parties_24h > 30`,
-		`limit payment.channel == "qr_static" && payment.amount > 50000`, `observe payment.channel == "ecny"`, `deny payee.confidence >= 800`,
+		`limit,"limit":"50000" payment.channel == "qr_static" && payment.amount > 50000`, `observe payment.channel == "ecny"`, `deny payee.confidence >= 800`,
 		`step_up payment.currency == "CNY" && payment.amount >= 2000000`, `step_up payment.country in ["MM", "KH", "LA"]`, `delay_settlement merchant.own`,
 		`step_up payment.amount % 10000 == 9900 && payment.amount > 1000000`, `step_up payer.habit_mean > 0 && payment.amount > payer.habit_mean * 20`,
 		`deny payee.codes.exists(c, c >= 42 && c <= 43)`, `step_up payment.amount >= 5000000 || payee.listed`, `deny payee.advice >= HOLD_FUNDS`,
@@ -190,7 +195,7 @@ func TestWarnRedundantRule(t *testing.T) {
 	}{
 		{[]string{"deny payee.listed", "deny payee.listed"}, `rule "r1": never changes the advice: whenever it is true, "r0"`},
 		{[]string{"step_up payee.listed && payment.amount > 100", "deny payee.listed"}, `rule "r0": never changes the advice: whenever it is true, "r1"`},
-		{[]string{"limit payment.amount > 1000000", "limit payment.amount >= 5000000"}, `"r1": never changes the advice`},
+		{[]string{"limit payer.amount_24h > 10000000", "limit payer.amount_24h >= 50000000"}, `"r1": never changes the advice`},
 		{[]string{`deny payment.mcc in ["7995", "7801"]`, `deny "7995" == payment.mcc`}, `"r1": never changes the advice`},
 		{[]string{"deny payee.listed", "step_up payee.black"}, `"r1": never changes the advice`},
 		{[]string{"deny any.black", "step_up payee.black"}, `"r1": never changes the advice`},
@@ -201,7 +206,7 @@ func TestWarnRedundantRule(t *testing.T) {
 		{[]string{"step_up payee.listed", "deny payee.black"}, ""},
 		{[]string{"pre: deny payee.listed", "deny payee.listed"}, `"r0": never changes the advice`},
 		{[]string{"pre: deny payee.listed", "in: deny payee.listed"}, ""},
-		{[]string{"limit payment.amount > 5000000", "limit payment.amount >= 1000000 && payee.present"}, ""},
+		{[]string{"limit payer.amount_24h > 50000000", "limit payer.amount_24h >= 10000000 && payee.present"}, ""},
 		{[]string{"deny payee.listed && ip.listed", "deny ip.listed && payee.black"}, `"r1": never changes the advice`},
 		// A rule that tests payee.listed may advise no more than the payee's listings justify. r1
 		// hides the test in a negation and has no such cap, so it is not redundant.

@@ -32,7 +32,7 @@ func findManual(set *check.Exceptions, added *check.Exception, tokens []*apiv1.A
 // keepUntil returns when an exception's record may be deleted. If a renewal could hide later evidence, the record
 // stays for as long as the inbox asks for that renewal.
 func keepUntil(e *check.Exception) int64 {
-	if e.HasListing() || e.Advice == risk.Allow || e.Advice == risk.Deny {
+	if e.HasListing() || e.Advice == risk.Allow && e.Leaf == 0 || e.Advice == risk.Deny {
 		return e.Expires
 	}
 	return e.Expires + endings.Linger.Milliseconds()

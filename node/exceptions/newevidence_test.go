@@ -43,6 +43,23 @@ func TestLateRenewalKeepsTheStartOnlyWithTheSameAdvice(t *testing.T) {
 	}
 }
 
+func TestLateExtensionOfAReleaseKeepsItsStart(t *testing.T) {
+	node := newTestNode(t)
+	node.checker.ApplyBatch(check.Batch{Version: 1, Head: risk.Head{Size: 8}, Protocol: risk.ProtocolVersion})
+	tokens, start := []*apiv1.AskedListing{{Epoch: 1, Token: []byte("token of epoch 1")}}, node.now.UnixMilli()
+	for range 2 {
+		release := &apiv1.Override{Kind: "phone", Tokens: tokens, Advice: "allow", ListedAtLeaf: 5, Comment: "c", ExpiresAtMs: node.now.Add(time.Hour).UnixMilli()}
+		if _, err := node.PutOverride(t.Context(), release); err != nil {
+			t.Fatal(err)
+		}
+		if e := node.currentSet().Lookup(tokenKey(risk.KindPhone, tokens[0])); e.Since != start || e.Leaf != 5 {
+			t.Errorf("the release starts at %d and leaf %d, want %d and 5", e.Since, e.Leaf, start)
+		}
+		node.now = node.now.Add(48 * time.Hour)
+		node.set = node.set.Pruned(node.now.UnixMilli())
+	}
+}
+
 // A step that names an advice imports it for a listing that is older than the manual exception.
 func TestOnlyNewAdviceIsStoredBesideAnException(t *testing.T) {
 	for steps, want := range map[string]risk.Advice{

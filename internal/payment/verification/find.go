@@ -61,11 +61,11 @@ func (r Records) findClearance(p *Payment, kind recordKind, newestLeaf uint64) (
 	return Match{}, false
 }
 
-// HasEnded reports whether the payment was approved, or failed verification, after its identity check at passedAt.
-// Checks before the payout remain covered, because the payer is gone by then.
+// HasEnded reports whether the payment was approved, or its payer's verifications were revoked, after its identity
+// check at passedAt. An approval leaves checks before the payout covered, because the payer is gone by then.
 func (r Records) HasEnded(p *Payment, passedAt int64) bool {
 	last := r.findProgress(p)
-	return !p.IsPost && last.Expires == 0 && last.Changed > passedAt
+	return !p.IsPost && last.Expires == 0 && last.Changed > passedAt || r.isRevoked(p, Match{changed: passedAt})
 }
 
 func (r Records) findProgress(p *Payment) (newest Record) {

@@ -162,7 +162,7 @@ address or name within it.
 
 After a new report or a new entry in one of your own lists, an exception other than allow can only
 make the advice stricter, even if you renew it. To replace that evidence too, remove the exception and
-add it again.
+add it again. The exception from --decision also yields to such evidence.
 
 All nodes of your institution receive the exception within seconds. A node that is down receives
 it when it comes back. Other institutions never receive it.`,
