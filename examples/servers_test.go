@@ -121,6 +121,6 @@ func answerChecks(answer func(w http.ResponseWriter, r *http.Request, body strin
 			answer(w, r, string(body))
 			return
 		}
-		_, _ = io.WriteString(w, `{"ready": true}`)
+		_, _ = io.WriteString(w, `{"ready": true, "results": [{"decisions": 1}]}`)
 	}
 }

@@ -63,7 +63,11 @@ func carryOut(node *ask.Client, payment ask.Payment, result ask.Result) string {
 		return "is declined"
 	}
 	if duties.MaxAmount != nil && payment.Amount > *duties.MaxAmount {
-		payment.Amount = *duties.MaxAmount // if the payer agrees
+		if *duties.MaxAmount == limitCap { // the node does not know your cap, and has counted the payment
+			declined := map[string]string{"transactionId": payment.TransactionID, "result": "declined"}
+			_ = node.Call(context.Background(), "Decisions/ReportOutcomes", map[string]any{"outcomes": []any{declined}}, &struct{}{})
+		}
+		payment.Amount, payment.Phase = *duties.MaxAmount, "in" // if the payer agrees
 		again := node.Decide(context.Background(), payment).Duties(limitCap)
 		isTooHigh := again.MaxAmount != nil && payment.Amount > *again.MaxAmount
 		if again.Deny || isTooHigh || again.Verify && !duties.Verify && !verifyPayer() {

@@ -9,9 +9,11 @@
 import io.github.risknet.Action;
 import io.github.risknet.Duties;
 import io.github.risknet.Mode;
+import io.github.risknet.Outcome;
 import io.github.risknet.Payment;
 import io.github.risknet.Result;
 import io.github.risknet.Risknet;
+import io.github.risknet.RisknetException;
 import java.nio.file.Paths;
 import java.util.Arrays;
 import java.util.Locale;
@@ -51,7 +53,14 @@ class Check {
     }
     String settlement = duties.settlement().map(Check::word).orElse("as usual");
     if (fen > max) { // and the payer agrees to the lower amount
-      Duties again = risknet.check(payment.amount(max, "CNY")).duties(LIMIT_CAP);
+      if (max == LIMIT_CAP) { // the node does not know your cap, and has counted the payment
+        try {
+          risknet.recordOutcome(payment, Outcome.DECLINED);
+        } catch (RisknetException e) {
+          System.err.println(e.getMessage());
+        }
+      }
+      Duties again = risknet.check(payment.amount(max, "CNY").phase("in")).duties(LIMIT_CAP);
       boolean isTooHigh = max > again.maxAmount().orElse(max);
       if (again.deny() || isTooHigh || again.verify() && !duties.verify() && !verifyPayer()) {
         return "is declined";

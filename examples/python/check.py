@@ -9,9 +9,10 @@ merchant. With RISKNET_MODE=shadow, your own system decides. See docs/integrate/
 """
 import os
 import sys
+from contextlib import suppress
 from dataclasses import replace
 
-from risknet import Action, Client, Payment, Result, payee
+from risknet import Action, Client, Payment, Result, RisknetError, payee
 
 LIMIT_CAP = 100_000  # fen, for a limit that names no amount
 
@@ -28,7 +29,10 @@ def carry_out(risknet: Client, payment: Payment, result: Result) -> str:
         return "is declined"
     settlement = duties.settlement
     if duties.max_amount is not None and payment.amount > duties.max_amount:
-        payment = replace(payment, amount=duties.max_amount)  # if the payer agrees
+        if duties.max_amount == LIMIT_CAP:  # the node does not know your cap, and has counted the payment
+            with suppress(RisknetError):
+                risknet.record_outcome(payment, "declined")
+        payment = replace(payment, amount=duties.max_amount, phase="in")  # if the payer agrees
         again = risknet.check(payment).duties(LIMIT_CAP)
         is_too_high = again.max_amount is not None and payment.amount > again.max_amount
         if again.deny or is_too_high or (again.verify and not duties.verify and not verify_payer()):
