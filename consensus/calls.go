@@ -22,6 +22,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 			return err
 		}
 	}
+	args.Entries = firstEntries(args.Entries) // raft continues after the last of them
 	sent := contact{sentAt: time.Now(), sequence: t.peers.nextSequence(), term: args.Term}
 	*resp = raft.AppendEntriesResponse{} // raft reuses this value, so clear the previous response
 	kind := entriesCall

@@ -54,6 +54,8 @@ func (c *callerConn) deadline() time.Time {
 	case !c.scanner.inMessage:
 		c.since = time.Time{}
 		return time.Time{}
+	default:
+		patience += transferTime(min(c.scanner.used, bytesPerTimeout+MaxPayload), c.door.t.ioTimeout)
 	}
 	if c.since.IsZero() {
 		c.since = time.Now()
@@ -89,7 +91,9 @@ func (c *callerConn) Close() error {
 // outboundConn measures the answers of another server.
 type outboundConn struct {
 	net.Conn
-	scanner scanner
+	scanner      scanner
+	ioTimeout    time.Duration
+	callDeadline time.Time // zero in a pipeline
 }
 
 func (c *outboundConn) Read(p []byte) (int, error) {

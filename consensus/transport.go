@@ -57,7 +57,7 @@ func (s streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return &outboundConn{Conn: conn, scanner: scanner{limits: responseLimits}}, nil
+	return &outboundConn{Conn: conn, scanner: scanner{limits: responseLimits}, ioTimeout: timeout}, nil
 }
 
 type address string
