@@ -4,6 +4,7 @@ import (
 	"crypto/fips140"
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 
 	"github.com/risknet/risknet/risk"
 )
@@ -39,9 +40,32 @@ type (
 	laneWords [blockWords][laneCount]uint32
 )
 
-// newLanes returns nil if the processor lacks the instructions, or if only the validated library may be used.
+// canUseLanes tests the instructions at startup. A processor or hypervisor that gets them wrong would produce tokens
+// that match no listing, and so allow every payment.
+var canUseLanes = hasLanes && matchesSHA256(compressLanes)
+
+// initialState is from FIPS 180-4, 5.3.3.
+var initialState = hashState{0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c, 0x1f83d9ab, 0x5be0cd19}
+
+// matchesSHA256 reports whether compress agrees with the standard library on a different message in each lane.
+func matchesSHA256(compress func(*hashState, *laneWords)) bool {
+	var words, want laneWords
+	for lane := range laneCount {
+		message := sha256.Sum256([]byte{byte(lane)})
+		sum := sha256.Sum256(message[:])
+		for i := range stateWords {
+			words[i][lane] = binary.BigEndian.Uint32(message[i*wordBytes:])
+			want[i][lane] = binary.BigEndian.Uint32(sum[i*wordBytes:])
+		}
+		words[stateWords][lane], words[blockWords-1][lane] = endMarker<<24, 8*sha256.Size
+	}
+	compress(&initialState, &words)
+	return slices.Equal(words[:stateWords], want[:stateWords])
+}
+
+// newLanes returns nil if the processor lacks working instructions, or if only the validated library may be used.
 func newLanes(single *short) *lanes {
-	if single == nil || !hasLanes || fips140.Enabled() {
+	if single == nil || !canUseLanes || fips140.Enabled() {
 		return nil
 	}
 	l := &lanes{single: single}
