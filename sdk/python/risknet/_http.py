@@ -18,6 +18,8 @@ _MAX_RESPONSE_BYTES = 16 << 20  # with interim responses, chunk sizes and traile
 _MAX_HEAD_BYTES = 64 << 10
 _RECORD_BYTES = 16 << 10  # the largest TLS record, so that no decrypted byte stays in OpenSSL
 
+_STANDARD_MODULES = ("ssl", "socket", "_socket", "builtins")
+
 _VERSION = b"HTTP/1."
 _STATUS_LINE = re.compile(rb"HTTP/1\.(\d) +([1-9]\d\d)(?:\s.*)?")
 _CHUNK_SIZE = re.compile(rb"([0-9a-fA-F]{1,16})[ \t]*(?:;.*)?")
@@ -85,6 +87,8 @@ class Connection:
 
     def __init__(self, connected: socket.socket, host: str, port: int) -> None:
         self.is_reusable = True
+        # A cooperative socket, such as gevent's, works only in the thread that has opened it.
+        self.is_lendable = all(base.__module__ in _STANDARD_MODULES for base in type(connected).__mro__)
         self._socket = connected
         if ":" in host:  # IPv6, whose zone means nothing to the server
             host = f"[{host.partition('%')[0]}]"

@@ -120,7 +120,7 @@ class Pool:
 
     def _borrow(self) -> _Worker | None:
         with self._lock:
-            if not self._sleepers:
+            if not self._sleepers or not next(reversed(self._sleepers)).connection.is_lendable:
                 return None
             worker, _ = self._sleepers.popitem()
             worker.is_lent = True
