@@ -36,6 +36,9 @@ func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() 
 	if r.cfg.Reporter == "" {
 		r.log.Error("alarm", "error", errNoReporter)
 	}
+	if warning := identity.LoopbackNameWarning(r.cfg.Listen.Raft, r.cfg.Listen.API, r.cfg.Listen.HTTP); warning != nil {
+		r.log.Warn(warning.Error())
+	}
 	waitingSince, lastAlarm, lastText := r.now(), time.Time{}, ""
 	peerClocks := map[nodeAddress]uint64{} // each peer's logical clock, as last read
 	for env.Pause(ctx, addressCheckInterval) {

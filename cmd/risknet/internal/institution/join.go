@@ -67,7 +67,7 @@ func join(cmd *cobra.Command, applicant joining.Applicant, path string, yes bool
 	out := joinedJSON{Institution: terms.Institution, Network: joining.HolderOf(welcome.Certificates[0]).Network}
 	if welcome.Kind.HasNode() {
 		out.Config = welcome.ConfigPath()
-		shared.NoteWildcardListeners(cmd, out.Config)
+		shared.NoteListenAddresses(cmd, out.Config)
 		if hosts := welcome.MissingHosts(); len(hosts) > 0 {
 			cli.Note(cmd, "warning: the certificate does not include %s, because the hub's release ignores --host for a node; ask the hub for a certificate from risknet ca issue with all of the node's hosts", strings.Join(hosts, ", "))
 		}

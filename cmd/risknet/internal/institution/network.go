@@ -62,7 +62,7 @@ keys offline.`,
 			if err != nil {
 				return problem.Usage.Wrap(err)
 			}
-			shared.NoteWildcardListeners(cmd, created.Config)
+			shared.NoteListenAddresses(cmd, created.Config)
 			return cli.Emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile, created.Payments}, func(w io.Writer) {
 				cli.Printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n",
 					o.Name, created.Config, created.Profile)

@@ -57,7 +57,7 @@ node listens on them, or on all interfaces if their host is not on this machine,
 			if err != nil {
 				return err
 			}
-			shared.NoteWildcardListeners(cmd, e.Config)
+			shared.NoteListenAddresses(cmd, e.Config)
 			if e.Reporter.IsZero() {
 				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node responds to checks as if your institution were already live",
 					e.Institution, e.Config)

@@ -9,10 +9,12 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/access/identity"
 )
 
-// NoteWildcardListeners tells the user if a new node.yaml has listen addresses without a host.
-func NoteWildcardListeners(cmd *cobra.Command, configPath string) {
+// NoteListenAddresses tells the user if a new node.yaml has listen addresses without a host, or with a name
+// that resolves to loopback.
+func NoteListenAddresses(cmd *cobra.Command, configPath string) {
 	// node.LoadConfig would apply the environment, and create the data directory.
 	var file struct {
 		Listen struct{ Raft, API, HTTP string }
@@ -20,6 +22,9 @@ func NoteWildcardListeners(cmd *cobra.Command, configPath string) {
 	text, err := os.ReadFile(configPath)
 	if err != nil || yaml.Unmarshal(text, &file) != nil {
 		return // the node reports this when it starts
+	}
+	if warning := identity.LoopbackNameWarning(file.Listen.Raft, file.Listen.API, file.Listen.HTTP); warning != nil {
+		cli.Note(cmd, "%v", warning)
 	}
 	hasHost := func(address string) bool { return !strings.HasPrefix(address, ":") }
 	ports := slices.DeleteFunc([]string{file.Listen.Raft, file.Listen.API, file.Listen.HTTP}, hasHost)

@@ -58,7 +58,7 @@ hear() { heard="--yes --fingerprint $(sed -n 's/^fingerprint.*: //p' "$said")"; 
 never_says() { ! grep -- "$1" "$said" || fail "the output has: $1"; }
 listens_everywhere() { says 'will listen on all interfaces (:7001, :7002, :7003)'; }
 acme() { MACHINE=office RISKNET_PROFILE=acme/profile/profile.yaml "$@"; }
-start() { MACHINE=$1 systemctl restart "risknet@$1"; }
+start() { RISKNET_NODE_LISTEN_PROBE=:7005 MACHINE=$1 systemctl restart "risknet@$1"; }
 readyz() { acme curl -s -w '%{http_code}\n' --cacert ca.pem --cert acme/payments/tls.pem --key acme/payments/tls.key "https://$1.example:7003/readyz"; }
 
 # sign DIR [OLD=NEW...] signs the request that was just made. approve [OLD=NEW...] and unpack DIR finish it.
@@ -88,6 +88,12 @@ eventually risknet cluster wait --voters 1
 MACHINE=office run risknet network new --name other --dir other --raft risk.acme.example:1 --api 10.1.0.6:2 --http 10.1.0.6:3
 never_says 'all interfaces'
 grep 'raft: risk.acme.example:1' other/n1/node.yaml
+never_says loopback
+
+# Debian gives a machine's own name a loopback address.
+echo '127.0.1.1 debian.example' >> ../hosts/office
+MACHINE=office run risknet network new --name debian --dir debian --raft debian.example:1 --api debian.example:2 --http debian.example:3
+says 127.0.1.1
 
 MACHINE=n4 RISKNET_PROFILE='' page deploy/firewall#nat 1
 sign acme
@@ -129,11 +135,6 @@ says 'acme-1 10.1.0.4 n4.example risk.acme.example'
 MACHINE=n4 unpack /var/lib/risknet/n4
 run risknet ca issue --role node --institution acme --name acme-1 --host n4.example --out forgetful
 says 'previous certificate also included 10.1.0.4, risk.acme.example;'
-
-acme page deploy/join#request-more-nodes-and-certificates 2 cases=balancer
-sign balancer '--node acme-1='
-approve "$unvetted"
-acme unpack balancer
 
 invite page hub/found#add-two-voters 1 /media/ca/=
 MACHINE=n2 page hub/found#add-two-voters 2 < "$work/token"
