@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/i18n"
@@ -64,6 +65,8 @@ type ImportPlan struct {
 	request Import
 	node    ImportNode
 	victims victimFilter
+	// filterOwn, if not nil, selects the advice for the own nodes before it is stored.
+	filterOwn func([]*apiv1.Override) []*apiv1.Override
 }
 
 // Plan reads the input, and changes nothing. node may be nil if the request is offline.
@@ -192,7 +195,7 @@ type ImportResult struct {
 	HeldBack error
 	// InboxEntry is the id of the entry about an unusual list that nobody has confirmed.
 	InboxEntry string
-	// OwnList is set after an import with OnlyHere. Along with an error, it is the interim block of a single
+	// OwnList is set after an import with OnlyHere. Along with an error, it is the interim block of a
 	// report that the network has not confirmed.
 	OwnList *OwnListResult
 }
@@ -269,6 +272,12 @@ func (p *ImportPlan) reporter() risk.ID {
 }
 
 func (p *ImportPlan) run(ctx context.Context, importer *client.Importer) (ImportResult, error) {
+	if p.filterOwn != nil {
+		put := importer.Own.To
+		importer.Own.To = func(ctx context.Context, entries []*apiv1.Override) (int, error) {
+			return put(ctx, p.filterOwn(entries))
+		}
+	}
 	counts, err := importer.Run(ctx, p.Rows)
 	result := ImportResult{ImportResult: counts, Warnings: p.warningsAfter(&counts, importer.Keys)}
 	_, isShrunk := errors.AsType[*client.ShrunkError](err)

@@ -30,6 +30,10 @@ func (b *interimBlock) predictRefusal(ctx context.Context) error {
 	default:
 		return nil
 	}
+	return predictedRefusal(refusal)
+}
+
+func predictedRefusal(refusal risk.Refusal) error {
 	reason := &client.RefusedError{Receipt: &apiv1.Receipt{Result: refusal.String()}}
 	return RejectError{Reason: reason.Error(), InChinese: client.RefusalInChinese(refusal.String())}
 }

@@ -39,12 +39,15 @@ type urgentReport struct {
 	blockErr     error
 }
 
-// runUrgently is like run, but sends a single report with [Import.Here] as an urgentReport.
+// runUrgently is like run, but does not make the advice of [Import.Here] depend on a quorum.
 func (p *ImportPlan) runUrgently(ctx context.Context, importer *client.Importer, author *client.Author) (ImportResult, error) {
 	r := &p.request
 	node, hasOwnLists := p.node.(*client.Client)
-	if !hasOwnLists || r.Here == nil || r.DryRun || r.Input.Open != nil || r.Input.Value == "" {
+	switch {
+	case !hasOwnLists || r.Here == nil || r.DryRun || r.Input.Open == nil && r.Input.Value == "":
 		return p.run(ctx, importer)
+	case r.Input.Open != nil:
+		return p.runFileUrgently(ctx, importer, node)
 	}
 	u := &urgentReport{author: author, block: interimBlock{node: node, value: r.Input.Value, advice: *r.Here}}
 	importer.To = u
@@ -129,27 +132,39 @@ func (u *urgentReport) removeObsoleteBlocks(ctx context.Context, result *ImportR
 		case isComplete:
 			isObsolete = u.block.awaitOwnNodes(ctx, result.Size)
 		}
-		if isObsolete {
-			if _, err := u.block.node.UndoOwnList(ctx, list.Id); err == nil {
-				continue
-			}
-		}
-		result.Warnings.add(WarnInterimBlock, i18n.Textf(
-			"the interim block with the advice %s stays in force at your nodes; to remove it, run risknet list undo %s",
-			i18n.Keyword(list.Advice), list.Id))
+		removeOrWarn(ctx, u.block.node, list, isObsolete, &result.Warnings)
 	}
+}
+
+func removeOrWarn(ctx context.Context, node *client.Client, block *apiv1.OwnList, isObsolete bool, warnings *Warnings) {
+	if isObsolete {
+		if _, err := node.UndoOwnList(ctx, block.Id); err == nil {
+			return
+		}
+	}
+	warnings.add(WarnInterimBlock, i18n.Textf(
+		"the interim block with the advice %s stays in force at your nodes; to remove it, run risknet list undo %s",
+		i18n.Keyword(block.Advice), block.Id))
 }
 
 func (u *urgentReport) explainUnconfirmed(warnings Warnings) (ImportResult, error) {
 	result := ImportResult{Warnings: warnings, OwnList: u.list}
 	result.Read = 1
 	if u.blockErr != nil {
-		return result, problem.Errorf("the network has not confirmed the report, and no interim block was set at your nodes: %w", u.blockErr)
+		return result, noBlockError(u.blockErr)
 	}
 	if u.isOverridden {
 		return result, problem.Errorf("the network has not confirmed the report, and your institution's exception for this identifier overrides the interim block %s; remove the exception, and resend the report when the network is back", u.list.Id)
 	}
-	return result, problem.Errorf("the network has not confirmed the report, so only your own nodes advise %s (interim block %s); %s",
-		i18n.Keyword(u.list.Advice), u.list.Id, problem.Remedy("resend the report when the network is back",
+	return result, unconfirmedError(u.list)
+}
+
+func noBlockError(cause error) error {
+	return problem.Errorf("the network has not confirmed the report, and no interim block was set at your nodes: %w", cause)
+}
+
+func unconfirmedError(block *OwnListResult) error {
+	return problem.Errorf("the network has not confirmed the report, so only your own nodes advise %s (interim block %s); %s",
+		i18n.Keyword(block.Advice), block.Id, problem.Remedy("resend the report when the network is back",
 			"submit the report again when the network is back, or have your operator undo the block"))
 }

@@ -83,7 +83,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		shared.NoteWarnings(cmd, result.Warnings)
 		cli.NoteAmbiguousTypes(cmd, "-", result.ImportResult)
 		if result.OwnList != nil {
-			return errors.Join(err, emitUnconfirmed(cmd, value, &result, time.Since(start)))
+			return errors.Join(err, emitUnconfirmed(cmd, []string{value}, &result, &shared.RejectsFile{}, time.Since(start)))
 		}
 		if err != nil {
 			noteUndoCommand(cmd, result.ImportResult)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/usecase"
@@ -20,14 +21,19 @@ type unconfirmedJSON struct {
 }
 
 // emitUnconfirmed prints the interim block of a report that the network has not confirmed, and the next commands.
-func emitUnconfirmed(cmd *cobra.Command, value string, result *usecase.ImportResult, took time.Duration) error {
+func emitUnconfirmed(cmd *cobra.Command, args []string, result *usecase.ImportResult, rejects *shared.RejectsFile, took time.Duration) error {
 	block := result.OwnList
-	out := unconfirmedJSON{shared.NewImportJSON(result.ImportResult, &shared.RejectsFile{}, took), true}
+	out := unconfirmedJSON{shared.NewImportJSON(result.ImportResult, rejects, took), true}
 	out.Here, out.Undo = int(block.Entries), block.Id
-	err := cli.Emit(cmd, out, func(w io.Writer) { printOwnList(w, block.OwnList) })
+	err := cli.Emit(cmd, out, func(w io.Writer) {
+		if result.Rejected > 0 {
+			shared.PrintImport(w, client.ImportResult{Read: result.Read, Rejected: result.Rejected}, rejects, false)
+		}
+		printOwnList(w, block.OwnList)
+	})
 	noteLaggingNodes(cmd, &apiv1.OwnListsResponse{LaggingNodes: block.LaggingNodes})
 
-	resend := []string{"risknet list add"}
+	resend := []string{cmd.CommandPath()}
 	unblock := []string{"risknet list undo", block.Id, "--yes"}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		resend = append(resend, formatFlag(f))
@@ -35,10 +41,12 @@ func emitUnconfirmed(cmd *cobra.Command, value string, result *usecase.ImportRes
 			unblock = append(unblock, formatFlag(f))
 		}
 	})
-	if strings.HasPrefix(value, "-") {
+	if strings.HasPrefix(args[0], "-") {
 		resend = append(resend, "--")
 	}
-	resend = append(resend, cli.ShellQuote(value))
+	for _, arg := range args {
+		resend = append(resend, cli.ShellQuote(arg))
+	}
 	cli.Note(cmd, "to resend the report: %s", strings.Join(resend, " "))
 	cli.Note(cmd, "to unblock: %s", strings.Join(unblock, " "))
 	return err
@@ -46,6 +54,13 @@ func emitUnconfirmed(cmd *cobra.Command, value string, result *usecase.ImportRes
 
 // formatFlag returns a flag with its value, as it is typed in a shell.
 func formatFlag(f *pflag.Flag) string {
+	if repeated, ok := f.Value.(pflag.SliceValue); ok {
+		var flags []string
+		for _, value := range repeated.GetSlice() {
+			flags = append(flags, "--"+f.Name+" "+cli.ShellQuote(value))
+		}
+		return strings.Join(flags, " ")
+	}
 	switch value := f.Value.String(); f.NoOptDefVal {
 	case "":
 		return "--" + f.Name + " " + cli.ShellQuote(value)

@@ -165,6 +165,9 @@ func runImport(cmd *cobra.Command, o *importOptions, paths []string) error {
 		shared.NoteWarnings(cmd, result.Warnings)
 		cli.NoteAmbiguousTypes(cmd, paths[0], result.ImportResult)
 		if err := errors.Join(err, rejects.Close()); err != nil {
+			if result.OwnList != nil && !o.request.OnlyHere {
+				return errors.Join(err, emitUnconfirmed(cmd, paths, &result, rejects, time.Since(start)))
+			}
 			noteUnfinished(cmd, result.ImportResult, rejects)
 			return err
 		}
