@@ -209,7 +209,7 @@ func (r *recovery) watchAheadOfNetwork(ctx context.Context, checker *check.Check
 			confirmations = 0
 			continue
 		}
-		alarm, err := r.findMissingFromNetwork(ctx, r.store)
+		alarm, err := r.findMissingFromNetwork(ctx, r.store, r.peerDirectory.someAddresses())
 		switch {
 		case err != nil:
 			r.log.Debug("failed to compare the local ledger with the network's ledger", "error", err)
@@ -233,8 +233,8 @@ func (r *recovery) watchAheadOfNetwork(ctx context.Context, checker *check.Check
 
 // findMissingFromNetwork compares the local store with the ledgers of the network's ready nodes. It
 // returns nil if any of them contains all local commands.
-func (r *recovery) findMissingFromNetwork(ctx context.Context, local *store.Store) (*aheadError, error) {
-	remotes, err := r.readyLedgers(ctx)
+func (r *recovery) findMissingFromNetwork(ctx context.Context, local *store.Store, addresses []nodeAddress) (*aheadError, error) {
+	remotes, err := r.readyLedgers(ctx, addresses)
 	if err != nil {
 		return nil, err
 	}
@@ -274,7 +274,7 @@ func (r *recovery) findMissingWhileStopped(ctx context.Context) (*aheadError, er
 		var alarm *aheadError
 		if local.Head().Size == 0 {
 			err = errStateMissing
-		} else if alarm, err = r.findMissingFromNetwork(ctx, local); err != nil {
+		} else if alarm, err = r.findMissingFromNetwork(ctx, local, r.peerDirectory.addresses()); err != nil {
 			err = errors.Join(err, local.WaitForChecksums(ctx)) // damage may be the cause
 		}
 		err = errors.Join(err, local.Close())
@@ -289,7 +289,7 @@ func (r *recovery) findMissingWhileStopped(ctx context.Context) (*aheadError, er
 	if lastPosition.Size == 0 {
 		return nil, nil
 	}
-	remotes, err := r.readyLedgers(ctx)
+	remotes, err := r.readyLedgers(ctx, r.peerDirectory.addresses())
 	for _, remote := range remotes {
 		defer remote.Close()
 		if remote.Head.Size < lastPosition.Size {
@@ -387,11 +387,11 @@ func (r *recovery) openPeerLedger(record *risk.NodeRecord, head risk.Head) *peer
 
 // readyLedgers opens the ledgers of all ready voters. A node is ready if it follows a leader that
 // has a quorum. If no voter is ready, readyLedgers falls back to ready non-voters.
-func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger, error) {
+func (r *recovery) readyLedgers(ctx context.Context, addresses []nodeAddress) ([]*peerledger.KnownLedger, error) {
 	if problem := loadError(&r.otherLeader); errors.Is(problem, errTwoNetworks) {
 		return nil, problem // two networks exist; an operator must first choose one
 	}
-	peerStates, err := r.queryPeers(ctx)
+	peerStates, err := r.queryPeers(ctx, addresses)
 	if err != nil {
 		r.log.Debug("an impossible answer of another node is ignored", "error", err)
 	}
@@ -400,7 +400,7 @@ func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger,
 		isVoter[p.identity(r.creds.Identity.Network)] = p.Voter
 	}
 	var voters, nonVoters []*peerledger.KnownLedger
-	for _, address := range r.peerDirectory.addresses() {
+	for _, address := range addresses {
 		nodeIdentity := Identity{Network: r.creds.Identity.Network, Institution: address.institution, Role: RoleNode, Name: address.name}
 		state, ok := peerStates[nodeIdentity]
 		if !ok || !state.Ready || state.Size == 0 || len(state.Root) != len(risk.Hash{}) {

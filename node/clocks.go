@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,7 +29,8 @@ type clocks struct {
 	*base
 	voters func() []knownVoter
 
-	skewAlarm  atomic.Pointer[error] // alarm: this node's clock is wrong
+	skewAlarm  atomic.Pointer[error] // alarm: this node's clock differs from the leader's time
+	hasJumped  atomic.Bool           // it differs by over an hour, also from this node's trusted time
 	aheadNanos atomic.Int64          // how far this clock is ahead; 0 if correct or unknown
 
 	mu            sync.Mutex
@@ -53,8 +55,15 @@ func (c *clocks) record(from clockOwner, otherTime, now time.Time) {
 	if c.readings == nil {
 		c.readings = map[clockOwner]clockReading{}
 	}
-	c.readings[from] = clockReading{otherTime.Sub(now), now}
+	ahead := otherTime.Sub(now)
+	if ahead.Abs() > maxClockDifference && c.readings[from].ahead.Abs() <= maxClockDifference {
+		c.log.Warn("another node's clock differs from this leader's clock; synchronize both with NTP", "peer", from.name,
+			"peer_clock", clockText(otherTime), "own_clock", clockText(now))
+	}
+	c.readings[from] = clockReading{ahead, now}
 }
+
+func clockText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // medianOffset returns how far the median of the voters' clocks is ahead of the local clock. If
 // only two clocks are known, the result is zero.
@@ -122,6 +131,7 @@ func (c *clocks) compareWithLeader(leaderTime medianTime, requestedAt, answeredA
 	case leaderTime.at.After(answeredAt):
 		offset = answeredAt.Sub(leaderTime.at)
 	}
+	c.hasJumped.Store(offset.Abs() > trustedtime.MaxJump && !c.trustedTime.IsTrusted(answeredAt.UnixMilli()))
 	if offset.Abs() <= maxClockDifference {
 		c.aheadNanos.Store(0)
 		if c.skewAlarm.Swap(nil) != nil {
@@ -133,10 +143,12 @@ func (c *clocks) compareWithLeader(leaderTime medianTime, requestedAt, answeredA
 	if offset < 0 {
 		relation = "behind"
 	}
-	err := alarmkind.Clock.Errorf("this node's clock is %s %s the other nodes'. Synchronize it with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
-	if leaderTime.clockCount == 2 {
-		err = alarmkind.Clock.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Synchronize both with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
+	other, remedy := "the other nodes'", "Synchronize it with NTP"
+	if leaderTime.clockCount <= 2 {
+		other, remedy = "the leader's", "Either may be wrong, so synchronize both with NTP"
 	}
+	err := alarmkind.Clock.Errorf("this node's clock is %s %s %s (%s here, %s there). %s. Until then, no leader confirms this node's data",
+		offset.Abs().Round(time.Second), relation, other, clockText(answeredAt), clockText(leaderTime.at), remedy)
 	// With only two clocks, there is no telling which one is wrong, and a new leader initially
 	// knows only two. So keep the offset found earlier with three or more clocks, unless the new
 	// measurement contradicts it.

@@ -416,7 +416,7 @@ func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID
 // add them. So a node that is not ready asks its peers whether they know of another process with
 // its id.
 
-// askPeersAboutClone asks all known peers whether this node is running twice, and raises an alarm
+// askPeersAboutClone asks some peers whether this node is running twice, and raises an alarm
 // if so.
 //
 // A peer must be able to tell a clone from a process that has since exited. So each response
@@ -428,7 +428,7 @@ func (r *recovery) askPeersAboutClone(ctx context.Context, peerClocks map[nodeAd
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var duplicateErr error
-	for _, address := range r.peerDirectory.addresses() {
+	for _, address := range r.peerDirectory.someAddresses() {
 		mu.Lock()
 		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: peerClocks[address]}
 		mu.Unlock()

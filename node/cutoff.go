@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/problem/readiness"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/lastgood"
@@ -33,6 +35,8 @@ const (
 var (
 	errRemoved = errors.New("this node was removed from the network")
 	errRevoked = errors.New("this node's certificate was revoked")
+	// Such a jump resets limits and ends listings.
+	errClockJumped = errors.New("this node's clock has jumped by over an hour")
 )
 
 // openLastGoodCopy asks the peers before the node listens, so that its first answer is already right.
@@ -40,15 +44,12 @@ func (n *Node) openLastGoodCopy(ctx context.Context) {
 	n.lastGood = lastgood.Open(lastgood.Config{
 		AnchorDir: n.cfg.Anchor, Incarnation: n.recovery.self.Number, Stale: n.cfg.Stale,
 		Checker: n.checker, Now: n.now, Log: n.log, Fault: n.lastGoodCopyFault, SyncState: n.syncState,
+		CatchUpUntil: n.now().Add(min(n.cfg.Stale.MaxAge, readiness.DefaultMaxAge)),
 		RootAt: func(size uint64) (risk.Hash, error) {
 			root, err := ledger.RootAt(size, n.store.Hashes)
 			return risk.Hash(root), err
 		},
 	})
-	now := n.now().UnixMilli()
-	if _, lastRunning := n.trustedTime.Bounds(now); lastRunning-now > maxClockDifference.Milliseconds() {
-		n.lastGood.Void(lastgood.ErrClockSetBack)
-	}
 	if n.lastGood.HasCopy() {
 		var polls sync.WaitGroup
 		polls.Go(func() { n.pollSiblings(ctx) })
@@ -69,6 +70,8 @@ func (n *Node) closeLastGoodCopy(err error) {
 }
 
 func (n *Node) lastGoodCopyFault() error {
+	now := n.now().UnixMilli()
+	_, latest := n.trustedTime.Bounds(now)
 	switch otherLeader := loadError(&n.recovery.otherLeader); {
 	case errors.Is(otherLeader, errTwoNetworks):
 		return otherLeader
@@ -76,6 +79,10 @@ func (n *Node) lastGoodCopyFault() error {
 		return errRemoved
 	case n.access.isOwnCertificateRevoked():
 		return errRevoked
+	case latest-now > trustedtime.MaxJump.Milliseconds():
+		return lastgood.ErrClockSetBack
+	case n.replication.clocks.hasJumped.Load():
+		return errClockJumped
 	}
 	return n.dataFault()
 }
@@ -103,29 +110,24 @@ func (n *Node) pollWhileUnconfirmed(ctx context.Context, interval time.Duration,
 // sends nothing to a node that was removed or left out of a recovery.
 func (n *Node) pollVoters(ctx context.Context) {
 	replies, refused := gatherWitnessReplies(ctx, n.peers, n.id, n.recovery.peerDirectory.voterAddresses())
-	leader, head := n.replyOfLeader(replies), n.Head()
 	switch {
 	case ctx.Err() != nil:
 	case refused > len(replies):
 		n.lastGood.Void(errRemoved)
-	case leader == nil:
+	case !n.hasLeaderAmong(replies) || loadError(&n.replication.clocks.skewAlarm) != nil:
 		n.lastGood.RecordOutage()
-	case leader.Size != head.Size || !slices.Equal(leader.Root, head.Root[:]):
-		n.lastGood.RecordLeaderContact()
-	case n.now().Sub(time.UnixMilli(n.process.started)) > n.cfg.Stale.MaxAge:
-		n.lastGood.RecordOutage() // the leader cannot reach this node, which has missed nothing yet
 	}
 }
 
-// replyOfLeader returns the reply of a leader with a quorum, or nil.
-func (n *Node) replyOfLeader(replies map[Identity]witnessReply) *witnessReply {
+// hasLeaderAmong reports whether a leader with a quorum has replied.
+func (n *Node) hasLeaderAmong(replies map[Identity]witnessReply) bool {
 	for from, reply := range replies {
 		ids, _ := n.access.lookupNodeIDs(from)
 		if leader, _, err := parseServerID(reply.Leader); err == nil && reply.Ready && slices.Contains(ids, leader) {
-			return &reply
+			return true
 		}
 	}
-	return nil
+	return false
 }
 
 // pollSiblings looks for another node of the institution that could decide from current data.

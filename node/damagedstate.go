@@ -11,7 +11,6 @@ import (
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/durable"
-	"github.com/risknet/risknet/node/internal/lastgood"
 	"github.com/risknet/risknet/store"
 )
 
@@ -64,9 +63,6 @@ func (r *recovery) rebuildFromLog(ctx context.Context) (isRebuilt bool, err erro
 func replaceDamagedState(cfg *Config, newDir string, now time.Time) error {
 	// If we crash here, the next start finds the damage again.
 	fault.Point("node: log replayed")
-	if err := lastgood.Remove(cfg.Anchor); err != nil {
-		return err
-	}
 	if err := putAside(cfg.Data, nextIncarnationNumber(0, now), "state"); err != nil {
 		return err
 	}

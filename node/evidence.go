@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -167,7 +168,7 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 	if err := compareWithAnchor(anchored, logEnd, size); err != nil {
 		return err
 	}
-	evidence, err := r.queryPeers(ctx)
+	evidence, err := r.queryPeers(ctx, r.peerDirectory.addresses())
 	if err != nil {
 		alarmkind.PeerIgnored.Log(r.log, slog.LevelWarn, "an impossible answer of another node is ignored", "error", err)
 	}
@@ -179,10 +180,10 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 	return nil
 }
 
-// queryPeers calls Witness on all known peers. It drops impossible responses and describes them in
+// queryPeers calls Witness on some peers. It drops impossible responses and describes them in
 // the returned error.
-func (r *recovery) queryPeers(ctx context.Context) (map[Identity]witnessReply, error) {
-	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, r.peerDirectory.addresses())
+func (r *recovery) queryPeers(ctx context.Context, addresses []nodeAddress) (map[Identity]witnessReply, error) {
+	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, addresses)
 	var errs []error
 	for from, answer := range evidence {
 		if err := answer.validate(r.self, r.now()); err != nil {
@@ -265,11 +266,13 @@ func (r *recovery) rebuildFromPeers(ctx context.Context, untrusted *untrustedErr
 	var lastWarning time.Time
 	var discardErr error // why the data cannot be discarded yet
 	for wait := 200 * time.Millisecond; ; {
-		evidence, ignoredErr := r.queryPeers(ctx)
+		evidence, ignoredErr := r.queryPeers(ctx, r.peerDirectory.someAddresses())
 		ready, needed := r.rebuildSources(evidence, untrusted.requiredLedgerSize)
 		if len(ready) >= needed {
 			lastErr := discardErr
 			if discardErr = r.verifyNothingIsLost(ctx, untrusted); discardErr == nil {
+				all, _ := r.queryPeers(ctx, r.peerDirectory.addresses()) // any node may know a later incarnation
+				maps.Copy(evidence, all)
 				return r.beginRebuild(untrusted, evidence)
 			}
 			if errors.Is(discardErr, errReopen) {

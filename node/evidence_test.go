@@ -325,7 +325,7 @@ func TestPeerWithSeveralAddressesCountsOnce(t *testing.T) {
 	n.addPeer("n2", true, resp)
 	n.others[0].Name = "n3" // n2 answers at this address too
 	n.addPeer("n4", true, nil)
-	evidence, err := n.recovery.queryPeers(t.Context())
+	evidence, err := n.recovery.queryPeers(t.Context(), n.recovery.peerDirectory.addresses())
 	if ready, needed := n.recovery.rebuildSources(evidence, 40); err != nil || len(ready) != 1 || needed != 2 {
 		t.Errorf("ready %v, needed %d, %v; want only n2, and 2 needed", ready, needed, err)
 	}

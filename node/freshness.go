@@ -52,7 +52,7 @@ func (marks *pendingMarks) removeUpTo(index uint64) (at time.Time, ok bool) {
 
 // trackFreshness keeps the view's age up to date until ctx is done.
 func (n *Node) trackFreshness(ctx context.Context) error {
-	n.replication.followLeader(ctx, n.lastGood.RecordLeaderContact, func(at time.Time, hasCaughtUp bool) {
+	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
 		if err := n.keys.Err(); err != nil {
 			if hasCaughtUp {
 				n.stop(err) // a required token key is missing
@@ -62,6 +62,9 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 		if n.Head().Size >= uint64(len(n.recovery.founding.commands)) { // until then, the starter rules may be missing
 			n.lastGood.Confirm(at)
 			n.checker.MarkViewComplete(at)
+			if n.checker.Age() <= n.cfg.Stale.MaxAge {
+				n.hasBeenCurrent.Store(true)
+			}
 		}
 		if !hasCaughtUp {
 			return
@@ -77,13 +80,9 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 // hasCaughtUp is true if no marks are pending.
 type freshnessCallback func(at time.Time, hasCaughtUp bool)
 
-// followLeader polls the leader for marks until ctx is done. It calls onResponse whenever the leader
-// responds, and onFresh whenever the view reaches a mark.
-func (r *replication) followLeader(ctx context.Context, onResponse func(), onFresh freshnessCallback) {
-	fetch := func(ctx context.Context, lag time.Duration) (commitMark, bool) {
-		return r.fetchCommitMark(ctx, lag, onResponse)
-	}
-	poller := &leaderPoller{requestInterval: r.cfg.Stale.AskEvery, now: r.now, fetch: fetch,
+// followLeader polls the leader for marks until ctx is done. It calls onFresh whenever the view reaches a mark.
+func (r *replication) followLeader(ctx context.Context, onFresh freshnessCallback) {
+	poller := &leaderPoller{requestInterval: r.cfg.Stale.AskEvery, now: r.now, fetch: r.fetchCommitMark,
 		viewIndex: r.viewIndex, raftIndex: r.raft.Applied, onFresh: onFresh}
 	poller.run(ctx)
 }
@@ -95,12 +94,9 @@ func (r *replication) viewIndex() uint64 { return r.checker.Load().Version }
 // fetchCommitMark asks the leader for the commit index. isValid is false if the request fails or
 // the response cannot be trusted. For example, a leader whose commit index is below our applied
 // index must have a different history.
-func (r *replication) fetchCommitMark(ctx context.Context, lag time.Duration, onResponse func()) (mark commitMark, isValid bool) {
+func (r *replication) fetchCommitMark(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool) {
 	requestedAt, applied := r.now(), r.store.Position().Index
 	index, leaderTime, err := r.readIndex(ctx, lag)
-	if err == nil {
-		onResponse()
-	}
 	isValid = err == nil && index >= applied && loadError(&r.recovery.aheadOfNetworkAlarm) == nil && !errors.Is(loadError(&r.recovery.otherLeader), errTwoNetworks) &&
 		(leaderTime.at.IsZero() || r.clocks.compareWithLeader(leaderTime, requestedAt, r.now()))
 	return commitMark{requestedAt, index}, isValid && r.checkpoints.diverged.Load() == nil

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -53,13 +54,14 @@ type Node struct {
 		own      *ownrules.Keeper // nil until openState
 	}
 
-	store    *store.Store
-	checker  *check.Checker
-	lastGood *lastgood.Keeper
-	disk     *disk
-	keys     *serving.Keys
-	health   *health.Server
-	metrics  *metrics
+	store          *store.Store
+	checker        *check.Checker
+	lastGood       *lastgood.Keeper
+	hasBeenCurrent atomic.Bool // since the start
+	disk           *disk
+	keys           *serving.Keys
+	health         *health.Server
+	metrics        *metrics
 
 	listeners struct{ raft, api, http, redis net.Listener }
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -357,6 +358,15 @@ func (k *knownPeers) addresses() []nodeAddress { return uniqueAddresses(k.lists(
 // voterAddresses returns the addresses of the voters in the newest list.
 func (k *knownPeers) voterAddresses() []nodeAddress {
 	return uniqueAddresses(slices.DeleteFunc(k.newest(), func(p knownPeer) bool { return !p.Voter }))
+}
+
+// someAddresses returns the addresses of the voters, and of a few random other nodes. Periodic questions
+// use it, so that a node's calls do not grow with the size of the network.
+func (k *knownPeers) someAddresses() []nodeAddress {
+	voters := k.voterAddresses()
+	others := slices.DeleteFunc(k.addresses(), func(a nodeAddress) bool { return slices.Contains(voters, a) })
+	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
+	return append(voters, others[:min(len(others), maxPeersPerRound)]...)
 }
 
 // uniqueAddresses returns the distinct addresses in the given lists.

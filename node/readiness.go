@@ -36,9 +36,9 @@ func (n *Node) readyForPayments() error {
 }
 
 // readyForProbe is the result of /readyz. That probe also paces rolling restarts, so a voter must have
-// rejoined the quorum since its start.
+// been current since its start.
 func (n *Node) readyForProbe() error {
-	if record := n.access.ownRecord(); record != nil && record.Suffrage == risk.Voter && n.checker.Age() > neverConfirmedAge {
+	if record := n.access.ownRecord(); record != nil && record.Suffrage == risk.Voter && !n.hasBeenCurrent.Load() {
 		return n.Ready()
 	}
 	return n.readyForPayments()
@@ -54,11 +54,10 @@ func (n *Node) ownDataError() error {
 	return nil
 }
 
-// decidesFromLastGoodCopy reports whether the node decides normally without a recent confirmation.
+// decidesFromLastGoodCopy reports whether a node that is not ready still decides normally.
 func (n *Node) decidesFromLastGoodCopy() bool {
-	isUnconfirmed := n.checker.Age() > n.cfg.Stale.MaxAge
 	age, limit := n.checker.AnswerAge()
-	return isUnconfirmed && age <= limit
+	return age <= limit && n.lastGood.HasCopy() && n.dataFault() == nil
 }
 
 // ready returns nil if the node has the current shared state, so that other nodes can rely on it.
@@ -70,7 +69,7 @@ func (n *Node) ready() error {
 	// A clone comes first, because it explains why a node cannot join.
 	err := cmp.Or(loadError(&n.recovery.cloneAlarm), n.foundingError())
 	if err == nil {
-		err = cmp.Or(n.dataFault(), n.ageError())
+		err = cmp.Or(n.dataFault(), loadError(&n.replication.clocks.skewAlarm), n.ageError())
 	}
 	if err != nil {
 		return fmt.Errorf("not ready: %w", err)
@@ -95,7 +94,6 @@ func (n *Node) dataFault() error {
 		n.keys.Err(),
 		loadError(&n.recovery.aheadOfNetworkAlarm),
 		loadError(&n.checkpoints.diverged),
-		loadError(&n.replication.clocks.skewAlarm),
 		loadError(&n.disk.missingDirError),
 	)
 }

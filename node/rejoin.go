@@ -259,9 +259,9 @@ const maxLeaderWait = 20 * time.Second
 func (r *recovery) longestLedger(ctx context.Context) (*peerledger.KnownLedger, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxLeaderWait)
 	defer cancel()
-	ledgers, err := r.readyLedgers(ctx)
+	ledgers, err := r.readyLedgers(ctx, r.peerDirectory.addresses())
 	for err != nil && env.Pause(ctx, 500*time.Millisecond) {
-		ledgers, err = r.readyLedgers(ctx)
+		ledgers, err = r.readyLedgers(ctx, r.peerDirectory.addresses())
 	}
 	if err != nil {
 		return nil, err

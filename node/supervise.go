@@ -165,7 +165,7 @@ func (r *recovery) awaitRebuildSources(ctx context.Context, raft *consensus.Repl
 				voters++
 			}
 		}
-		peerReplies, _ := r.queryPeers(ctx)
+		peerReplies, _ := r.queryPeers(ctx, r.peerDirectory.someAddresses())
 		if ready, needed := r.rebuildSources(peerReplies, r.store.Head().Size); len(ready) >= max(needed, voters/2+1) {
 			return
 		}

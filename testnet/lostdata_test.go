@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,7 +28,7 @@ func TestStatusExplainsWhyALeaderWithoutDataEnded(t *testing.T) {
 	const alarm = "the data directory of this node is gone"
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		n := startFakeTimeNetwork(t, dir)
+		n := startFakeTimeNetwork(t, testnet.Options{Dir: dir, Nodes: 3, Voters: 3})
 		lost := n.nodes[n.awaitRow("a leader", isLeader).Name]
 		n.askAnotherNodeThan(lost)
 		lost.removeData(t)
@@ -59,7 +60,7 @@ func hasAlarm(row *apiv1.StatusRow, text string) bool {
 	return slices.ContainsFunc(row.Alarms, func(alarm string) bool { return strings.Contains(alarm, text) })
 }
 
-// fakeTimeNetwork is three voters in a synctest bubble, and a client of the hub.
+// fakeTimeNetwork is a network in a synctest bubble, and a client of the hub.
 type fakeTimeNetwork struct {
 	t     *testing.T
 	plan  *testnet.Plan
@@ -68,12 +69,17 @@ type fakeTimeNetwork struct {
 	hub   *client.Client
 }
 
-func startFakeTimeNetwork(t *testing.T, dir string) *fakeTimeNetwork {
-	tune := func(c *node.Config) {
+func startFakeTimeNetwork(t *testing.T, o testnet.Options) *fakeTimeNetwork {
+	tune := o.Tune
+	o.Now = time.Now()
+	o.Tune = func(c *node.Config) {
 		c.FaultControl, c.Listen.Redis = "", "" // a real socket would block the fake clock
 		c.Dynamics.Subjects, c.Dynamics.Habits = 64, 1024
+		if tune != nil {
+			tune(c)
+		}
 	}
-	plan, err := testnet.NewPlan(testnet.Options{Dir: dir, Nodes: 3, Voters: 3, Now: time.Now(), Tune: tune})
+	plan, err := testnet.NewPlan(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +90,7 @@ func startFakeTimeNetwork(t *testing.T, dir string) *fakeTimeNetwork {
 	n.askAnotherNodeThan(nil)
 	for _, planned := range plan.Nodes {
 		n.awaitRow("the vote of "+planned.Name, func(row *apiv1.StatusRow) bool {
-			return row.Name == planned.Name && (isLeader(row) || row.Role == "voter")
+			return row.Name == planned.Name && (isLeader(row) || row.Role == "voter" || !planned.Voter && row.Role == "follower")
 		})
 	}
 	return n
@@ -107,8 +113,13 @@ func (n *fakeTimeNetwork) startNode(planned testnet.PlannedNode) *fakeTimeNode {
 		},
 	}
 	var running sync.WaitGroup
+	ctx, stop := context.WithCancel(n.t.Context())
+	started.stop = func() {
+		stop()
+		running.Wait()
+	}
 	running.Go(func() {
-		started.ended <- node.Serve(n.t.Context(), config, environment, slog.New(slog.DiscardHandler), nil)
+		started.ended <- node.Serve(ctx, config, environment, slog.New(slog.DiscardHandler), started.Store)
 	})
 	n.t.Cleanup(running.Wait)
 	return started
@@ -153,6 +164,8 @@ func (n *fakeTimeNetwork) awaitRow(description string, isWanted func(*apiv1.Stat
 type fakeTimeNode struct {
 	config node.Config
 	ended  chan error
+	stop   func()
+	atomic.Pointer[node.Node]
 }
 
 func (n *fakeTimeNode) removedDataDir() string { return n.config.Data + ".removed" }

@@ -196,6 +196,48 @@ func TestCutOffNodeLeavesPaymentsToACurrentSibling(t *testing.T) {
 	o.wantPayments(readiness.ModeLastGoodCopy)
 }
 
+func TestNodeWithAFullDiskDecidesForADay(t *testing.T) {
+	o := startOutage(t, 1, "hub", "member-1", "member-1")
+	o.freeBytes.Store(uint64(o.loadConfig("n2").Disk.Reserve / 2))
+	o.waitUntil("the alarm", func() bool { return strings.Contains(o.metrics("n2"), `risknet_alarm{alarm="disk_full"} 1`) })
+	o.report("hub", "n1", risk.KindIP, "198.51.100.8")
+	o.advance(time.Minute)
+	o.waitUntil("n2 yields to n3", func() bool {
+		return o.Node("n2").Status().Payments.CurrentSibling == "n3" && o.check("n2", "ip", ordinaryIP, 0).Stale
+	})
+	o.must(o.Kill("n3"))
+	o.crashAndStart("n2")
+	o.advance(23 * time.Hour)
+	o.waitUntil("n2 takes over", o.passesReadyz)
+	o.wantPayments(readiness.ModeLastGoodCopy)
+	o.advance(time.Hour)
+	o.wantPayments(readiness.ModeStale)
+}
+
+func TestWrongClockCountsAsAnOutage(t *testing.T) {
+	for name, ahead := range map[string]struct{ hub, member time.Duration }{
+		"the hub by minutes": {2 * time.Minute, 0},
+		"the member, ahead":  {0, 50 * time.Minute},
+		"the member, behind": {0, -50 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := startOutage(t, 1, "hub", "member-1")
+			o.clockError.Store(int64(ahead.member - ahead.hub))
+			o.elapsed.Store(int64(ahead.hub))
+			for range 2 {
+				o.waitUntil("the alarm", func() bool { return strings.Contains(o.metrics("n2"), `risknet_alarm{alarm="clock"} 1`) })
+				o.waitUntil("n2 passes /readyz", o.passesReadyz)
+				o.elapsed.Add(int64(55 * time.Minute))
+				o.wantPayments(readiness.ModeLastGoodCopy)
+				if o.Node("n2").Status().Ready {
+					t.Error("n2 must not be ready for cluster wait")
+				}
+				o.crashAndStart("n2")
+			}
+		})
+	}
+}
+
 // Package node tests the two faults that no correct program can cause: divergence and a newer protocol.
 func TestWrongDataStopsPayments(t *testing.T) {
 	discard := slog.New(slog.DiscardHandler)
@@ -203,11 +245,11 @@ func TestWrongDataStopsPayments(t *testing.T) {
 		voters int
 		inject func(*outage)
 	}{
-		"a wrong clock": {1, func(o *outage) { o.clockError.Store(int64(5 * time.Minute)) }},
+		"a clock that has jumped": {1, func(o *outage) { o.clockError.Store(int64(2 * time.Hour)) }},
 		"a confirmation from the future": {1, func(o *outage) {
 			o.must(o.Kill("n1"))
 			o.must(o.Kill("n2"))
-			o.clockError.Store(int64(-time.Hour))
+			o.clockError.Store(int64(-2 * time.Hour))
 			o.must(o.Start("n2"))
 			o.clockError.Store(0)
 		}},
@@ -216,11 +258,6 @@ func TestWrongDataStopsPayments(t *testing.T) {
 			o.must(o.Kill("n2"))
 			removeN2(o)
 			o.must(o.Start("n2"))
-		}},
-		"lagging behind the leader": {1, func(o *outage) {
-			o.freeBytes.Store(uint64(o.loadConfig("n2").Disk.Reserve / 2))
-			o.waitUntil("n2 is read-only", func() bool { return strings.Contains(o.metrics("n2"), `risknet_alarm{alarm="disk_full"} 1`) })
-			o.report("hub", "n1", risk.KindIP, "198.51.100.8")
 		}},
 		"being ahead": {1, func(o *outage) {
 			older := filepath.Join(o.t.TempDir(), "n1")
@@ -315,14 +352,14 @@ func TestWrongDataStopsPaymentsWithoutOwnControls(t *testing.T) {
 	}
 }
 
-func TestRebuiltStateIsNoLastGoodCopy(t *testing.T) {
+func TestRebuiltStateKeepsItsLastGoodCopy(t *testing.T) {
 	o := startOutage(t, 1, "hub", "member-1")
 	o.must(o.Kill("n1"))
 	o.advance(time.Minute)
 	o.must(o.Kill("n2"))
 	o.must(os.RemoveAll(filepath.Join(o.dir("n2"), "data", "state")))
 	o.must(o.Start("n2"))
-	o.wantPayments(readiness.ModeStale)
+	o.wantPayments(readiness.ModeLastGoodCopy)
 }
 
 func removeN2(o *outage) {

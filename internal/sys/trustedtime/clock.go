@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// maxJump is how far the clock may be from the trusted time without a confirmation. It allows for
+	// MaxJump is how far the clock may be from the trusted time without a confirmation. It allows for
 	// the time that a normal restart takes.
-	maxJump = time.Hour
+	MaxJump = time.Hour
 	// maxWait is the running time after which an unconfirmed clock is trusted. A single node is never
 	// confirmed, but it must delete personal data too.
 	maxWait = 24 * time.Hour
@@ -84,7 +84,7 @@ func (c *Clock) IsTrusted(now int64) bool {
 		return true
 	}
 	difference := now - c.trustedTime()
-	return max(difference, -difference) <= maxJump.Milliseconds()
+	return max(difference, -difference) <= MaxJump.Milliseconds()
 }
 
 // DeletionTime returns the time up to which data may be deleted while the clock shows now. It is

@@ -1,4 +1,4 @@
-// Package lastgood lets a node that is cut off from the leader decide payments from its last good copy.
+// Package lastgood lets a node that is cut off from the leader, or lags, decide payments from its last good copy.
 //
 // The last good copy is the view that a leader has last confirmed. Any sign that the data is wrong,
 // rather than merely old, voids that confirmation in memory and on disk. Checks then have the short
@@ -16,6 +16,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/sys/trustedtime"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
@@ -23,7 +24,6 @@ import (
 // Checker is the part of a [check.Checker] that a [Keeper] uses.
 type Checker interface {
 	Load() *check.View
-	Age() time.Duration
 	SetLastGoodCopy(*check.LastGoodCopy)
 }
 
@@ -35,6 +35,8 @@ type Config struct {
 	Checker     Checker
 	Now         func() time.Time
 	Log         *slog.Logger
+	// CatchUpUntil is when a node that has just started stops waiting for a reachable leader.
+	CatchUpUntil time.Time
 	// Fault returns why the node's data may be wrong, or nil. It must not block.
 	Fault func() error
 	// RootAt returns the root that the ledger had at an earlier size.
@@ -50,14 +52,12 @@ type Keeper struct {
 
 	mu   sync.Mutex
 	last *confirmation // nil if there is none, or if it is void
-	// A confirmation from before the start counts once the node is known to be cut off, and the
-	// view has reached it.
+	// A confirmation from before the start counts once the node is known to be cut off or has
+	// waited in vain, and the view has reached it.
 	awaitsOutage, awaitsView bool
-	// The leader has been reachable from contactSince to contactAt.
-	contactSince, contactAt time.Time
-	sibling                 string // a node of the same institution with current data
-	siblingCurrentUntil     time.Time
-	noSiblingAt             time.Time // when no sibling was better off
+	sibling                  string // a node of the same institution with current data
+	siblingCurrentUntil      time.Time
+	noSiblingAt              time.Time // when no sibling was better off
 
 	// Only save uses these.
 	saved       *confirmation
@@ -78,8 +78,8 @@ func Open(cfg Config) *Keeper {
 		return k
 	}
 	k.saved = saved
-	if now := cfg.Now(); saved.incarnation == cfg.Incarnation && !saved.at.After(now) {
-		saved.at = now.Add(saved.at.Sub(now)) // adds a monotonic reading, so that setting the clock back gains nothing
+	if now := cfg.Now(); saved.incarnation == cfg.Incarnation && saved.at.Sub(now) <= trustedtime.MaxJump {
+		saved.at = now.Add(min(0, saved.at.Sub(now))) // adds a monotonic reading, so that setting the clock back gains nothing
 		k.last, k.awaitsOutage, k.awaitsView = saved, true, true
 	}
 	return k
@@ -110,23 +110,6 @@ func (k *Keeper) Void(reason error) { k.update(func(time.Time) { k.void(reason) 
 // RecordOutage records that no leader is about to confirm the view. Until then, a node that has just
 // started waits to catch up instead of using its older copy.
 func (k *Keeper) RecordOutage() { k.update(func(time.Time) { k.awaitsOutage = false }) }
-
-var errLags = errors.New("the leader is reachable, but this node has not caught up within stale.max_age")
-
-// RecordLeaderContact records that a leader with a quorum has responded. After an outage, the node has
-// stale.max_age to catch up, so the leader's return does not interrupt payments.
-func (k *Keeper) RecordLeaderContact() {
-	k.update(func(now time.Time) {
-		maxLag := k.cfg.Stale.MaxAge
-		if now.Sub(k.contactAt).Abs() > maxLag/3 { // longer than stale.ask_every can be
-			k.contactSince = now
-		}
-		k.contactAt = now
-		if now.Sub(k.contactSince) > maxLag && k.cfg.Checker.Age() > maxLag {
-			k.void(errLags)
-		}
-	})
-}
 
 // Nodes lose and regain the leader at slightly different times. That must not make either of them stale,
 // because not every caller can fail over.
@@ -176,6 +159,7 @@ func (k *Keeper) update(change func(now time.Time)) {
 	if k.last == nil || now.After(k.siblingCurrentUntil) {
 		k.sibling = ""
 	}
+	k.awaitsOutage = k.awaitsOutage && now.Before(k.cfg.CatchUpUntil)
 	if k.last == nil || k.awaitsOutage || k.awaitsView {
 		k.cfg.Checker.SetLastGoodCopy(nil)
 		return
@@ -194,7 +178,7 @@ var errOtherHistory = errors.New("the ledger differs from the one that was confi
 
 // verify returns why the confirmation is void, or nil. It requires k.mu.
 func (k *Keeper) verify(now time.Time) error {
-	if k.last.at.Sub(now.Round(0)) > k.cfg.Stale.MaxAge {
+	if k.last.at.Sub(now.Round(0)) > trustedtime.MaxJump {
 		return ErrClockSetBack
 	}
 	if view := k.cfg.Checker.Load(); k.awaitsView && view.Version >= k.last.index {

@@ -43,10 +43,10 @@ func newFakeNode(t *testing.T) *fakeNode {
 }
 
 func (n *fakeNode) Load() *check.View                     { return n.view }
-func (n *fakeNode) Age() time.Duration                    { return n.now.Sub(n.confirmedAt) }
 func (n *fakeNode) SetLastGoodCopy(c *check.LastGoodCopy) { n.lastGood = c }
 
 func (n *fakeNode) restart() {
+	n.config.CatchUpUntil = n.now.Add(30 * time.Second)
 	n.Keeper, n.confirmedAt, n.lastGood = Open(n.config), time.Time{}, nil
 	n.Flush()
 }
@@ -85,7 +85,7 @@ func TestSavedConfirmationAppliesOnlyToTheSameData(t *testing.T) {
 		"an earlier view":      {func(n *fakeNode) { n.view = viewAt(9) }, 0},
 		"another root":         {func(n *fakeNode) { n.view.Head.Root[5]++ }, 0},
 		"another incarnation":  {func(n *fakeNode) { n.config.Incarnation++ }, 0},
-		"a date in the future": {func(n *fakeNode) { n.now = n.now.Add(-time.Second) }, 0},
+		"a date in the future": {func(n *fakeNode) { n.now = n.now.Add(-time.Hour - time.Second) }, 0},
 		"a longer, different ledger": {func(n *fakeNode) {
 			n.view, n.config.RootAt = viewAt(11), func(uint64) (risk.Hash, error) { return risk.Hash{}, nil }
 		}, 0},
@@ -124,22 +124,33 @@ func TestFaultLastsUntilTheNextConfirmation(t *testing.T) {
 	n.wantLimit(day)
 }
 
-func TestNodeHasThirtySecondsToCatchUpWithAReturningLeader(t *testing.T) {
+func TestLaggingNodeKeepsItsCopyButGainsNone(t *testing.T) {
 	n := newFakeNode(t)
-	n.RecordLeaderContact()
 	n.advance(time.Hour)
-	for range 31 {
-		n.RecordLeaderContact()
-		n.wantLimit(day)
-		n.advance(time.Second)
-	}
-	n.RecordLeaderContact()
+	n.confirm(time.Minute)
+	n.wantLimit(day)
+	n.restart()
+	n.advance(29 * time.Second)
 	n.wantLimit(0)
+	n.advance(time.Second)
+	n.wantLimit(day)
+
+	n.Void(errOtherHistory)
 	n.confirm(31 * time.Second)
 	n.wantLimit(0)
 	n.confirm(29 * time.Second)
-	n.RecordLeaderContact()
 	n.wantLimit(day)
+}
+
+func TestClockSetBackByLessThanAnHourKeepsTheCopy(t *testing.T) {
+	n := newFakeNode(t)
+	n.advance(-59 * time.Minute)
+	n.wantLimit(day)
+	n.restart()
+	n.RecordOutage()
+	n.wantLimit(day)
+	n.advance(-61 * time.Minute)
+	n.wantLimit(0)
 }
 
 func TestOnlyASiblingWithNewerDataIsPreferred(t *testing.T) {
