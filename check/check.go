@@ -182,6 +182,11 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 				isOverridden = true
 				w.addReason(overrideReason(exception, i))
 			}
+			isTied := isExcepted && exception.HasListing() && !w.isAllowedUnderOlderKey(s.Asked, j)
+			awaitsListing := isTied && exception.isAheadOf(w.view.Head)
+			if awaitsListing {
+				w.addReason(overrideReason(exception, i))
+			}
 			found, listed := w.findKey(fingerprint, key)
 			if !listed {
 				continue
@@ -199,7 +204,7 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 				continue
 			}
 			found.setHint(listinghint.ForListings(list, w.view.latestTime))
-			if isExcepted && exception.HasListing() && exception.hasCurrentListing(list, w.now) && !w.isAllowedUnderOlderKey(s.Asked, j) {
+			if isTied && !awaitsListing && exception.hasCurrentListing(list, w.now) {
 				w.addReason(overrideReason(exception, i))
 			}
 			w.addSecondException(key, list, i)

@@ -71,6 +71,9 @@ func (e *Exception) MayBelongToListing(leaf uint64, reportedAt int64) bool {
 	return leaf <= e.Leaf
 }
 
+// isAheadOf reports whether the tied listing may not have reached a lagging node. The exception then applies without it.
+func (e *Exception) isAheadOf(head risk.Head) bool { return 0 < head.Size && head.Size <= e.Leaf }
+
 // hasCurrentListing reports whether list contains the tied listing and that listing is current.
 func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool {
 	return slices.ContainsFunc(list, func(detail risk.ListingDetail) bool {

@@ -117,7 +117,9 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		listing.Body.Action, listing.ByHub, listing.Listing.Item.Origin = risk.Observe, false, risk.Origin{Kind: risk.OriginOwn}
 		listing.Body.Phases = 1 << risk.PhasePost // the listing has no advice in this phase
 		c.edit(&listing.Listing)
-		checker.ApplyBatch(source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{listing} }, []Key{k}, nil))
+		batch := source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{listing} }, []Key{k}, nil)
+		batch.Head.Size = 8
+		checker.ApplyBatch(batch)
 		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{Exception{Kind: k.Kind, Advice: risk.Deny, Expires: farFuture, Keep: farFuture,
 			Reporter: risk.ID{1}, Leaf: c.leaf, Changed: hour}, []risk.Token{k.Token}}})
 		checker.SetExceptions(set)

@@ -122,3 +122,19 @@ func TestReleaseYieldsOnlyToALaterComplaint(t *testing.T) {
 		}
 	}
 }
+
+func TestTiedExceptionAppliesBeforeItsListingArrives(t *testing.T) {
+	for ledgerSize, want := range map[uint64]risk.Advice{8: risk.Deny, 9: risk.Allow} {
+		source := newTestSource()
+		checker := newChecker(t, source, 0, Config{Now: func() time.Time { return time.UnixMilli(reportTime) }})
+		batch := source.write(func(map[Key][]risk.ListingDetail) {}, nil, nil)
+		batch.Head.Size = ledgerSize
+		checker.ApplyBatch(batch)
+		tied := Exception{Kind: merchantKey.Kind, Advice: risk.Deny, Expires: farFuture, Keep: farFuture, Reporter: risk.ID{1}, Leaf: 8}
+		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{tied, []risk.Token{merchantKey.Token}}})
+		checker.SetExceptions(set)
+		if got := mustCheck(t, checker, queryFor(merchantKey)).Advice; got != want {
+			t.Errorf("with %d entries: got %s, want %s", ledgerSize, got, want)
+		}
+	}
+}
