@@ -116,6 +116,9 @@ func (b *interimBlock) awaitOwnNodes(ctx context.Context, size uint64) bool {
 			loop.Pause(ctx, ownNodesPause)
 		}
 	}
+	if conn, err := b.node.Conn(b.node.Endpoint()); err == nil { // or the block's removal would overtake the exceptions
+		_, _ = apiv1.NewSiblingsClient(conn).AwaitCopy(ctx, &apiv1.AwaitCopyRequest{})
+	}
 	return ctx.Err() == nil
 }
 

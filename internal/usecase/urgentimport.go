@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/format/listname"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
@@ -42,9 +43,10 @@ type urgentImport struct {
 	node *client.Client
 	name string // of this list's blocks
 
-	mu      sync.Mutex
-	cleared map[kindAndToken]bool     // left out of a block
-	pending map[kindAndToken][]string // ids of the earlier blocks that have a token without advice from this run
+	mu         sync.Mutex
+	cleared    map[kindAndToken]bool     // left out of a block
+	hasCleared bool                      // the file has one of them
+	pending    map[kindAndToken][]string // ids of the earlier blocks that have a token without advice from this run
 }
 
 func (p *ImportPlan) runFileUrgently(ctx context.Context, importer *client.Importer, node *client.Client) (ImportResult, error) {
@@ -53,9 +55,11 @@ func (p *ImportPlan) runFileUrgently(ctx context.Context, importer *client.Impor
 	earlier, block := u.readBlocks(ctx), &interimBlock{node: node}
 	p.filterOwn = u.filter
 	if hasLeader(ctx, node) {
+		blocked := len(u.pending)
 		result, err := p.run(ctx, importer)
+		mayBeDamaged := result.Rejected > 0 || 2*len(u.pending) > blocked && !p.request.Anyway
 		isInForce := len(earlier) > 0 && err == nil && block.awaitOwnNodes(ctx, result.Size)
-		if p.request.Sync && result.HeldBack == nil && result.Kept == 0 {
+		if p.request.Sync && result.HeldBack == nil && result.Kept == 0 && !mayBeDamaged {
 			clear(u.pending) // the file replaces the whole list
 		}
 		u.removeBlocks(ctx, earlier, isInForce, &result.Warnings)
@@ -72,6 +76,10 @@ func (p *ImportPlan) runFileUrgently(ctx context.Context, importer *client.Impor
 	result, err := p.applyOnlyHere(ctx, local)
 	if err != nil {
 		return ImportResult{}, noBlockError(err)
+	}
+	if u.hasCleared {
+		result.Warnings.add(WarnInterimBlock, i18n.Textf(
+			"the interim block leaves out subjects whose listing you lifted as an error; if you have new evidence, report each with risknet list add --here"))
 	}
 	if result.OwnList == nil { // every row was rejected
 		return result, nil
@@ -118,9 +126,10 @@ func (u *urgentImport) readCleared(ctx context.Context, reporter risk.ID) error 
 func (u *urgentImport) filter(entries []*apiv1.Override) []*apiv1.Override {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return slices.DeleteFunc(entries, func(e *apiv1.Override) bool {
+	return slices.DeleteFunc(slices.Clone(entries), func(e *apiv1.Override) bool {
 		key := kindAndToken{e.Kind, string(e.Tokens[0].Token)}
 		delete(u.pending, key)
+		u.hasCleared = u.hasCleared || u.cleared[key]
 		return u.cleared[key]
 	})
 }

@@ -24,7 +24,7 @@ func NoteListenAddresses(cmd *cobra.Command, configPath string) {
 		return // the node reports this when it starts
 	}
 	if warning := identity.LoopbackNameWarning(file.Listen.Raft, file.Listen.API, file.Listen.HTTP); warning != nil {
-		cli.Note(cmd, "%v", warning)
+		cli.Note(cmd, "warning: %v", warning)
 	}
 	hasHost := func(address string) bool { return !strings.HasPrefix(address, ":") }
 	ports := slices.DeleteFunc([]string{file.Listen.Raft, file.Listen.API, file.Listen.HTTP}, hasHost)
