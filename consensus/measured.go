@@ -54,8 +54,8 @@ func (c *callerConn) deadline() time.Time {
 	case !c.scanner.inMessage:
 		c.since = time.Time{}
 		return time.Time{}
-	default:
-		patience += transferTime(min(c.scanner.used, bytesPerTimeout+MaxPayload), c.door.t.ioTimeout)
+	case c.scanner.used < 2*MaxPayload: // on a slow line, the leader sends no larger message
+		patience += transferTime(c.scanner.used, c.door.t.ioTimeout)
 	}
 	if c.since.IsZero() {
 		c.since = time.Now()

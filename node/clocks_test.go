@@ -1,6 +1,7 @@
 package node
 
 import (
+	"log/slog"
 	"testing"
 	"time"
 
@@ -31,7 +32,7 @@ func TestMedianIgnoresOneWrongClock(t *testing.T) {
 		{"the leader's clock is wrong", map[string]time.Duration{"n2": -hour, "n3": -hour + 3}, []string{"n2", "n3"}, -hour + 3},
 		{"wrong clocks of nodes without a vote", map[string]time.Duration{"n2": 0, "n3": 0, "n4": hour, "n5": hour, "n6": hour}, []string{"n2", "n3"}, 0},
 	} {
-		c := &clocks{voters: newVoters(test.voters...)}
+		c := &clocks{base: &base{log: slog.New(slog.DiscardHandler)}, voters: newVoters(test.voters...)}
 		for name, offset := range test.clocks {
 			c.record(clockOwner{"bank", name}, now.Add(offset), now)
 		}

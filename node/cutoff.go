@@ -35,8 +35,6 @@ const (
 var (
 	errRemoved = errors.New("this node was removed from the network")
 	errRevoked = errors.New("this node's certificate was revoked")
-	// Such a jump resets limits and ends listings.
-	errClockJumped = errors.New("this node's clock has jumped by over an hour")
 )
 
 // openLastGoodCopy asks the peers before the node listens, so that its first answer is already right.
@@ -82,7 +80,7 @@ func (n *Node) lastGoodCopyFault() error {
 	case latest-now > trustedtime.MaxJump.Milliseconds():
 		return lastgood.ErrClockSetBack
 	case n.replication.clocks.hasJumped.Load():
-		return errClockJumped
+		return lastgood.ErrClockJumped
 	}
 	return n.dataFault()
 }

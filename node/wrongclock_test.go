@@ -30,6 +30,7 @@ func TestLeadersClockIsConfirmedByFollowers(t *testing.T) {
 		for i := range test.followers {
 			voters = append(voters, knownVoter{record: &risk.NodeRecord{Name: string(rune('a' + i))}})
 		}
+		b.log = slog.New(slog.DiscardHandler)
 		c := &clocks{base: b, voters: func() []knownVoter { return voters }}
 		for i, offset := range test.followers {
 			c.record(clockOwner{name: voters[i].record.Name}, now.Add(offset), now)

@@ -115,6 +115,7 @@ func TestCallsWithoutALeaderDoNotGrowWithTheNetwork(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 			n.nodes["n1"].stop()
+			n.countCalls("hub", "n1", n.plan.Nodes[0].API, &calls)
 			time.Sleep(time.Minute + 123*time.Millisecond) // between two rounds
 			calls.Store(0)
 			time.Sleep(time.Minute)
@@ -127,21 +128,9 @@ func TestCallsWithoutALeaderDoNotGrowWithTheNetwork(t *testing.T) {
 	}
 }
 
-// addCountingNode registers a node that counts its calls, and implements none.
 func (n *fakeTimeNetwork) addCountingNode(i int, calls *atomic.Int64) {
 	name := fmt.Sprint("bank-", i)
-	listener, err := n.wires.Listen(name, name+":2")
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	certificate := n.issueNodeCertificate(name)
-	server := grpc.NewServer(grpc.Creds(credentials.NewServerTLSFromCert(&certificate)),
-		grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error {
-			calls.Add(1)
-			return status.Error(codes.Unimplemented, "")
-		}))
-	go func() { _ = server.Serve(listener) }()
-	n.t.Cleanup(server.Stop)
+	n.countCalls(name, name, name+":2", calls)
 	n.submit(&risk.NodeRecord{
 		Node: risk.ID{1, byte(i), byte(i >> 8)}, Name: name, Institution: name,
 		Raft: name + ":1", API: name + ":2", HTTP: name + ":3", Suffrage: risk.NonVoter,
@@ -149,15 +138,31 @@ func (n *fakeTimeNetwork) addCountingNode(i int, calls *atomic.Int64) {
 	}, nil, nil)
 }
 
-func (n *fakeTimeNetwork) issueNodeCertificate(name string) tls.Certificate {
+// countCalls starts a server that implements no call.
+func (n *fakeTimeNetwork) countCalls(institution, name, address string, calls *atomic.Int64) {
+	listener, err := n.wires.Listen(name, address)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	certificate := n.issueNodeCertificate(institution, name)
+	server := grpc.NewServer(grpc.Creds(credentials.NewServerTLSFromCert(&certificate)),
+		grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error {
+			calls.Add(1)
+			return status.Error(codes.Unimplemented, "")
+		}))
+	go func() { _ = server.Serve(listener) }()
+	n.t.Cleanup(server.Stop)
+}
+
+func (n *fakeTimeNetwork) issueNodeCertificate(institution, name string) tls.Certificate {
 	cert, certErr := os.ReadFile(filepath.Join(n.plan.Dir, "ca.pem"))
 	key, keyErr := os.ReadFile(filepath.Join(n.plan.Dir, "ca.key"))
 	ca, err := node.LoadAuthority(cert, key)
 	if err := errors.Join(certErr, keyErr, err); err != nil {
 		n.t.Fatal(err)
 	}
-	id := node.Identity{Network: n.plan.Network, Institution: name, Role: node.RoleNode, Name: name}
-	cert, key, certErr = ca.Issue(id, []string{name}, time.Now())
+	id := node.Identity{Network: n.plan.Network, Institution: institution, Role: node.RoleNode, Name: name}
+	cert, key, certErr = ca.Issue(id, []string{name, "127.0.0.1"}, time.Now())
 	pair, err := tls.X509KeyPair(cert, key)
 	if err := errors.Join(certErr, err); err != nil {
 		n.t.Fatal(err)

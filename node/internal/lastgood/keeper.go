@@ -174,12 +174,18 @@ func (k *Keeper) update(change func(now time.Time)) {
 // ErrClockSetBack is a reason for [Keeper.Void].
 var ErrClockSetBack = errors.New("this node's clock was set back")
 
+// ErrClockJumped voids the copy, because such a jump resets limits and ends listings.
+var ErrClockJumped = errors.New("this node's clock has jumped by over an hour")
+
 var errOtherHistory = errors.New("the ledger differs from the one that was confirmed")
 
 // verify returns why the confirmation is void, or nil. It requires k.mu.
 func (k *Keeper) verify(now time.Time) error {
 	if k.last.at.Sub(now.Round(0)) > trustedtime.MaxJump {
 		return ErrClockSetBack
+	}
+	if byClock, elapsed := now.Round(0).Sub(k.last.at), now.Sub(k.last.at); byClock-elapsed > trustedtime.MaxJump {
+		return ErrClockJumped
 	}
 	if view := k.cfg.Checker.Load(); k.awaitsView && view.Version >= k.last.index {
 		if !k.extends(view.Head, k.last.head) {

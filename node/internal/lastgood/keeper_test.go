@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"reflect"
 	"testing"
 	"time"
 
@@ -187,4 +188,17 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("%x was encoded again as %x", data, c.encode())
 		}
 	})
+}
+
+func TestClockJumpDuringAnOutageVoidsTheCopy(t *testing.T) {
+	for jump, want := range map[time.Duration]time.Duration{59 * time.Minute: day, 61 * time.Minute: 0} {
+		n := newFakeNode(t)
+		n.now = time.Now()
+		n.confirm(0)
+		// No function of package time moves the wall clock without the monotonic reading.
+		monotonic := reflect.ValueOf(&n.now).Elem().FieldByName("ext").Addr().UnsafePointer()
+		*(*time.Duration)(monotonic) -= jump
+		n.advance(jump)
+		n.wantLimit(want)
+	}
 }
