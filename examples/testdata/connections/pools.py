@@ -3,6 +3,7 @@
 import faulthandler
 import http.client
 import socket
+import threading
 import time
 import unittest
 from queue import SimpleQueue
@@ -43,8 +44,17 @@ class Server:
         self.write(response(number))
 
 
+class CooperativeSocket(socket.socket):
+    """Like gevent's, it fails in the caller's thread."""
+
+    def sendall(self, data):
+        assert threading.current_thread() is not threading.main_thread()
+        super().sendall(data)
+
+
 class Pools(unittest.TestCase):
     certificate = "tls.pem"
+    socket_type = socket.socket
 
     def setUp(self):
         self.now = 0
@@ -61,7 +71,7 @@ class Pools(unittest.TestCase):
     def connect(self, _):
         ours, theirs = socket.socketpair()
         self.servers.put(Server(theirs))
-        return Connection(ours, "node", 1)
+        return Connection(self.socket_type(fileno=ours.detach()), "node", 1)
 
     def accept(self, headers=b""):
         server = self.servers.get()
@@ -119,6 +129,12 @@ class Pools(unittest.TestCase):
             server.write(response(number)[end:])
             self.want(call, number)
             self.wait_for_idle(1)
+
+    def test_a_cooperative_socket_is_not_lent(self):
+        self.socket_type = CooperativeSocket
+        (server,) = self.burst(1)
+        server.write(response(1))
+        self.want(self.send(1, NEVER), 1)
 
     def test_no_call_waits_behind_a_late_one(self):
         (server,) = self.burst(1)
