@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/risk"
 )
 
 // clockSkewMillis is how far the clock of a payment system may be behind the node's.
@@ -33,6 +34,9 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 	if reported.isAuthorization() && slices.ContainsFunc(candidates, (*Payment[S]).IsCounted) {
 		answered := answeredCheck(plausible(candidates, reported), reported)
 		p = candidates[slices.IndexFunc(candidates, func(p *Payment[S]) bool { return slices.Contains(p.Checks, answered) })]
+		if reported.Result == outcome.Declined {
+			p = cmp.Or(loweredAttempt(candidates, p, answered), p)
+		}
 		checks = slices.DeleteFunc(slices.Clone(p.Checks), func(c *Check[S]) bool {
 			return reported.Result == outcome.Declined && c.eventMs() > answered.eventMs()
 		})
@@ -45,6 +49,22 @@ func Assign[S any](candidates []*Payment[S], reported Outcome) Assignment[S] {
 		return Assignment[S]{Payment: original, Checks: original.AllChecks(), IsStale: true}
 	}
 	return Assignment[S]{Payment: p, Checks: slices.Concat(checks, p.Others)}
+}
+
+// loweredAttempt returns the attempt that a check in the phase in has tried in vain to raise back to the amount of p,
+// or nil. That check is grouped with p, but its decline must release the lower amount.
+func loweredAttempt[S any](candidates []*Payment[S], p *Payment[S], in *Check[S]) (lowered *Payment[S]) {
+	if in.Phase != risk.PhaseIn || slices.ContainsFunc(p.Checks, func(c *Check[S]) bool { return !c.IsRefused() }) {
+		return nil
+	}
+	for _, other := range candidates {
+		isBetween := p.First().eventMs() <= other.First().eventMs() && other.Last().eventMs() <= in.eventMs()
+		isOpen := other.IsCounted() && !other.IsRefused() && !other.hasIn && !other.hasResult(outcome.Approved)
+		if isBetween && isOpen && other.Amount < in.Amount && !other.Parties.Differ(p.Parties) {
+			lowered = other
+		}
+	}
+	return lowered
 }
 
 // plausible keeps an approval away from a refused attempt, as long as another one may have been paid and has no

@@ -142,6 +142,7 @@ func TestOutcomesReachOnePayment(t *testing.T) {
 		firstCardPays + ", approved, charged_back":                     "400 approved charged_back, 400 declined",
 		"pre 400 card=1, pre 400 card=2, confirmed_fraud":              "400, 400 confirmed_fraud",
 		"pre 400 card=1, pre 400 card=2, approved at=2, declined at=1": "400 declined, 400 approved",
+		"pre 1200 deny, pre 1000, in 1200 deny, declined":              "1200 stopped, 1000 declined",
 		"pre 900, declined, pre 900":                                   "900",
 		"pre 900, declined, pre 900, declined":                         "900 declined",
 		"pre 900, declined, pre 900, approved, declined":               "900 approved",
