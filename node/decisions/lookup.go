@@ -424,7 +424,7 @@ func (s *search) readWindow(ctx context.Context, from, to int64) (window *search
 	window = &search{Filter: s.Filter, archive: s.archive, budget: maxWindowWork, searchedFrom: s.searchedFrom}
 	stoppedAt = from
 	for _, log := range s.logs {
-		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
+		err := log.ScanWith(ctx, window.shortcut(to), from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
 			window.add(ctx, recordTime, record)
 			if window.budget <= 0 && to-from > 1 {
 				stoppedAt = max(from+1, min(recordTime, to-1))

@@ -54,15 +54,20 @@ func AppendKeys(keys []uint64, record []byte) []uint64 {
 		return keys
 	}
 	addToken := func(lookup risk.TokenLookup) { keys = append(keys, TokenKey(lookup.Token)) }
-	readSubjects(record, func(store.NoteSubject) {}, addToken)
+	EachToken(record, addToken)
 	return keys
+}
+
+// EachToken visits the tokens of a record for which [IsFor] is true.
+func EachToken(record []byte, visit func(risk.TokenLookup)) {
+	readSubjects(record, func(store.NoteSubject) {}, visit)
 }
 
 // HasOnlyOtherEpochs reports whether the check of a record has tokens of a kind, but none of one of the epochs.
 // The kind zero stands for any. The record must be one for which [IsFor] is true.
 func HasOnlyOtherEpochs(record []byte, kind risk.Kind, epochs []risk.Epoch) bool {
 	var hasKind, hasEpoch bool
-	readSubjects(record, func(store.NoteSubject) {}, func(lookup risk.TokenLookup) {
+	EachToken(record, func(lookup risk.TokenLookup) {
 		hasKind = hasKind || lookup.Kind == kind || kind == 0
 		hasEpoch = hasEpoch || slices.Contains(epochs, lookup.Epoch)
 	})
@@ -72,7 +77,7 @@ func HasOnlyOtherEpochs(record []byte, kind risk.Kind, epochs []risk.Epoch) bool
 // HasToken reports whether the check of a record has looked up a token of a kind. The record must be one for which
 // [IsFor] is true.
 func HasToken(record []byte, kind risk.Kind, token risk.Token) (has bool) {
-	readSubjects(record, func(store.NoteSubject) {}, func(lookup risk.TokenLookup) {
+	EachToken(record, func(lookup risk.TokenLookup) {
 		has = has || lookup.Kind == kind && lookup.Token == token
 	})
 	return has

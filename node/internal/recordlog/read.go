@@ -66,6 +66,11 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 // Scan is like [Log.Find], but selects records by time instead of by key: from <= timeMillis < to.
 // If before is not zero, Scan yields only records before that position, which allows paging.
 func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield func(p Position, timeMillis int64, data []byte) bool) error {
+	return l.ScanWith(ctx, nil, from, to, before, yield)
+}
+
+// ScanWith is like [Log.Scan], but may skip records that have none of the shortcut's keys.
+func (l *Log) ScanWith(ctx context.Context, shortcut *Shortcut, from, to int64, before Position, yield func(Position, int64, []byte) bool) error {
 	cores.BeginWork()
 	defer cores.EndWork()
 	if before == 0 {
@@ -89,6 +94,10 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 			return true, err
 		}
 		defer r.file.Close()
+		read, err := l.blockReader(s, r, shortcut)
+		if err != nil {
+			return true, err
+		}
 		for _, b := range slices.Backward(blocks) {
 			if b.newest < from || b.oldest >= to || newPosition(s.number, int64(b.start)) >= before {
 				continue
@@ -96,7 +105,7 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 			if err := ctx.Err(); err != nil {
 				return false, err
 			}
-			for _, rec := range slices.Backward(l.readBlock(s, r, b)) {
+			for _, rec := range slices.Backward(read(b)) {
 				p := newPosition(s.number, rec.start)
 				if p < before && from <= rec.timeMillis && rec.timeMillis < to && !yield(p, rec.timeMillis, rec.data) {
 					return false, nil
