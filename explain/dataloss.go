@@ -36,6 +36,9 @@ func explainDataLoss(e *apiv1.InboxEntry) []Text {
 	if loss.LacksControls {
 		texts = append(texts, i18n.Textf("without your own rules, lists and exceptions, the node is not ready and its decisions are marked stale"))
 	}
+	if isRestored && ownkinds.IsOpenLossOfFindings(e) {
+		texts = append(texts, i18n.Textf("first record the missing findings again, or the hourly report may accuse a payee that you have cleared"))
+	}
 	switch {
 	case loss.PausesEscrows:
 		return append(texts, i18n.Textf("orders in escrow have no to_do: record what your settlement system has paid since the backup, then close this task"))

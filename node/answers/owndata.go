@@ -36,9 +36,8 @@ func (s *Service) registerLogs(kind string, logs ...string) {
 	}
 	s.OwnData.Register(owndata.Kind{
 		Name: kind, Files: files,
-		IsAuxiliary: kind == "findings", // it holds copies
-		Save:        func() (owndata.Snapshot, error) { return s.snapshot(logs) },
-		Restore:     func(from *owndata.Restored) (bool, error) { return true, s.restore(from, logs) },
+		Save:    func() (owndata.Snapshot, error) { return s.snapshot(logs) },
+		Restore: func(from *owndata.Restored) (bool, error) { return true, s.restore(from, logs) },
 	})
 }
 

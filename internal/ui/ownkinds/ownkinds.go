@@ -2,8 +2,10 @@
 package ownkinds
 
 import (
+	"slices"
 	"strings"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -20,6 +22,7 @@ var inChinese = map[string]string{
 	"drafts":             "草稿",
 	"escrows":            "资金监管",
 	"exceptions":         "自定义例外",
+	"findings":           "事后结论",
 	"habits":             "交易习惯",
 	"hints":              "导入拦截过多的提示",
 	"holds-and-warnings": "止付和风险交易通知",
@@ -53,3 +56,9 @@ func Text(kinds ...string) i18n.Text {
 
 // ReasonFirstCopy is the reason of an inbox entry data_lost if nothing was lost, but a new node is waiting for a copy.
 const ReasonFirstCopy = "first_copy"
+
+// IsOpenLossOfFindings reports whether an entry says that findings may be missing. Up to v0.7.0, it names only the outcomes.
+func IsOpenLossOfFindings(e *apiv1.InboxEntry) bool {
+	kinds := e.Loss.GetKinds()
+	return e.State != "done" && e.Reason != ReasonFirstCopy && (slices.Contains(kinds, "findings") || slices.Contains(kinds, "outcomes"))
+}

@@ -64,7 +64,8 @@ func (k *Keeper) describeLoss() {
 	}
 }
 
-// entryDelay is how long the entry waits for the node to catch up and to ask its siblings.
+// entryDelay is how long the entry waits for the node to catch up and to ask its siblings. That of a restore does
+// not wait, because it keeps the hourly report from acting on old findings.
 const entryDelay = 5 * time.Second
 
 // updateEntry keeps the incident's inbox entry open, and closes the entries that it replaces.
@@ -73,7 +74,7 @@ func (k *Keeper) updateEntry() error {
 	i, loss := k.state.Incident, k.loss
 	isEarly := !k.isAssessed && time.Since(k.openedAt) < entryDelay
 	k.mu.Unlock()
-	if i == nil || isEarly {
+	if i == nil || isEarly && i.BackupAtMs == 0 {
 		return nil
 	}
 	var errs []error
