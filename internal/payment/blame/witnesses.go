@@ -9,7 +9,7 @@ import (
 
 const (
 	// WitnessDelay gives a victim time to complain before its institution becomes a witness.
-	WitnessDelay = int64(24 * time.Hour / time.Millisecond)
+	WitnessDelay = int64(3 * 24 * time.Hour / time.Millisecond)
 	// statementPrecision hides the exact time of a payment.
 	statementPrecision = int64(time.Hour / time.Millisecond)
 	// spareAccusers is the number of further accusers for which witnesses are gathered in advance. More

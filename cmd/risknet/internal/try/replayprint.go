@@ -125,6 +125,7 @@ func (out *replayJSON) printPolicies(w io.Writer) {
 		lines = append(lines, append(line, firstStop))
 	}
 	cli.PrintColumns(w, 1, header, lines)
+	cli.Printf(w, "victims who never complain count as false positives\n")
 	cli.Printf(w, "plain blacklist: stops every payment to a payee for %s after a fraud is reported\n", periodText(out.options.Life.Hours()))
 }
 
