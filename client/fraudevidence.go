@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -22,10 +23,13 @@ const earlierEvidenceDays = 30 + 28 + 14
 type fraudEvidence struct {
 	search  payers.Search
 	history payers.History
-	// file is the file that is being read. It is nil unless that has payer and time columns.
+	// file is the file that is being read.
 	file *payers.File
 	// fileFromMs is the time from which the file is complete, or zero.
 	fileFromMs int64
+	// storedFromMs is the time from which all decisions are stored.
+	storedFromMs     int64
+	unreadablePayees map[string]bool
 	// needsTimes makes a row without a time an error. The columns do not show that, because NDJSON has them all.
 	needsTimes bool
 	// firstUndisputedMs is the time of the file's oldest undisputed payment to any payee, or zero.
@@ -77,16 +81,16 @@ func (e *fraudEvidence) index() {
 }
 
 // newPayee returns the payee of a case. checked lists the frauds whose checks name it. The frauds that only
-// the file links to it count if the file has payers too.
+// the file links to it count if the file has payers too, or if there are no others.
 func (e *fraudEvidence) newPayee(c *fraudCase, subject *apiv1.Subject, checked []*stored.Payment, judgedAtMs int64) *payers.Payee {
 	frauds := slices.Clone(checked)
-	if e.file != nil {
+	if !e.file.LacksColumns || len(checked) == 0 {
 		for _, line := range c.lines {
 			frauds = append(frauds, line.payment)
 		}
 	}
 	payee := e.search.NewPayee(subject, frauds, judgedAtMs)
-	payee.IsOnlyInFile = e.file != nil && len(checked) == 0
+	payee.IsOnlyInFile = len(checked) == 0
 	return payee
 }
 
@@ -125,6 +129,7 @@ func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee, 
 	if errors.Is(err, payers.ErrUnreachable) {
 		return false, nil
 	}
+	e.storedFromMs = e.history.FromMs
 	if !e.hasPaymentsBefore(e.history.FromMs) {
 		e.history.OnlyFraudsBeforeMs = e.history.FromMs
 	}
@@ -138,12 +143,19 @@ func (e *fraudEvidence) readPayers(ctx context.Context, payees []*payers.Payee, 
 
 // hasPaymentsBefore reports whether the file has more than the frauds from before a time, or is declared complete.
 func (e *fraudEvidence) hasPaymentsBefore(atMs int64) bool {
-	return e.file != nil && (e.file.IsComplete || e.firstUndisputedMs != 0 && e.firstUndisputedMs < atMs)
+	return !e.file.LacksColumns && (e.file.IsComplete || e.firstUndisputedMs != 0 && e.firstUndisputedMs < atMs)
 }
 
 // readPayerSpans returns a span for each watched payee. It must be called before [FraudFinder.Choose] returns.
 func (f *FraudFinder) readPayerSpans(ctx context.Context) ([]payers.Span, error) {
 	return f.evidence.search.ReadSpans(ctx, f.watched, f.evidence.file)
+}
+
+// hasUnreadableRows reports whether a payee's count needs the file, and some of its rows are malformed or
+// lack the institution's code.
+func (e *fraudEvidence) hasUnreadableRows(c *fraudCase) bool {
+	_, number, _ := strings.Cut(c.value, "/")
+	return (e.unreadablePayees[c.value] || e.unreadablePayees[number]) && (e.storedFromMs > c.payee.FromMs || !e.hasAllNodes())
 }
 
 func (e *fraudEvidence) hasAllNodes() bool { return len(e.search.Unreachable) == 0 }

@@ -20,12 +20,13 @@ const maxCachedPayees = 200_000
 
 // payerCollector picks the payments to the payees of interest from a file, in one pass and in any order.
 type payerCollector struct {
-	finder    *FraudFinder
-	cells     *paymentCells
-	file      *payers.File // nil without payer and time columns
-	payees    []*payeeColumn
-	payers    []int // column indexes
-	isWatched map[uint64]bool
+	finder     *FraudFinder
+	cells      *paymentCells
+	file       *payers.File
+	payees     []*payeeColumn
+	payers     []int // column indexes
+	isWatched  map[uint64]bool
+	unreadable map[string]bool // payees, as in the file
 	// firstMs is the time of the oldest row without a fraud. It is set only for a complete file.
 	firstMs  int64
 	hasTimes bool
@@ -50,7 +51,7 @@ func (f subjectField) partyRole() risk.Role {
 }
 
 func (f *FraudFinder) newPayerCollector(rows *RowReader) (*payerCollector, error) {
-	c := &payerCollector{finder: f, cells: newPaymentCells(rows), isWatched: map[uint64]bool{}}
+	c := &payerCollector{finder: f, cells: newPaymentCells(rows), isWatched: map[uint64]bool{}, unreadable: map[string]bool{}}
 	c.needsUndisputed = !f.IsFileComplete && slices.ContainsFunc(f.evidence.payments, isOnlyFinding)
 	for _, id := range stored.PartiesOf(f.watched) {
 		c.isWatched[id.Hash] = true
@@ -71,10 +72,9 @@ func (f *FraudFinder) newPayerCollector(rows *RowReader) (*payerCollector, error
 			})
 		}
 	}
-	switch {
-	case len(c.payers) > 0 && slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "time" }):
-		c.file = &payers.File{IsComplete: f.IsFileComplete}
-	case f.IsFileComplete:
+	hasTime := slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "time" })
+	c.file = &payers.File{IsComplete: f.IsFileComplete, LacksColumns: len(c.payers) == 0 || !hasTime}
+	if c.file.IsComplete && c.file.LacksColumns {
 		return nil, problem.Errorf("complete: the file needs a time column and a payer column, such as payer.card; specify them with --column NAME=FIELD")
 	}
 	return c, nil
@@ -91,9 +91,6 @@ func (f *FraudFinder) hasFraudWithout(kind risk.Kind) bool {
 
 func (c *payerCollector) add(row *Row, transactionID string, hasFraud bool) error {
 	c.cells.detectUnit(row)
-	if c.file == nil {
-		return nil
-	}
 	c.hasTimes = c.hasTimes || c.cells.text(row, "time") != ""
 	c.notes.hasFraud = c.notes.hasFraud || hasFraud
 	c.notes.hasUndisputed = c.notes.hasUndisputed || !hasFraud && !c.cells.isDisputed(row)
@@ -124,6 +121,22 @@ func (c *payerCollector) add(row *Row, transactionID string, hasFraud bool) erro
 	return c.addPayment(row, order, keys)
 }
 
+// addMalformed notes each word of a row, because any may be its payee or the transaction id of a fraud.
+func (c *payerCollector) addMalformed(row *Row) {
+	c.notes.addMalformed(row)
+	unsent := &c.finder.unsent
+	for word := range strings.FieldsFuncSeq(row.Text, func(r rune) bool { return strings.ContainsRune(",;|\"` \t\r\n", r) }) {
+		c.addUnreadable(word)
+		unsent.hasFraud = unsent.hasFraud || len(c.finder.frauds[word]) > 0
+	}
+}
+
+func (c *payerCollector) addUnreadable(payee string) {
+	if payee != "" && len(c.unreadable) < maxCachedPayees {
+		c.unreadable[strings.Clone(payee)] = true
+	}
+}
+
 func (c *payerCollector) addPayment(row *Row, order payers.Order, keys []uint64) error {
 	if !c.cells.isPaid(row) {
 		return nil
@@ -147,8 +160,9 @@ func (c *payerCollector) addPayment(row *Row, order payers.Order, keys []uint64)
 func (c *payerCollector) finish(fraudRows map[string][]*fraudRow) {
 	f := c.finder
 	c.cells.settleUnit(f.evidence.payments, fraudRows)
-	if c.file != nil {
-		c.file.HasMajorUnits = c.cells.hasMajorUnits
+	c.file.HasMajorUnits = c.cells.hasMajorUnits
+	if c.file.LacksColumns { // the other notes are about rows that count
+		c.notes = paymentFileNotes{malformed: c.notes.malformed, firstMalformed: c.notes.firstMalformed}
 	}
 	if f.WarnText != nil {
 		for _, warning := range c.notes.warnings(c.cells, f.IsFileComplete) {
@@ -181,6 +195,9 @@ func (c *payerCollector) lookupKeys(column *payeeColumn, text string) []uint64 {
 // and spelling. A count reads them all, but a watched payee may be known by only one.
 func (c *payerCollector) keysOf(column *payeeColumn, text string) (keys []uint64) {
 	ids := c.hash(column.subjectField, text)
+	if len(ids) == 0 && column.isReported {
+		c.addUnreadable(text)
+	}
 	for _, id := range ids {
 		if c.isWatched[id.Hash] {
 			keys = append(keys, id.Hash)

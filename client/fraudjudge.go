@@ -25,7 +25,8 @@ type fraudJudge struct {
 	automaticMarks []risk.ID
 	lifetimes      map[uint16]int64 // the usual lifetime that the network allows, by risk code
 	now            int64
-	undatedLine    int // of a row without a time, at a payee that would be reported
+	undatedLine    int    // of a row without a time, at a payee that would be reported
+	lossEntry      string // see findLossEntry
 }
 
 // judge adds the records for the subjects to f.rows, and explains the result in their lines.
@@ -60,6 +61,9 @@ func (f *FraudFinder) judge(ctx context.Context, subjects []*fraudSubject) error
 	}
 	if err := j.findUndoneRaises(ctx, cases); err != nil {
 		return err
+	}
+	if j.lossEntry, err = f.findLossEntry(ctx); err != nil {
+		return fmt.Errorf("read the inbox: %w", err)
 	}
 	for _, c := range cases {
 		if f.isAutomatic() {
@@ -157,7 +161,7 @@ func (j *fraudJudge) weigh(c *fraudCase) verdict {
 }
 
 func (j *fraudJudge) reportByEvidence(c *fraudCase) {
-	if c.payee != nil && !j.evidence.hasAllNodes() {
+	if c.payee != nil && !j.evidence.hasAllNodes() && !j.IsFileComplete {
 		c.leaveOut(i18n.Textf("the payers cannot be counted while one of your nodes is unreachable; run the command again later"))
 		return
 	}
@@ -211,6 +215,7 @@ func (j *fraudJudge) hasNewWithdrawal(c *fraudCase, v verdict) bool {
 func (j *fraudJudge) explainUnchanged(c *fraudCase, v verdict) i18n.Text {
 	l := c.current
 	if c.isAccused() && v.reason == blame.FewVictims && v.asReported.Tier == 0 && j.isAutomaticReport(l) && j.hasAllFrauds(c) {
+		j.unsent.add(c.newestLine(true))
 		return i18n.Textf("listing %s is unchanged, but this count is below the thresholds (%s); if the report was wrong, take it back with risknet list lift %s", l.Id, v.count.Text(), l.Id)
 	}
 	return alreadyReported(l)
@@ -270,8 +275,7 @@ func (j *fraudJudge) report(c *fraudCase, v verdict) {
 		j.undatedLine = c.payee.UndatedLine()
 		return
 	}
-	if c.payee != nil && c.payee.LacksHistory() {
-		c.leaveOut(i18n.Textf("held back, because decisions in the 28 days were deleted, were never stored or do not name this payee, and the file has no undisputed payment to it from that time; include all its payments with payer and time columns, or add --complete if none is missing"))
+	if j.holdBack(c) {
 		return
 	}
 	line := c.newestLine(true)

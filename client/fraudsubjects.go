@@ -71,10 +71,13 @@ func (c *fraudSubjects) addRow(row *Row, p *stored.Payment, skipReason string) {
 			Line: row.Line, Transaction: p.First().TransactionID, Confirmed: p.Finding().AtMs, Field: column.Field,
 		}}
 		c.lines = append(c.lines, line)
-		if skipReason != "" {
-			line.leaveOut(i18n.Textf(skipReason))
-		} else {
+		if skipReason == "" {
 			c.addSubject(line, row.Cells[i])
+			continue
+		}
+		line.leaveOut(i18n.Textf(skipReason))
+		if skipReason != skippedOtherPayment {
+			c.finder.unsent.add(line)
 		}
 	}
 }
@@ -84,6 +87,8 @@ func (c *fraudSubjects) addSubject(line *fraudLine, value string) {
 	identifier, err := token.Normalise(field.kind, value)
 	if err == nil {
 		err = refuseBroadIdentifier(identifier)
+	} else {
+		f.unsent.add(line)
 	}
 	if err != nil {
 		err = asFieldError(err)
@@ -99,6 +104,7 @@ func (c *fraudSubjects) addSubject(line *fraudLine, value string) {
 		line.leaveOut(i18n.Textf(skippedRepeated))
 	case f.differsFromCheck(field, identifier, line.payment):
 		line.leaveOut(i18n.Textf(skippedNoMatch))
+		f.unsent.add(line)
 	case c.byToken[key] == nil:
 		c.byToken[key] = &fraudSubject{subjectField: field, identifier: identifier, value: value, lines: []*fraudLine{line}}
 		c.all = append(c.all, c.byToken[key])

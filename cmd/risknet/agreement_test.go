@@ -100,7 +100,6 @@ type reportingNetwork struct {
 
 func startReportingNetwork(t *testing.T) *reportingNetwork {
 	t.Helper()
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	// Commands set memory limits that are too low for a process with nodes.
 	t.Setenv("GOMEMLIMIT", "off")
 	options := testnet.Options{

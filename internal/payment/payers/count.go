@@ -19,6 +19,8 @@ type periodCount struct {
 	// reliesOnRows means that only undisputed rows show that the file replaces the missing decisions.
 	reliesOnRows bool
 	undatedLine  int
+	fromMs       int64
+	uncounted    int // rows that are not stored, and lack a payer or a time
 }
 
 func (c *periodCount) asOf(h *History, atMs int64) blame.Payers {
@@ -44,6 +46,7 @@ type counter struct {
 	coversGap        bool // a row without a dispute or a finding lies before missingUntilMs
 	hasUndatedPayers bool
 	undatedLine      int // of the first such payer
+	uncounted        int
 }
 
 // countPeriod counts the payers as of a time. It can fail only if there is a file.
@@ -62,10 +65,13 @@ func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, e
 		if row.hasAlias() && isSharedAlias[row.Payer[0]] {
 			row.Payer = row.Payer[:0]
 		}
-		return c.addRow(row)
+		if file.LacksColumns || row.AtMs == 0 {
+			c.addUncounted(row)
+		}
+		return file.LacksColumns || c.addRow(row)
 	})
 	count := c.count()
-	count.undatedLine = c.undatedLine
+	count.undatedLine, count.fromMs, count.uncounted = c.undatedLine, c.from, c.uncounted
 	count.payers.AreMore = c.isCertain
 	isComplete := file != nil && file.IsComplete && !c.hasUndatedPayers
 	count.lacksHistory = c.missingUntilMs > c.from && !c.coversGap && !isComplete && !c.isCertain
@@ -75,6 +81,14 @@ func (p *Payee) countPeriod(h *History, file *File, atMs int64) (*periodCount, e
 }
 
 func (c *counter) isInPeriod(s Sale) bool { return c.from < s.AtMs && s.AtMs <= c.to }
+
+func (c *counter) addUncounted(row *Row) {
+	isKnown := len(c.byOrder[row.Order]) > 0 || c.search.isDisputed(row.Order, row.Payer)
+	mayBeInPeriod := row.AtMs == 0 || c.isInPeriod(Sale{AtMs: row.AtMs})
+	if !isKnown && mayBeInPeriod {
+		c.uncounted++
+	}
+}
 
 // addRow returns false once further rows can change nothing.
 func (c *counter) addRow(row *Row) bool {

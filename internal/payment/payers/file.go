@@ -14,6 +14,8 @@ import (
 type File struct {
 	// IsComplete means that the user vouches that the file has all payments to its payees.
 	IsComplete bool
+	// LacksColumns means that the payer or the time is unknown, so the rows can only put a count in doubt.
+	LacksColumns bool
 	// HasMajorUnits says how to read amounts without a unit. Any row can reveal that, so set it after the last.
 	HasMajorUnits bool
 

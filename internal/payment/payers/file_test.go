@@ -3,11 +3,13 @@ package payers
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/blame"
 	"github.com/risknet/risknet/internal/payment/stored"
+	"github.com/risknet/risknet/risk"
 )
 
 // nodeAndFile is a node with three sales, of which T-0 is a fraud, and a file.
@@ -169,16 +171,20 @@ func TestDisputeInTheFileMakesNoWitness(t *testing.T) {
 	}
 }
 
-func TestSpanOfABusyPayeeReachesBackADay(t *testing.T) {
-	n := newOldNode()
-	n.nowMs -= 3 * day
-	first := n.check("A", till, "payer.card=A")
-	n.nowMs += 3 * day
-	for i := range 2 * manyPayers {
-		n.check(fmt.Sprint("T-", i), till, fmt.Sprint("payer.card=", i))
-	}
-	got, err := (&Search{Node: n}).ReadSpans(t.Context(), []*apiv1.Subject{parseSubject(till)}, nil)
-	if want := (Span{first.AtMs, n.nowMs}); err != nil || got[0] != want {
-		t.Errorf("got %v, %v; want %v", got, err, want)
+func TestBusyPayeeGetsAWitnessAfterThreeDays(t *testing.T) {
+	for days, want := range map[int64]bool{2: false, 4: true} {
+		n := newOldNode()
+		n.nowMs -= (days - 1) * day
+		for i := range days * 2000 {
+			n.check(fmt.Sprint("T-", i), till, fmt.Sprint("payer.card=", i))
+			n.nowMs += day/2000 - 5000
+		}
+		spans, err := (&Search{Node: n}).ReadSpans(t.Context(), []*apiv1.Subject{parseSubject(till)}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, got := (blame.Sides{}).Statement(risk.ID{1}, spans[0].FirstMs, spans[0].LastMs, time.Now().UnixMilli()); got != want {
+			t.Errorf("after %d days: got %t for %v", days, got, spans[0])
+		}
 	}
 }

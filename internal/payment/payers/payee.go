@@ -83,6 +83,14 @@ func (p *Payee) LacksHistory() bool {
 	return p.history != nil && p.current.strongest(p.history, p.search.Now()).isIncomplete(p.history)
 }
 
+// DependsOnUncountedRows reports whether the known payments begin within the period, and the rows that
+// [Search.CountPayers] could not count would lower the report if they were further payers.
+func (p *Payee) DependsOnUncountedRows() bool {
+	period, count := p.current.strongest(p.history, p.search.Now()), p.Count(p.history)
+	withRows := blame.Payers{Defrauded: count.Defrauded, Elsewhere: count.Elsewhere, All: count.All + period.uncounted}
+	return period.uncounted > 0 && p.history.FromMs > period.fromMs && withRows.Judge() > count.Judge()
+}
+
 // UndatedLine returns the first line that [Search.CountPayers] left out because its time is unknown, or zero.
 func (p *Payee) UndatedLine() int {
 	if p.current == nil {

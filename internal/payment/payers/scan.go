@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/internal/payment/stored"
 )
 
-// payeesPerScan is the number of payees in one search. A search by subject scans all stored decisions, so they
-// share it. Nodes up to v0.5.0 compare each record with each token, and would time out with many more.
+// payeesPerScan is the number of payees in one search. They share its scan of the decisions that are not
+// indexed. Nodes up to v0.5.0 compare each record with each token, and would time out with many more.
 const payeesPerScan = 128
 
 // ReadPayers reads the checks at the payees. It returns [ErrUnreachable] if a node does not respond.
@@ -106,7 +106,7 @@ func (s *Search) readPage(ctx context.Context, request *apiv1.ListDecisionsReque
 	switch {
 	case err != nil && !errors.Is(err, errPageRead):
 		return nil, err
-	case len(s.Unreachable) > 0:
+	case len(s.Unreachable) > 0 && !s.ToleratesUnreachable:
 		return nil, ErrUnreachable
 	}
 	return first, nil

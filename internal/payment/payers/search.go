@@ -21,6 +21,8 @@ type Search struct {
 	Node Node
 	// Unreachable lists the nodes whose decisions were missing from any result so far.
 	Unreachable []string
+	// ToleratesUnreachable prevents [ErrUnreachable]. It is for a count with a complete file.
+	ToleratesUnreachable bool
 	// CompleteFromMs is the time before which checks were deleted, or cannot be found with our token keys.
 	CompleteFromMs int64
 

@@ -10,12 +10,15 @@ import (
 )
 
 // Span is the time of a payee's first and last undisputed payment in the last 28 days. The zero value means none.
-// At a payee with many payers, FirstMs may be too late, but it is a day before LastMs if any payment is.
+// At a payee with many payers, FirstMs may be too late, but it is older than [blame.WitnessDelay] if any payment is.
 type Span struct{ FirstMs, LastMs int64 }
 
 // ReadSpans returns a span for each payee, from the stored decisions and a file. Call [Search.FraudChecks] first,
 // which finds the disputes. It returns [ErrUnreachable] if a node does not respond.
 func (s *Search) ReadSpans(ctx context.Context, subjects []*apiv1.Subject, file *File) ([]Span, error) {
+	if file != nil && file.LacksColumns {
+		file = nil
+	}
 	spans := make([]Span, len(subjects))
 	payees := make([]*Payee, len(subjects))
 	spanOf := map[*Payee]*Span{}
@@ -35,12 +38,13 @@ func (p *Payee) readSpan(ctx context.Context, span *Span, file *File) error {
 	if err := p.extendSpan(span, file); err != nil {
 		return err
 	}
-	if p.current == nil || span.LastMs-span.FirstMs >= day {
+	oldEnoughMs := p.search.Now() - blame.WitnessDelay
+	if p.current == nil || span.FirstMs != 0 && span.FirstMs <= oldEnoughMs {
 		return nil
 	}
-	// The scan has ended early, within the newest day.
+	// The scan has ended early, among payments that are too recent to testify.
 	earlier := p.search.NewPayee(p.subject, nil, 0)
-	if err := p.search.scan(ctx, []*Payee{earlier}, max(0, span.LastMs-day+1)); err != nil {
+	if err := p.search.scan(ctx, []*Payee{earlier}, oldEnoughMs+1); err != nil {
 		return err
 	}
 	return earlier.extendSpan(span, nil)

@@ -30,6 +30,7 @@ type fraudReportOptions struct {
 	table       *cli.TableFlags
 	dryRun, yes bool
 	isComplete  bool
+	isStrict    bool
 }
 
 type fraudSubjectJSON struct {
@@ -50,7 +51,7 @@ type fraudReportJSON struct {
 	NotInFile []string           `json:"not_in_file"` // transaction ids of frauds missing from the file
 	Import    *shared.ImportJSON `json:"import,omitempty"`
 
-	IsUnchanged bool `json:"unchanged,omitempty"` // the run was skipped, because it would repeat the last one
+	IsUnchanged bool `json:"unchanged,omitempty"` // always false; v0.7.0 skipped some runs
 
 	WithdrawnNotInFile []string `json:"withdrawn_not_in_file,omitempty"`
 	HistoryFrom        string   `json:"history_from,omitempty"` // set if the stored decisions cover less than 28 days
@@ -101,10 +102,13 @@ as in "risknet list import".`,
 	f.StringArrayVar(&o.subjects, "subject", nil,
 		"`field` that contains the subject to report, such as payee.merchant; may be repeated")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
+	o.table.AddCodeFlag(cmd)
 	f.StringVar(&o.since, "since", "180d",
 		"include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
 	f.BoolVar(&o.isComplete, "complete", false,
 		"declare that the file has every payment to its payees, so that deleted decisions hold no report back")
+	f.BoolVar(&o.isStrict, "strict", false,
+		"send what can be sent, then exit with 1 if a node was unreachable, or a report on a fraud confirmed in the last week was held back")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	for _, flag := range shared.ReportFlags {
@@ -134,7 +138,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 			return cli.Usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
 		}
 	}
-	return cli.WithNode(cmd, func(c *client.Client) (err error) {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		reporter, err := risk.ParseID(c.Profile().Reporter)
 		if err != nil {
 			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
@@ -144,20 +148,10 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		for _, f := range shared.ReportFlags {
 			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
 		}
-		run := describeRun(cmd, o, c)
-		if last := run.findRepeated(); last != nil {
-			return last.printUnchanged(cmd)
-		}
 		out, err := findFraudSubjects(cmd, o, finder, time.UnixMilli(from))
 		if err != nil {
 			return err
 		}
-		run.finishReading(cmd.Context(), c)
-		defer func() {
-			if err == nil {
-				run.save(cmd.Context(), finder, out)
-			}
-		}()
 		chosenCount := 0
 		for _, subject := range out.Subjects {
 			if subject.Report {
@@ -171,7 +165,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		printFrauds(output, out, chosenCount)
 		out.Witnessed = previewTestimony(output, finder)
 		if o.dryRun || chosenCount == 0 {
-			return errors.Join(testify(cmd, o, finder), cli.Emit(cmd, out, func(io.Writer) {}))
+			return errors.Join(testify(cmd, o, finder), cli.Emit(cmd, out, func(io.Writer) {}), finder.Err(o.isStrict))
 		}
 		err = cli.Confirm(cmd, o.yes, "Report %s to the whole network on the %s list?",
 			i18n.Count(chosenCount, "subject"), cli.GlossedLists.Text(template.Item.List.String()))
@@ -179,7 +173,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 			return err
 		}
 		err = sendFraudSubjects(cmd, template, finder, out) // one rejected report must not block all testimony
-		return errors.Join(err, testify(cmd, o, finder))
+		return errors.Join(err, testify(cmd, o, finder), finder.Err(o.isStrict))
 	})
 }
 

@@ -199,7 +199,8 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		for i, r := range results {
 			if r.Error != "" {
 				out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: lineNumbers[i], Error: r.Error})
-			} else {
+			}
+			if r.Error == "" || r.Decisions > 0 { // with both, another node lacks the outcome
 				out.countRecorded(batch[i].Result, r)
 			}
 		}
@@ -247,8 +248,11 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 	if err := cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
 	}
+	if out.Recorded == out.Read {
+		return problem.Errorf("file: all outcomes were recorded, but not at all your nodes; send the file again when they are reachable")
+	}
 	return problem.Errorf("file: failed to record %s of %s; see the errors in the output",
-		cli.FormatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
+		cli.FormatCount(out.Read-out.Recorded), i18n.Count(out.Read, "outcome"))
 }
 
 func openOutcomes(cmd *cobra.Command, o *OutcomeOptions) (*client.RowReader, outcomeConflictIndex, func(), error) {
@@ -342,7 +346,7 @@ func setDayEnd(outcome *apiv1.PaymentOutcome, dayEnd int64) {
 }
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	read, recorded, failed := cli.FormatCount(out.Read+out.LeftOut), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors))
+	read, recorded, failed := cli.FormatCount(out.Read+out.LeftOut), cli.FormatCount(out.Recorded), cli.FormatCount(out.Read-out.Recorded)
 	if out.LeftOut > 0 {
 		cli.Printf(w, "%s read: %s recorded, %s failed, %s left out\n", read, recorded, failed, cli.FormatCount(out.LeftOut))
 	} else {
