@@ -13,7 +13,7 @@ import (
 )
 
 func TestWitnessesTestifyInTheRunAfterAReport(t *testing.T) {
-	const old, recent = "03-01 09:00", "03-02 12:00"
+	const old, recent = "02-27 09:00", "02-28 12:00"
 	all := []string{"10:30", "11:30", "12:30", "14:30"}
 	for name, c := range map[string]struct {
 		victims     []string // their institutions; the frauds are known at 09:30, or at 12:45 for "late"
@@ -23,7 +23,7 @@ func TestWitnessesTestifyInTheRunAfterAReport(t *testing.T) {
 	}{
 		"ten witnesses":           {[]string{"a", "b"}, 10, old, all},
 		"eleven witnesses":        {[]string{"a", "b"}, 11, old, all[:1]},
-		"payers of the last day":  {[]string{"a", "b"}, 11, recent, all[:2]},
+		"payers three days ago":   {[]string{"a", "b"}, 11, recent, all[:2]},
 		"payers of a month ago":   {[]string{"a", "b"}, 11, "02-01 09:00", all},
 		"a third accuser":         {[]string{"a", "b", "late"}, 11, old, []string{"10:30", "14:30"}},
 		"tier 2":                  {[]string{"a", "a", "a"}, 20, old, all},
