@@ -51,7 +51,7 @@ var payeeStories = []struct {
 	{"few witnesses", []paymentWave{{5, 0, 2, 6, 0, 0}, {2, 100, 0, 1, 0, 30}, {12, 0, 2, 6, 0, 100}}, "step_up step_up"},
 	{"witnesses against weak reports", []paymentWave{{13, 0, 2, 14, 0, 0}, {2, 100, 0, 1, 0, 30}, {20, 0, 2, 14, 0, 100}}, "observe observe"},
 	{"witnesses against a strong report", []paymentWave{{13, 0, 0, 12, 0, 0}, {2, 100, 13, 13, 0, 30}, {20, 0, 0, 12, 0, 100}}, "observe observe"},
-	{"late witnesses", []paymentWave{{13, 0, 2, 14, 0, 10}, {2, 100, 0, 1, 0, 10}, {20, 0, 2, 14, 50, 100}}, "step_up observe"},
+	{"late witnesses", []paymentWave{{13, 0, 2, 14, -134, -124}, {2, 100, 0, 1, 0, 10}, {20, 0, 2, 14, 50, 100}}, "step_up observe"},
 	{"witnesses that turn accuser", []paymentWave{{15, 0, 0, 14, 0, 0}, {30, 50, 0, 14, 0, 100}}, ""},
 	{"a mixed payee", []paymentWave{{6, 0, 7, 9, 0, 0}, {30, 40, 7, 10, 0, 100}}, ""},
 }
@@ -77,7 +77,7 @@ func generateLabeledPayments(seed uint64, start time.Time, hours int) (payments 
 					p.account = fmt.Sprint("0102/", 58204700+payee)
 				}
 				hour := random.IntN(24) - 9*24
-				if wave.to > 0 {
+				if wave.to != 0 {
 					hour = hours * (wave.from + random.IntN(wave.to-wave.from)) / 100
 				}
 				p.at = timeInHour(hour)
