@@ -33,17 +33,41 @@ func TestTheChinesePageHasTheSameFigures(t *testing.T) {
 	if page, err := m.chinesePage(); err != nil || string(page) != readText(t, path) {
 		t.Errorf("%s differs from its raw results (%v); run go run ./bench/compare --report", path, err)
 	}
-	figure := regexp.MustCompile(`{{(ours|theirs|alone|beside|peerOnly|paired|runs|times) .*?}}`)
+	figure := regexp.MustCompile(`{{(ours|theirs|alone|beside|peerOnly|runs|times) .*?}}`)
 	if got, want := figure.FindAllString(chineseTemplate, -1), figure.FindAllString(pageTemplate, -1); !slices.Equal(got, want) {
 		t.Errorf("page.zh-CN.tmpl shows\n%q\nbut page.tmpl shows\n%q", got, want)
 	}
 }
 
-// A row cannot be left out because the peer wins it.
+func TestTheManualGivesTheCauseOfEveryFailedRun(t *testing.T) {
+	m := loadManualResults(t)
+	chinese, err := m.chinesePage()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range m.results {
+		if failed := r.Begun - len(r.Ours); len(r.Causes) != failed {
+			t.Errorf(`%s has %d failed runs, but %d "causes" in the raw results`, r.Row, failed, len(r.Causes))
+		}
+		for _, cause := range r.Causes {
+			if !strings.Contains(r.runs(), cause) || strings.Contains(string(chinese), cause) {
+				t.Errorf("%s: the cause %q is not shown, or is missing from chineseTerms", r.Row, cause)
+			}
+		}
+	}
+}
+
+// repeatedRows measure the same checks as the rows that have Redis as their baseline.
+var repeatedRows = []string{"real-json-cpu", "real-batch-cpu"}
+
+// A row cannot be left out because the peer wins it. The peer of a paired row is our own release.
 func TestTheManualShowsEveryRow(t *testing.T) {
 	m := loadManualResults(t)
 	before, _ := m.page()
 	for _, name := range rowNames() {
+		if isPairedRow(name) || slices.Contains(repeatedRows, name) {
+			continue
+		}
 		r := m.find(name)
 		r.Ours = slices.Repeat([]float64{77_777}, max(1, len(r.Ours)))
 		r.Theirs = slices.Repeat([]float64{77_777}, len(r.Theirs))

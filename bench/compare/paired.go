@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -62,6 +63,8 @@ func (r pairedRow) resultRows(release string) []row {
 }
 
 func (r pairedRow) memoryRowName() string { return r.name + "-anon" }
+
+func isPairedRow(name string) bool { return strings.HasPrefix(name, allPairedRows+"-") }
 
 func (o *options) selectedPairings() (selected []pairing) {
 	for _, p := range pairings {

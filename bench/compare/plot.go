@@ -28,7 +28,9 @@ func (r *result) speedups() (speedups []float64) {
 }
 
 func (m *measurement) plottedResults() []*result {
-	return slices.DeleteFunc(slices.Clone(m.results), func(r *result) bool { return len(r.speedups()) == 0 })
+	return slices.DeleteFunc(slices.Clone(m.results), func(r *result) bool {
+		return len(r.speedups()) == 0 || isPairedRow(r.Row)
+	})
 }
 
 // drawPlot draws a dot for each run of the rows that have a peer.

@@ -51,7 +51,6 @@ func (m *measurement) render(text string) ([]byte, error) {
 		"times":      func(name string, factor float64) string { return m.find(name).scaled(factor) },
 		"file":       func(extension string) string { return filepath.Base(m.siblingPath(extension)) },
 		"theirs":     func(name string) string { return m.find(name).theirFigure() },
-		"paired":     func(name string) string { return m.find(name).cellsOfPairs() },
 		"conditions": func(name string) conditions { return m.find(name).conditions },
 		"growth":     growthRowName,
 		"tail":       tailRowName,
@@ -114,10 +113,6 @@ func (r *result) cellsAlone() string { return r.cells(r.ourFigure()) }
 
 func (r *result) cellsBesidePeer() string { return r.cells(r.ourFigure(), r.peerFigure()) }
 
-func (r *result) cellsOfPairs() string {
-	return r.cells(medianRatio(r.Ours, r.Theirs), totalRatio(r.Ours, r.Theirs), r.ourFigure(), r.peerFigure())
-}
-
 // cellsOfFurtherPeer is for a row that shares our figure with the row above it.
 func (r *result) cellsOfFurtherPeer() string { return r.cells("", r.peerFigure()) }
 
@@ -152,10 +147,15 @@ func (r *result) theirFigure() string {
 }
 
 func (r *result) runs() string {
-	if failed := r.Begun - len(r.Ours); failed > 0 {
-		return fmt.Sprintf("%d, **%d failed**", r.Begun, failed)
+	failed := r.Begun - len(r.Ours)
+	if failed == 0 {
+		return strconv.Itoa(r.Begun)
 	}
-	return strconv.Itoa(r.Begun)
+	text := fmt.Sprintf("%d, **%d failed**", r.Begun, failed)
+	if len(r.Causes) > 0 {
+		text += ": " + strings.Join(slices.Compact(slices.Clone(r.Causes)), "; ")
+	}
+	return text
 }
 
 func (r *result) scaled(factor float64) string {

@@ -22,6 +22,7 @@ type result struct {
 	Ours     []float64 `json:"ours,omitempty"`
 	Theirs   []float64 `json:"theirs,omitempty"`
 	Failures []string  `json:"failures,omitempty"`
+	Causes   []string  `json:"causes,omitempty"`  // a few words for each failed run, added by hand
 	Missing  string    `json:"missing,omitempty"` // why this machine cannot measure the row
 	On       string    `json:"on"`                // the day of the last run
 	conditions
