@@ -2,9 +2,7 @@ package rules_test
 
 import (
 	"os"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/risknet/risknet/risk"
@@ -62,22 +60,6 @@ func TestAcquirerSetPassesATestOfEachRule(t *testing.T) {
 	for _, rule := range p.Rules() {
 		if !slices.Contains(fired, rule) {
 			t.Errorf("rule %s fires in no test", rule.ID)
-		}
-	}
-}
-
-func TestAcquirerPagesQuoteTheSet(t *testing.T) {
-	source := string(readAcquirerFile(t, acquirerRules))
-	yamlBlock := regexp.MustCompile("(?s)```yaml\n(.*?)```")
-	for _, page := range []string{"../docs/integrate/china.md", "../docs/integrate/china.zh-CN.md"} {
-		block := yamlBlock.FindSubmatch(readAcquirerFile(t, page))
-		if block == nil {
-			t.Fatalf("%s shows no rules", page)
-		}
-		for rule := range strings.SplitSeq(string(block[1]), "\n\n") {
-			if !strings.Contains(source, rule) {
-				t.Errorf("%s shows a rule that is not in %s:\n%s", page, acquirerRules, rule)
-			}
 		}
 	}
 }

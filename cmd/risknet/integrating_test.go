@@ -27,7 +27,7 @@ func TestIntegratingGuide(t *testing.T) {
 		compareWithPage(t, integratingGuide, blocks, runBlocksInRoot(t, root, blocks))
 		return
 	}
-	installed.Require(t, "curl", "python3")
+	installed.Require(t, "curl")
 	compareWithPage(t, integratingGuide, blocks, runBlocks(t, blocks))
 }
 

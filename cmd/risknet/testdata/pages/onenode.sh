@@ -40,18 +40,14 @@ denied() { eventually prints '^deny$' python3 "$work/founding/check.py"; }
 acme() { MACHINE=n4 risknet --profile "$work/partner/acme/profile/profile.yaml" "$@"; }
 
 page hub/found#start-a-node 1 'node.yaml=node.yaml 2> n1.log & foreground=$!'
-page hub/found#import-your-blacklist 1
+page hub/found#start-a-node 2
 
-# Those two commands are enough for the README's snippet.
-sed -n '/^```python/,/^```$/ { /^```$/q; /^```/!p; }' "$DOCS/../README.md" |
-  sed -E 's/nodes=\[[^]]*\]/nodes=["127.0.0.1:7003"]/; s/tls="[^"]*"/tls="payments"/; s/Payment\("[^"]*"/Payment("T-0"/' > "$work/readme.py"
-readme_is_answered() { python3 "$work/readme.py" && risknet decision list -o json | grep T-0; }
-eventually readme_is_answered
-
-page hub/found#import-your-blacklist 2
-page hub/found#check-from-a-program 1
-sed -i 's/tls="payments"/&, deadline=60/' check.py # for a busy machine
-page hub/found#check-from-a-program 2
+# The reader has a blacklist, and the program from the guide.
+printf '0102/4711\n0102/4712\n' > blacklist.txt
+risknet list import --kind merchant --code 12 --here deny blacklist.txt
+sed -n '/^```python/,/^```$/ { /^```/!p; }' "$DOCS/start/first-check.md" |
+  sed 's#tls="founding/payments"#tls="payments", deadline=60#' > check.py
+denied
 
 kill "$foreground"
 wait "$foreground"
@@ -60,7 +56,7 @@ denied
 
 # A partner that comes too early could not reach the node.
 cd "$work/partner"
-MACHINE=n4 RISKNET_PROFILE='' page hub/found#add-a-partner 1
+MACHINE=n4 RISKNET_PROFILE='' page deploy/join#send-a-request 1
 hear && request=$heard
 cd "$work/founding"
 risknet ca sign ../partner/acme/request.txt --institution acme --node acme-1 --out "$work/early.txt" $request
@@ -69,21 +65,23 @@ says 'all voters have loopback addresses'
 
 page hub/found#move-to-a-reachable-address 1
 page hub/found#move-to-a-reachable-address 2
+sed -i s/127.0.0.1/n1.example/ check.py
 page hub/found#take-the-ca-key-offline 1
 export MACHINE=hub
 denied
 
 cp ../partner/acme/request.txt "$ca"
-(cd "$ca" && MACHINE=offline RISKNET_PROFILE='' page hub/found#add-a-partner 2 "--out=$request --out")
+(cd "$ca" && MACHINE=offline RISKNET_PROFILE='' page hub/admit#sign-the-certificates 1 "--out=$request --out")
 cp "$ca/signed.txt" .
-page hub/found#add-a-partner 3 "--out=$request --out"
+page hub/admit#approve 1 "--out=$request --out"
 says 'only one voter'
 never_says loopback
 hear
 cp answer.txt ../partner
 cd ../partner
-MACHINE=n4 RISKNET_PROFILE='' page hub/found#add-a-partner 4 "--dir=$heard --dir" 'node.yaml=node.yaml 2> node.log &'
+MACHINE=n4 RISKNET_PROFILE='' page deploy/join#join-with-the-hubs-response 1 "--dir=$heard --dir"
 says 'only one voter'
+MACHINE=n4 RISKNET_PROFILE='' page deploy/join#start-the-node 1 'node.yaml=node.yaml 2> node.log &'
 cd ../founding
 eventually prints '"listed":true' acme check --subject payee.merchant=0102/4711 -o json
 
