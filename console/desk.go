@@ -33,7 +33,7 @@ var deskPages = map[web.Access][]string{
 		"GET /search", "GET /search/{number}", "GET /about",
 		"GET /ask", "GET /ask/{number}", "GET /ask/{number}/appeal",
 		"GET /decisions/{id}", "GET /decisions/{id}/appeal", "GET /decisions/{id}/release", "GET /alerts", "GET /alerts/{listing}",
-		"GET /comparison", "GET /comparison/{number}",
+		"GET /comparison", "GET /comparison/{number}", "GET /merchants",
 		"GET /listings/{id}", "GET /found/{number}", "GET /exceptions",
 		"GET /holds/{id}", "GET /holds/{id}/notice", "GET /holds/partners", "GET /warnings/{id}", "GET /escrows", "GET /escrows/{id}",
 		"GET /complaints/{id}", "GET /complaints/listing/{task}",
@@ -49,7 +49,7 @@ var deskPages = map[web.Access][]string{
 		"GET /inbox.csv", "GET /decisions.csv", "GET /alerts.csv", "GET /listings.csv", "GET /found/{number}/listings.csv",
 		"GET /report/{number}/rejects.csv", "GET /exceptions.csv", "GET /holds.csv", "GET /holds/partners.csv",
 		"GET /warnings.csv", "GET /complaints.csv", "GET /network.csv", "GET /permits.csv",
-		"GET /month.csv", "GET /month.xlsx", "GET /month/print", "GET /comparison/{number}/sheet.csv",
+		"GET /month.csv", "GET /month.xlsx", "GET /month/print", "GET /comparison/{number}/sheet.csv", "GET /merchants.csv",
 		"GET /rules.csv", "GET /rules/compare.csv", "GET /rules/trials/{number}/sheet.csv", "GET /rules/hits/{number}/sheet.csv",
 	},
 	{Role: team.Officer, Act: web.ActRead}: { // forms

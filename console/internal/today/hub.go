@@ -65,6 +65,7 @@ type todayView struct {
 	InboxLinkText        string
 	Subtitle             string // the date and period
 	Figures              []web.Stat
+	Merchants            merchantsPanel
 	Reporters, RiskTypes []web.Bar
 	Error                *web.ErrorView
 	ExportURL            string
@@ -78,7 +79,7 @@ func (t *todayView) IsReading() bool { return t.isPartial() && t.Error == nil }
 
 // ReloadSeconds returns the page's reload interval in seconds.
 func (t *todayView) ReloadSeconds() int {
-	if t.isLoading || t.IsReading() {
+	if t.isLoading || t.IsReading() || t.Merchants.IsLoading {
 		return 1
 	}
 	return 60
@@ -304,6 +305,7 @@ func (h *Handlers) todayPage(pc *web.Page) error {
 	page.Notices = inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now))
 	if role == web.RoleHub {
 		h.inbox.CountTasks(entries, todos.Count())
+		page.Merchants = newMerchantsPanel(pc, h.startRanking())
 	}
 	page.Subtitle = pc.FormatDayAndTime(now) + " · " + pc.Translate("Since %s", pc.FormatDay(time.UnixMilli(page.SinceMS), now))
 	yesterday, _ := waitForPaymentTotals(0)

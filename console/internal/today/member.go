@@ -40,6 +40,7 @@ type startView struct {
 	InboxLinkText string
 	GivenCount    int // tasks that colleagues have given to the user
 	Benefit       *benefitView
+	Merchants     merchantsPanel
 
 	DaySummary  *daySummary // nil if the node does not count payments
 	Figures     []web.Stat  // at most four
@@ -72,6 +73,7 @@ var errCountingUnsupported = problem.Errorf("node: this node does not count paym
 // startPage shows a member institution's start page. The hub uses todayPage instead.
 func (h *Handlers) startPage(pc *web.Page) error {
 	now := pc.Now()
+	waitForRankings := h.startRanking()
 	var entries []*apiv1.InboxEntry
 	var counts *apiv1.CountPaymentsResponse
 	group, ctx := errgroup.WithContext(pc.Context())
@@ -140,6 +142,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	}
 	addStoppedPayments(pc, page, summary, now)
 	page.Benefit = newBenefitView(pc, h.loadBenefit())
+	page.Merchants = newMerchantsPanel(pc, waitForRankings)
 	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
 }
 
@@ -243,7 +246,7 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 
 // ReloadSeconds returns the page's reload interval in seconds.
 func (p *startView) ReloadSeconds() string {
-	if p.IsLoading || p.Benefit.IsLoading {
+	if p.IsLoading || p.Benefit.IsLoading || p.Merchants.IsLoading {
 		return "1"
 	}
 	return strconv.Itoa(int(time.Minute / time.Second))

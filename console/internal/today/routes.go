@@ -1,4 +1,4 @@
-// Package today has the start pages of a member and of the hub.
+// Package today has the start pages of a member and of the hub, and the merchant ranking that both show.
 package today
 
 import (
@@ -25,6 +25,7 @@ type Handlers struct {
 	todayEventCounter    ledgercount.Counter // counts ledger events for the hub's start page
 	stoppedPaymentsCache memo.BackgroundValue[*stoppedSummary]
 	benefitCache         memo.BackgroundValue[*benefit]
+	rankingsCache        memo.BackgroundValue[*rankings]
 	yesterdayCache       memo.BackgroundValue[*dayTotals]
 	lastDayCache         memo.BackgroundValue[*auditor.NewestEntries] // entries of the last 24 hours
 }
@@ -43,6 +44,9 @@ func (h *Handlers) Area() web.Area {
 
 			"GET /today":     h.todayPage,
 			"GET /today.csv": h.todayCSV,
+
+			"GET /merchants":     h.merchantsPage,
+			"GET /merchants.csv": h.merchantsCSV,
 		},
 		Labels: labels,
 	}

@@ -22,6 +22,7 @@ var Sections = []Section{
 	{"decisions", "Decisions"},
 	{"ask", "{menu}Payment check"},
 	{"alerts", "Look-back alerts"},
+	{"merchants", "Merchant ranking"},
 	{"comparison", "Fraud and false positives"},
 	{"holds", "Hold requests"},
 	{"holds/partners", "Partners"},
@@ -82,7 +83,7 @@ func (e MenuEntry) withTab(tab Section) MenuEntry {
 
 // The hub checks payments and keeps lists as a member does.
 const (
-	paymentsTabs = "decisions ask alerts comparison month/close"
+	paymentsTabs = "decisions ask alerts merchants comparison month/close"
 	listsTabs    = "listings report inspections exceptions"
 )
 

@@ -26,6 +26,7 @@ func NewDecisionCommand() *cobra.Command {
 		newDecisionListCommand(),
 		newDecisionCountCommand(),
 		newDecisionCompareCommand(),
+		newDecisionMerchantsCommand(),
 		newDecisionOutcomeCommand(),
 		newDecisionTokensCommand(),
 		newDecisionReportCommand(),

@@ -1,0 +1,186 @@
+package today
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/console/internal/memo"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/payment/ranking"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/wallclock"
+)
+
+const (
+	// topMerchants is the number of rows of each view on the start pages.
+	topMerchants = 5
+	// rankingRestFactor is how many times its own duration a ranking is cached, so a small institution sees a new
+	// chargeback within a minute, and a large one loads its nodes only once an hour.
+	rankingRestFactor = 200
+)
+
+// rankings holds both views of the merchant ranking, or an error.
+type rankings struct {
+	disputed, flagged *ranking.Table
+	maxAge            time.Duration
+	err               error
+}
+
+// rankingsKey is the key of the cache that the sessions of a desk share.
+type rankingsKey struct{}
+
+// startRanking refreshes the rankings in the background. The returned function waits, and returns nil before the
+// first result.
+func (h *Handlers) startRanking() func(time.Duration) (*rankings, int64) {
+	cache := &h.rankingsCache
+	if h.Desk != nil {
+		shared, _ := h.Desk.Shared.LoadOrStore(rankingsKey{}, cache)
+		cache = shared.(*memo.BackgroundValue[*rankings])
+	}
+	maxAge := benefitRetry
+	if last := cache.Value(); last != nil {
+		maxAge = max(maxAge, last.maxAge)
+	}
+	return cache.Refresh(maxAge, h.Tasks.Running.Go, func() (*rankings, error) {
+		ctx, cancel := context.WithTimeout(h.Tasks.Context, benefitTimeout)
+		defer cancel()
+		return rankMerchants(ctx, h.Node), nil
+	})
+}
+
+func rankMerchants(ctx context.Context, node web.Node) *rankings {
+	start, now := time.Now(), wallclock.Now()
+	disputed, err := ranking.Disputed(ctx, node, now)
+	if err != nil {
+		return &rankings{err: err}
+	}
+	flagged, err := ranking.Flagged(ctx, node, now)
+	if err != nil {
+		return &rankings{err: err}
+	}
+	r := &rankings{disputed: disputed, flagged: flagged}
+	if len(disputed.Unreachable)+len(flagged.Unreachable) == 0 {
+		r.maxAge = min(rankingRestFactor*time.Since(start), benefitMaxAge)
+	}
+	return r
+}
+
+// merchantTable is one view of the ranking, for the template "merchants".
+type merchantTable struct {
+	web.Table[merchantRow]
+	Title, Link, Period string
+	IsFlagged           bool
+	Warnings            []string
+}
+
+type merchantRow struct {
+	*ranking.Row
+	Subject web.SubjectLink
+	Sums    []string
+	Why     string
+}
+
+func newMerchantTable(pc *web.Page, t *ranking.Table, rows web.Table[*ranking.Row]) *merchantTable {
+	view := &merchantTable{
+		Title:    pc.Translate("Disputed merchants"),
+		Link:     pc.AbsoluteURL("merchants"),
+		Period:   pc.Translate("Last %d days, as of %s", ranking.Days, pc.FormatDayTimeMillis(t.ToMs)),
+		Warnings: pc.FormatAll(t.Warnings(pc.FormatDayTimeMillis)),
+	}
+	if t.Order == ranking.ByCount {
+		view.Title, view.IsFlagged = pc.Translate("Flagged merchants"), true
+		view.Link += "?view=flagged"
+	}
+	view.Table = web.MapRows(rows, func(r *ranking.Row) merchantRow {
+		return merchantRow{r, pc.LinkSubject(r.Merchant.Kind, r.Merchant.Tokens...), pc.FormatTotals(r.Amounts), pc.Format(r.ReasonText())}
+	})
+	return view
+}
+
+// merchantsPanel is the part of the start pages that shows the top of each view that has rows.
+type merchantsPanel struct {
+	Tables    []*merchantTable
+	IsLoading bool
+	Error     *web.ErrorView
+}
+
+// newMerchantsPanel never waits for the nodes.
+func newMerchantsPanel(pc *web.Page, wait func(time.Duration) (*rankings, int64)) (panel merchantsPanel) {
+	r, _ := wait(0)
+	switch {
+	case r == nil:
+		return merchantsPanel{IsLoading: true}
+	case problem.KindOf(r.err) == problem.WrongState: // the institution stores no decisions
+		return panel
+	case r.err != nil:
+		return merchantsPanel{Error: pc.ExplainError(r.err)}
+	}
+	for _, t := range []*ranking.Table{r.disputed, r.flagged} {
+		if len(t.Rows) > 0 || len(t.Unreachable) > 0 {
+			top := web.NewTable(pc, "merchants", t.Rows)
+			top.Rows = top.Rows[:min(len(top.Rows), topMerchants)]
+			panel.Tables = append(panel.Tables, newMerchantTable(pc, t, top))
+		}
+	}
+	return panel
+}
+
+// selectRanking returns the view that the URL names, or nil while the first ranking is being computed.
+func (h *Handlers) selectRanking(pc *web.Page, timeout time.Duration) (*ranking.Table, error) {
+	view := pc.URL.Query().Get("view")
+	if view != "" && view != "disputed" && view != "flagged" {
+		return nil, web.Errorf("view: must be disputed or flagged")
+	}
+	switch r, _ := h.startRanking()(timeout); {
+	case r == nil:
+		return nil, nil
+	case view == "flagged":
+		return r.flagged, r.err
+	default:
+		return r.disputed, r.err
+	}
+}
+
+func (h *Handlers) merchantsPage(pc *web.Page) error {
+	t, err := h.selectRanking(pc, web.BriefWait)
+	if err != nil {
+		return err
+	}
+	var view *merchantTable
+	if t != nil {
+		rows := web.NewTable(pc, "merchants", t.Rows)
+		if err := rows.SelectPage(web.RowsPerPage); err != nil {
+			return err
+		}
+		view = newMerchantTable(pc, t, rows)
+	}
+	return pc.Render(http.StatusOK, "merchants.html", "Merchant ranking", web.URL("merchants", pc.URL.Query()), view)
+}
+
+func (h *Handlers) merchantsCSV(pc *web.Page) error {
+	t, err := h.selectRanking(pc, csvWait)
+	if err != nil {
+		return err
+	}
+	if t == nil {
+		return web.Errorf("merchants: the ranking is still being computed; try again in a moment")
+	}
+	table := newMerchantTable(pc, t, web.NewTable(pc, "merchants", t.Rows))
+	table.AddColumn("Merchant", func(r merchantRow) string { return cmp.Or(r.Subject.Identifier, "#"+r.Subject.Tag) })
+	table.AddColumn("Merchant name", func(r merchantRow) string { return r.Subject.Name })
+	if table.IsFlagged {
+		table.AddColumn("Flagged payments", func(r merchantRow) string { return web.NumberCell(r.Count) })
+		table.AddColumn("Most common reason", func(r merchantRow) string { return r.Why })
+	} else {
+		table.AddColumn("Disputes", func(r merchantRow) string { return web.NumberCell(r.Count) })
+		table.AddColumn("Payments", merchantRow.PaymentsText)
+		table.AddColumn("Dispute rate", merchantRow.ShareText)
+	}
+	table.AddColumn("Payers", func(r merchantRow) string { return web.NumberCell(r.Payers) })
+	table.AddColumn("Amount", func(r merchantRow) string { return strings.Join(r.Sums, "; ") })
+	table.AddColumn("Latest order", func(r merchantRow) string { return r.TransactionID })
+	return table.SendCSV(web.CSVName("merchants", len(t.Unreachable) > 0 || t.ReadFromMs != 0))
+}

@@ -1,0 +1,84 @@
+package console_test
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/payment/activity"
+)
+
+// rankedNode has a token index, and merchants whose tokens repeat their number.
+type rankedNode struct{ *dayNode }
+
+func (n rankedNode) Activity(_ context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
+	isOfOther := func(d *apiv1.Decision) bool { return !activity.AreSame(d.Subjects[1], request.Subject) }
+	return activity.Sum(request.Subject, slices.DeleteFunc(slices.Clone(n.checks), isOfOther), activity.MaxAnswers).SubjectActivity, nil
+}
+
+// newRankedNode gives the merchants 1 to 7 three chargebacks each, and as many good payments as their number.
+// Merchant 8 has two flagged payments.
+func newRankedNode() rankedNode {
+	n := rankedNode{newDayNode()}
+	pay := func(merchant byte, count int, steps string) {
+		for range count {
+			n.pay(fmt.Sprint(hostileText, n.cards), 100, steps)[0].Subjects[1] = daySubject("payee", "merchant", merchant)
+		}
+	}
+	for merchant := byte(7); merchant > 0; merchant-- {
+		pay(merchant, 3, "allow charged_back")
+		pay(merchant, int(merchant), "allow")
+	}
+	pay(8, 2, "observe")
+	for _, d := range n.checks[len(n.checks)-2:] {
+		d.Answer.Reasons = []*apiv1.Reason{{Rule: "cash-out", Advice: "observe", Text: hostileText}}
+	}
+	return n
+}
+
+func merchantLink(number byte) string {
+	return "about?subject=merchant~3." + strings.Repeat(fmt.Sprintf("%02x", number), 16)
+}
+
+func TestTodayShowsTheTopFiveMerchants(t *testing.T) {
+	web := openConsole(t, newRankedNode(), "")
+	page := web.getWhenLoaded("inbox")
+	wantInOrder(t, page, "Disputed merchants", "#010101", "75.00%", "300.00 CNY", "#020202", "#050505", "37.50%", "Flagged merchants", "#080808")
+	wantTexts(t, page, merchantLink(1), merchantLink(8))
+	if strings.Contains(page, merchantLink(6)) {
+		t.Error("Today shows a sixth merchant")
+	}
+	wantInOrder(t, web.waitForPage("merchants"), "#010101", "#060606", "#070707", "30.00%")
+	web.get(400, "merchants?view=other")
+	web.get(400, "merchants?page=2")
+}
+
+func TestTodayHasNoRankingWithoutDisputedOrFlaggedPayments(t *testing.T) {
+	node := rankedNode{newDayNode()}
+	node.pay("T-1", 100, "allow approved")
+	if page := openConsole(t, node, "").getWhenLoaded("inbox"); strings.Contains(page, `id="disputed"`) || strings.Contains(page, `id="flagged"`) {
+		t.Error("Today shows an empty ranking")
+	}
+}
+
+func TestRankingKeepsHostileTextAsText(t *testing.T) {
+	web := openConsole(t, newRankedNode(), "")
+	page := web.waitForPage("merchants?view=flagged")
+	wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;")
+	wantNoControlChars(t, page)
+	for name, wantRows := range map[string]int{"merchants.csv": 7, "merchants.csv?view=flagged": 1} {
+		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
+		wantNoControlChars(t, text)
+		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+		if err != nil || len(rows) != 1+wantRows {
+			t.Fatalf("%s: got %d lines (%v), want a header and %d rows", name, len(rows), err, wantRows)
+		}
+		if slices.ContainsFunc(rows[1], func(cell string) bool { return strings.HasPrefix(cell, "=") }) {
+			t.Errorf("%s: unescaped formula in %q", name, rows[1])
+		}
+	}
+}
