@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -56,7 +57,7 @@ anything, use "risknet replay FILE".`,
 	flags.Uint64Var(&o.Question.MinSize, "min-size", 0, "respond only when the node's ledger has at least this many entries; to include an import in the decision, pass the ledger size that the import printed")
 	maxAge := cli.DurationFlag(cmd, "max-age", 0,
 		"treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
-	flags.BoolVar(&o.Question.Explain, "explain", false, "show how each rule was evaluated")
+	flags.BoolVar(&o.Question.Explain, "explain", false, "show how each rule was evaluated; at a terminal, also show risk type names, confidence and how to appeal")
 	flags.BoolVar(&o.ExitCode, "exit-code", false, exitCodeHelp)
 	shared.AddNoSubjectsFlag(cmd, &o.Question)
 	shared.AddAmountUnitFlag(cmd, &o.Question)
@@ -80,7 +81,11 @@ anything, use "risknet replay FILE".`,
 			}
 			defer shared.PrintOnboardingQuestions(cmd, c, &o)
 			out := apiv1.AnswerOf(answer)
-			if err := cli.Emit(cmd, out, func(w io.Writer) { printCheckAnswer(w, out, o.Question.Payment.GetCurrency()) }); err != nil || !o.ExitCode {
+			printText := printCheckAnswer
+			if cli.IsTerminal(os.Stdout) && !o.Question.Explain {
+				printText = printAdvice
+			}
+			if err := cli.Emit(cmd, out, func(w io.Writer) { printText(w, out, o.Question.Payment.GetCurrency()) }); err != nil || !o.ExitCode {
 				return err
 			}
 			return shared.ExitStatusForAdvice(out.Advice, out.Enforced)

@@ -21,6 +21,12 @@ import (
 
 // printCheckAnswer prints the answer to a check as text.
 func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
+	printAdvice(w, answer, currency)
+	printExplanation(w, answer)
+}
+
+// printAdvice prints everything that the caller must act on, and the reasons.
+func printAdvice(w io.Writer, answer apiv1.Answer, currency string) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", cli.AdviceText(answer.Advice), reportersText(answer),
 		cli.Tr("rules"), answer.RulesVersion, cli.Tr("size"), answer.Size, cli.Tr("root"), answer.Root,
 		cli.Tr("age"), cli.AgeText(answer.AgeMS))
@@ -44,6 +50,15 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer, currency string) {
 		cli.Printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
 	}
 	printReasons(w, answer.Reasons)
+}
+
+// printExplanation prints the names of the risk types, the confidence, how to appeal, and the rule trace.
+func printExplanation(w io.Writer, answer apiv1.Answer) {
+	var codes []uint32
+	for _, r := range answer.Reasons {
+		codes = append(codes, r.Code)
+	}
+	shared.ExplainCodes(w, codes...)
 	for _, weight := range answer.Weights {
 		fmt.Fprintf(w, "%s %d: %s\n", cli.Tr("subject"), weight.Subject+1, cli.InLocale(weight.Text, weightInChinese(&weight)))
 	}
@@ -93,7 +108,6 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 		return
 	}
 	var rows []table.Row
-	var codes []uint32
 	for _, r := range reasons {
 		name := r.Rule
 		if name == "" {
@@ -103,10 +117,8 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 			name, r.Code, r.Level, cli.AdviceText(r.Advice),
 			cli.InLocale(r.Text, r.TextZH) + shared.MatchedText(r.Matched),
 		})
-		codes = append(codes, r.Code)
 	}
 	cli.PrintTable(w, cli.Columns("reason", "code", "level", "advice", "text"), rows)
-	shared.ExplainCodes(w, codes...)
 }
 
 // weightInChinese describes in Chinese how credible the reports about a subject are. Older nodes do
