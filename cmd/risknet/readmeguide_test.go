@@ -195,32 +195,17 @@ func readmeBlock(t *testing.T, kind string) string {
 }
 
 // TestReadmeGuideAfterTheDemo runs every block after the quick start in one shell, from the installation
-// on. The shell has its own network namespace, so that the node can use the default ports.
+// on.
 func TestReadmeGuideAfterTheDemo(t *testing.T) {
-	installed.Require(t, "ip", "python3", "unshare")
-	isolate := []string{"--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}
-	if os.Geteuid() != 0 {
-		isolate = slices.Insert(isolate, 0, "--map-root-user")
-	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
-	if out, err := exec.CommandContext(ctx, "unshare", slices.Concat(isolate, []string{"true"})...).CombinedOutput(); err != nil {
-		installed.SkipOrFail(t, fmt.Errorf("this machine cannot create network namespaces: %w: %s", err, out))
-	}
 	// The program and the reader's files go to temporary directories.
 	const setup = `set -e
-trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT
-export GOMODCACHE="$(go env GOMODCACHE)" GOPATH="$TMPDIR/go" GOBIN= PYTHONDONTWRITEBYTECODE=1
+export GOMODCACHE="$(go env GOMODCACHE)" GOPATH="$TMPDIR/go" GOBIN=
 `
 	blocks := readBlocks(t, readme)[1:]
-	script := strings.NewReplacer(
-		"mkdir -p try", `cd "$TMPDIR" && mkdir -p try`,
-		`mode="enforce"`, `mode="enforce", deadline=60`, // for a busy machine
-	).Replace(buildScript(blocks))
-	shell := newReadersShell(ctx, t)(setup + script)
-	cmd := exec.CommandContext(ctx, "unshare", slices.Concat(isolate, shell.Args)...)
-	cmd.Env = shell.Env
-	out, err := runCommand(cmd)
+	script := strings.Replace(buildScript(blocks), "mkdir -p try", `cd "$TMPDIR" && mkdir -p try`, 1)
+	out, err := runCommand(newReadersShell(ctx, t)(setup + script))
 	if err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
@@ -242,7 +227,7 @@ func TestReadmeReplaysAFileWithItsColumns(t *testing.T) {
 	out, err := runGuide(await.Context(t), t.TempDir(), `set -e
 echo time,payer,payee,amount,fraud > payments.csv
 risknet replay generate --days 60 --customers 200 --card-days 2 | tail -n +2 | cut -d, -f2-6 >> payments.csv
-`+regexp.MustCompile(`risknet replay payments.csv .*`).FindString(string(text))+`
+`+regexp.MustCompile(`risknet replay payments.csv .*`).FindString(string(text))+` --institutions 1
 risknet rules suggest payments.csv --currency CNY --amounts yuan --out own.yaml
 cat own.yaml
 `)

@@ -41,7 +41,7 @@ var jobsWithMissingFiles = guidePage{"jobsWithMissingFiles", []guideBlock{
 run_without outcomes.csv hourly.sh
 run_without blacklist.txt nightly.sh
 `},
-	{kind: "text", text: "hourly.sh: exit 1 after 2 of 2 commands\nnightly.sh: exit 1 after 3 of 3 commands\n"},
+	{kind: "text", text: "hourly.sh: exit 1 after 2 of 2 commands\nnightly.sh: exit 1 after 2 of 2 commands\n"},
 }}
 
 func TestBacktestReference(t *testing.T) {

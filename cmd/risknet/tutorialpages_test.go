@@ -108,6 +108,24 @@ func TestEachGuideStepLinksToTheNext(t *testing.T) {
 	}
 }
 
+// commandLine matches the first line of a command. Further lines are indented, or close a function.
+var commandLine = regexp.MustCompile(`(?m)^[^\s}]`)
+
+func TestGuideIsShort(t *testing.T) {
+	const limit = 62
+	count := 0
+	for _, name := range guideSteps {
+		for _, b := range readBlocks(t, tutorialPath(name)) {
+			if b.kind == "sh" {
+				count += len(commandLine.FindAllString(b.text, -1))
+			}
+		}
+	}
+	if count == 0 || count > limit {
+		t.Errorf("the guide has %d commands, and at most %d are allowed", count, limit)
+	}
+}
+
 // An own list expires unless it is imported again.
 func TestNightlyJobRenewsEveryListInTheGuide(t *testing.T) {
 	var nightly string

@@ -25,7 +25,13 @@ await_ready_node() {
     https://127.0.0.1:14103/readyz > /dev/null
 }
 
+# A reader is also slower than the replication between the two nodes.
+await_same_ledger() {
+  [ -z "${acme:-}" ] || RISKNET_PROFILE=founding/hub.yaml command risknet cluster wait > /dev/null 2>&1
+}
+
 risknet() {
+  case "$1 $2" in 'check '* | 'complaint answer') await_same_ledger ;; esac
   case "$1 $2" in
     # Without exec, a signal would end only the background subshell.
     'node run') exec risknet "$@" ;;

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -66,6 +67,35 @@ func TestReadmeShowsSharingAtDefaultSettings(t *testing.T) {
 		for _, path := range []string{"README.md", "README.zh-CN.md"} {
 			if !strings.Contains(readText(t, path), row[1]) {
 				t.Errorf("%s lacks the figures of %s: %s", path, run, row[1])
+			}
+		}
+	}
+}
+
+// The README gives the false positives that a plain list adds for each further fraud that it stops.
+func TestReadmeGivesTheCostOfAPlainList(t *testing.T) {
+	const count = `([\d,]+)`
+	const share, cell = count + ` \(.*?\) +`, count + ` / ` + count + ` \| `
+	// Each pattern matches the frauds and false positives of risknet, and then those of the plain list.
+	patterns := []string{`(?s)\nrisknet  +` + share + share + `.*?plain blacklist, shared +` + share + share}
+	for _, legitimate := range []string{"1,160,258", "117,566"} { // the card data sets
+		patterns = append(patterns, legitimate+` \| `+cell+`[^|]+\| `+strings.TrimSpace(cell))
+	}
+	for _, path := range []string{"README.md", "README.zh-CN.md"} {
+		text := readText(t, path)
+		sentence := regexp.MustCompile("(?m)^.*`--code 12`.*$").FindString(text)
+		for _, pattern := range patterns {
+			match := regexp.MustCompile(pattern).FindStringSubmatch(text)
+			if match == nil {
+				t.Fatalf("nothing in %s matches %s", path, pattern)
+			}
+			figure := func(i int) float64 {
+				value, _ := parseFigure(numberPattern.FindStringSubmatch(match[i]))
+				return value
+			}
+			cost := strconv.FormatFloat((figure(4)-figure(2))/(figure(3)-figure(1)), 'f', 0, 64)
+			if !slices.Contains(numberPattern.FindAllString(sentence, -1), cost) {
+				t.Errorf("%s: by the figures %q, each further fraud costs %s payments, but it says: %s", path, match[1:], cost, sentence)
 			}
 		}
 	}
