@@ -98,7 +98,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		return run.reject(row, err)
 	}
 	for _, s := range subjects {
-		if err := run.refuseSpreadsheetRounding(s); err != nil {
+		if err := run.refuseSpreadsheetRounding(s, &row); err != nil {
 			run.recordUnreadableRow(rows, row)
 			return run.reject(row, err)
 		}

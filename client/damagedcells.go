@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -160,8 +162,8 @@ func suggestNameColumn(rows *RowReader, report *Report, err error) error {
 	for _, c := range rows.Columns {
 		if c.Field == report.Kind.String() || c.Field == "value" {
 			return problem.Errorf("%w; %s", err,
-				problem.Remedy("if the column has names, use --column '%s=%s_name'",
-					"if the column has names, use %s=%s_name under “Columns”", c.Name, report.Kind.String()))
+				problem.Remedy("if the column has names, use --column %s",
+					"if the column has names, use %s under “Columns”", problem.Mapping{Title: c.Name, Field: report.Kind.String() + "_name"}))
 		}
 	}
 	return err
@@ -223,22 +225,43 @@ func maskDamagedNumber(cell string) string {
 // refuseSpreadsheetRounding rejects a number that appears to be rounded. A 16-digit number that ends in zero is
 // accepted if the file has other long numbers that are intact. So is a card number that passes its check digit,
 // unless others in the file fail theirs: one rounded card in ten still passes.
-func (run *importRun) refuseSpreadsheetRounding(s token.Subject) error {
+//
+// A spreadsheet does not round a cell with a prefix. Only several zeros in a list are still refused, because a
+// formula may have added the prefix to a rounded number.
+func (run *importRun) refuseSpreadsheetRounding(s token.Subject, row *Row) error {
 	if run.Exact || !longNumberKinds.Has(s.Kind) {
 		return nil
 	}
-	_, zeros, isIssuedWithZeros := countRoundingZeros(s.Value)
+	length, zeros, isIssuedWithZeros := countRoundingZeros(s.Value)
 	if zeros == 0 || isIssuedWithZeros || zeros == 1 && (run.hasExactNumbers || !run.hasRoundedNumbers && isValidCardNumber(s)) {
 		return nil
 	}
+	if (zeros == 1 || run.hasOneRecord) && isWrittenWithPrefix(row, s.Value[len(s.Value)-length:]) {
+		return nil
+	}
 	return listfile.AddFieldName(s.Kind.String(), errRounded)
+}
+
+// isWrittenWithPrefix reports whether the file has a number with its prefix in one cell, as in 102/NUMBER. The reader
+// also adds prefixes from other columns.
+func isWrittenWithPrefix(row *Row, number string) bool {
+	squeeze := func(text string) string {
+		return strings.ReplaceAll(stripSeparators.Replace(norm.NFKC.String(text)), `\/`, "/") // JSON may escape a slash
+	}
+	return slices.ContainsFunc(row.Cells, func(cell string) bool {
+		cell = squeeze(cell)
+		hasPrefix := strings.HasSuffix(cell, "/"+number) || strings.HasSuffix(cell, ":"+number)
+		return hasPrefix && strings.Contains(squeeze(row.Text), cell)
+	})
 }
 
 // refuseRoundedFile examines the long numbers in the first rows. It returns an error if at least
 // half of them appear to be rounded, provided that the count reaches minRoundedToRefuse.
 func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 	longCount, roundedCount := 0, 0
-	for _, row := range rows.Peek() {
+	firstRows := rows.Peek()
+	run.hasOneRecord = len(firstRows) == 1
+	for _, row := range firstRows {
 		for i, c := range rows.Columns {
 			if row.Fault != "" || !run.mayBeRounded(c) {
 				continue

@@ -98,7 +98,8 @@ type Importer struct {
 	// expires with the listing.
 	Own *OwnExceptions
 
-	// Strict rejects a record if a free-text field contains a personal number. Otherwise the number is masked.
+	// Strict rejects a record if a free-text field contains a personal number, or if a note is too long. Otherwise
+	// the number is masked, and the note is shortened.
 	Strict bool
 
 	// AskCodeTable asks the user which table of risk types a list uses. The same number may mean one type for persons
@@ -172,6 +173,7 @@ type importRun struct {
 
 	isInOtherFile func(*apiv1.Listing) bool // set if the source has other files that may contain a listing
 
+	hasOneRecord      bool
 	hasExactNumbers   bool // the file has long numbers that were not rounded
 	hasRoundedNumbers bool // the file has numbers that look rounded, and that no check digit confirms
 	unreadableRows    unreadableLines
@@ -217,6 +219,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		run.startMarking()
 	}
 	run.Template.isDryRun = run.To == nil
+	run.Template.cutsNotes = !im.Strict
 	run.isPublicList = rows.Format() == FormatIPsum && im.Template.Item.Origin.Kind == risk.OriginCopy
 	if im.To == nil && im.onRecord == nil || im.Standing != nil || rows.IgnoresDuplicates() {
 		run.subjects = newFileSubjects(&im.Template, rows.Kinds(im.Template.Kind))
@@ -364,10 +367,13 @@ func (run *importRun) makeListing(
 	if run.onRecord != nil {
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
-	previouslyMasked := report.maskedField
+	previouslyMasked, wasCut := report.maskedField, report.hasCutNote
 	item, body, err := report.makeListing(s, lookup, run.Keys.plainToken(s))
 	if err == nil {
 		err = run.countMasked(report, previouslyMasked)
+	}
+	if err == nil && report.hasCutNote && !wasCut {
+		run.count(&run.result.CutNotes)
 	}
 	if err == nil && run.To == nil && item.Scope.Broad() && run.HubKeys < risk.BroadSigners {
 		err = refusal(risk.NeedsCosigner.String())
@@ -410,7 +416,7 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	subject, err := report.subject()
 	if err != nil {
 		err = suggestNameColumn(rows, &report, err)
-	} else if err = run.refuseSpreadsheetRounding(subject); err != nil {
+	} else if err = run.refuseSpreadsheetRounding(subject, &row); err != nil {
 		subject = token.Subject{} // a rounded number identifies the wrong subject
 	}
 	if err == nil && report.inspections != nil {
@@ -727,6 +733,8 @@ type ImportResult struct {
 	UnsupportedCards int
 	// Masked counts the records in which a personal number was masked in a free-text field.
 	Masked int
+	// CutNotes counts the records whose note was shortened to [risk.MaxTextBytes].
+	CutNotes int
 	// Undated counts inspection results without a date. They are treated as current, so importing an old file may
 	// overwrite newer results.
 	Undated int

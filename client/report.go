@@ -42,6 +42,8 @@ type Report struct {
 	cardWithoutLuhnErr error // the import's error for a card without a Luhn digit; nil if it lists them
 
 	maskedField string // the first free-text field in which a personal number was masked
+	cutsNotes   bool   // a note that is too long is shortened instead of rejected
+	hasCutNote  bool
 
 	chain        string // blockchain of a wallet address that has no chain prefix
 	isDryRun     bool   // the report will not be signed, so it needs no commitment
@@ -131,8 +133,8 @@ var reportFields = func() map[string]func(*Report, string) error {
 		"channel":       func(r *Report, v string) error { return setText(&r.Body.Channel, v, risk.MaxNameBytes) },
 		"reference":     func(r *Report, v string) error { return setText(&r.Body.Reference, v, risk.MaxNameBytes) },
 		"legal_basis":   func(r *Report, v string) error { return setText(&r.Body.LegalBasis, v, risk.MaxTextBytes) },
-		"note":          func(r *Report, v string) error { return setText(&r.Body.Note, v, risk.MaxTextBytes) },
-		"note_zh":       func(r *Report, v string) error { return setText(&r.Body.NoteZH, v, risk.MaxTextBytes) },
+		"note":          func(r *Report, v string) error { return r.setNote(&r.Body.Note, v) },
+		"note_zh":       func(r *Report, v string) error { return r.setNote(&r.Body.NoteZH, v) },
 		"exit_how":      func(r *Report, v string) error { return setText(&r.Body.Exit.How, v, risk.MaxTextBytes) },
 		"exit_papers":   func(r *Report, v string) error { return setText(&r.Body.Exit.Papers, v, risk.MaxTextBytes) },
 		"exit_whom":     func(r *Report, v string) error { return setText(&r.Body.Exit.Whom, v, risk.MaxTextBytes) },
@@ -259,6 +261,24 @@ func setText(into *string, text string, limit int) error {
 	return nil
 }
 
+// setNote leaves the shortening to makeListing, because a personal number that is cut first could not be masked.
+func (r *Report) setNote(into *string, text string) error {
+	if r.cutsNotes {
+		*into = text
+		return nil
+	}
+	return setText(into, text, risk.MaxTextBytes)
+}
+
+// cutNote shortens a masked note to the limit. It masks again, because the start of a long number can look personal.
+func (r *Report) cutNote(note string) string {
+	if len(note) <= risk.MaxTextBytes {
+		return note
+	}
+	r.hasCutNote = true
+	return mask.Text(strings.ToValidUTF8(note[:risk.MaxTextBytes], ""))
+}
+
 // parseOrigin parses own, own:NAME, authority:NAME or copy:NAME.
 func parseOrigin(text string) (risk.Origin, error) {
 	name, source, _ := strings.Cut(text, ":")
@@ -376,6 +396,7 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 		r.maskedField = maskListing(&masked)
 		content = masked
 	}
+	content.Note, content.NoteZH = r.cutNote(content.Note), r.cutNote(content.NoteZH)
 	if err := risk.CheckPublish(&it, r.now.UnixMilli()); err != nil {
 		return it, risk.Body{}, asFieldError(err)
 	}

@@ -38,11 +38,14 @@ func TestRoundedNumbersAreRejected(t *testing.T) {
 		{"one rounded and one exact number", rounded + "\n" + exactNumber, false, 1},
 		{"a rounded number, with --exact", rounded + "\n" + exactNumber, true, 2},
 		{"a number that was issued with many zeros", "102/6222020000000000000", false, 1},
-		{"one zero at the end, and no other number", "102/6222020200112240", false, 0},
+		{"one zero at the end, and no other number", "102/6222020200112240", false, 1},
 		{"one zero at the end, which is a card's check digit", "102/6222020200112230", false, 1},
 		{"one zero at the end, and an exact number", "102/6222020200112240\n" + exactNumber, false, 2},
 		{"fifteen digits", "102/622202020011223", false, 1},
-		{"a rounded number in groups", "102/6222 0202 0011 2230 000", false, 0},
+		{"a rounded number in groups", "102/6222 0202 0011 2230 000\n" + exactNumber, false, 1},
+		{"several zeros, reported alone", rounded, false, 1},
+		{"one zero, in groups and with a full-width slash", "102／6222 0202 0011 2240", false, 1},
+		{"a short list in which each number ends in one zero", "102/6222020200112240\n102/6222020200112250", false, 2},
 	} {
 		result, rejects, err := dryRun(t, risk.KindAccount, test.isExact, test.list)
 		if err != nil || result.Accepted != test.accepted {
@@ -81,21 +84,39 @@ func TestCardWithCheckDigitZeroIsAccepted(t *testing.T) {
 }
 
 func TestValidCardAmongRoundedCardsIsRejected(t *testing.T) {
-	for kind, list := range map[risk.Kind]string{
-		risk.KindCard:    "6222020200112230\n6222020200112240\n6222020200112250\n",
-		risk.KindAccount: "102/6222020200112230\n102/6222020200112240\n102/6222020200112250\n",
-	} {
-		result, rejects, _ := dryRun(t, kind, false, list)
-		if result.Accepted != 0 || len(rejects) != 3 {
-			t.Errorf("%s: got %+v, %v", kind, result, rejects)
-		}
-		for _, r := range rejects {
-			if !strings.Contains(r.Reason, "may have rounded") {
-				t.Errorf("%s: got %s", kind, r.Reason)
-			}
+	result, rejects, _ := dryRun(t, risk.KindCard, false, "6222020200112230\n6222020200112240\n6222020200112250\n")
+	if result.Accepted != 0 || len(rejects) != 3 {
+		t.Errorf("got %+v, %v", result, rejects)
+	}
+	for _, r := range rejects {
+		if !strings.Contains(r.Reason, "may have rounded") {
+			t.Errorf("got %s", r.Reason)
 		}
 	}
 	if result, _, err := dryRun(t, risk.KindCard, false, "6222020200112230\n4111111111111210\n"); err != nil || result.Accepted != 2 {
 		t.Errorf("two valid cards: got %+v, %v", result, err)
+	}
+}
+
+func TestOnlyAPrefixInTheSameCellVouchesForANumber(t *testing.T) {
+	for file, accepted := range map[string]int{
+		"wallet\nalipay:2088402915001470\n":                  1,
+		"merchant,phone\n102/8984403581201230,13800138000\n": 1,
+		`{"account":"102\/6222020200112240"}`:                1,
+		"收单机构代码,商户号\n102,8984403581201230\n":                 0,
+		"chain,wallet\nalipay,2088402915001470\n":            0,
+		`{"chain":"alipay","wallet":2088402915001470}`:       0,
+	} {
+		template := client.NewReport(0, time.Now())
+		rows, err := template.OpenRows(strings.NewReader(file), time.Now(), client.RowOptions{Format: client.FormatValues, Guess: true})
+		if err != nil {
+			t.Fatal(file, err)
+		}
+		var reason string
+		importer := &client.Importer{Template: template, Cases: true, Reject: func(r client.Reject) error { reason = r.Reason; return nil }}
+		result, err := importer.Run(t.Context(), rows)
+		if err != nil || result.Accepted != accepted || accepted == 0 && !strings.Contains(reason, "--exact") {
+			t.Errorf("%s: accepted %d, want %d: %s, %v", file, result.Accepted, accepted, reason, err)
+		}
 	}
 }

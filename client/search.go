@@ -518,7 +518,7 @@ func (run *importRun) customerSubject(rows *RowReader, row Row, col int) (token.
 	}
 	s, err := report.subject()
 	if err == nil {
-		err = run.refuseSpreadsheetRounding(s)
+		err = run.refuseSpreadsheetRounding(s, &row)
 	}
 	return s, asFieldError(err)
 }

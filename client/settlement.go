@@ -219,8 +219,8 @@ func suggestLeavingOut(c Column, err error) error {
 		return err
 	}
 	return problem.Errorf("%w; %s", err,
-		problem.Remedy("if the column %[1]q means something else, leave it out with --column '%[1]s=-'",
-			"if the column %[1]q means something else, leave it out with %[1]s=- under “Columns”", c.Name))
+		problem.Remedy("if the column %q means something else, leave it out with --column %s",
+			"if the column %q means something else, leave it out with %s under “Columns”", c.Name, problem.Mapping{Title: c.Name, Field: "-"}))
 }
 
 // setCategory parses text into the named field of dimensions. The rail is the clearing network, and

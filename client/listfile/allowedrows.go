@@ -97,6 +97,7 @@ func (r *RowReader) allowsRow(col int, isLabelColumn bool, cell string) bool {
 func allowedRowError(line int, title, cell string) error {
 	return problem.Errorf("file: line %d contains %q in column %q, so it may not belong on a blacklist; %s",
 		line, strings.TrimSpace(cell), title, problem.Remedy(
-			"add --column '%[1]s=state' to skip such rows, or --column '%[1]s=-' to list them too",
-			"enter %[1]s=state under “Columns” to skip such rows, or %[1]s=- to list them too", title))
+			"add --column %s to skip such rows, or --column %s to list them too",
+			"enter %s under “Columns” to skip such rows, or %s to list them too",
+			problem.Mapping{Title: title, Field: "state"}, problem.Mapping{Title: title, Field: "-"}))
 }

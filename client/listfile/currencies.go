@@ -207,8 +207,9 @@ func mayBeOtherCurrency(cell string) bool {
 
 func unreadCurrencyError(title string) error {
 	return problem.Errorf("currency: column %q seems to contain currencies, but is not used; %s", title,
-		problem.Remedy("if they are the currencies of the amounts, add --column '%[1]s=currency'; if not, add --column '%[1]s=-'",
-			"if they are the currencies of the amounts, enter %[1]s=currency under “Columns”; if not, enter %[1]s=- there", title))
+		problem.Remedy("if they are the currencies of the amounts, add --column %s; if not, add --column %s",
+			"if they are the currencies of the amounts, enter %s under “Columns”; if not, enter %s there",
+			problem.Mapping{Title: title, Field: "currency"}, problem.Mapping{Title: title, Field: "-"}))
 }
 
 // watchCurrencyColumns finds the unused columns that seem to have currencies, by their titles or by

@@ -188,5 +188,5 @@ var (
 
 // mapColumnRemedy tells the user to map the column with this title to a field.
 func mapColumnRemedy(title, field string) problem.Advice {
-	return problem.Remedy("use --column '%s=%s'", "enter %s=%s under “Columns”", title, field)
+	return problem.Remedy("use --column %s", "enter %s under “Columns”", problem.Mapping{Title: title, Field: field})
 }

@@ -176,6 +176,6 @@ func (q questionColumn) supports(finding outcome.Result, cell string) (bool, err
 	if label := outcome.Parse(ParseLabel(cell)); label.IsFinding() {
 		return label.IsFraud() == finding.IsFraud(), nil
 	}
-	return false, problem.Errorf("result: %q in the column %q is neither yes nor no; correct it, or ignore the column with --column '%s=-'",
-		mask.Text(cell), q.title, q.title)
+	return false, problem.Errorf("result: %q in the column %q is neither yes nor no; correct it, or ignore the column with --column %s",
+		mask.Text(cell), q.title, problem.Mapping{Title: q.title, Field: "-"})
 }

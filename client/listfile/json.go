@@ -137,7 +137,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			otherKeys = append(otherKeys, key)
 		}
 	}
-	if r.isOutcomes && r.skipIfOtherKeyIsDispute(object, otherKeys) {
+	if r.isOutcomes && r.skipIfOtherKeyIsDispute(object, otherKeys, r.isAboutChargeback(func(col int) string { return fields[col] })) {
 		return false
 	}
 	unknownKey := ""
@@ -160,8 +160,8 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		row.setError(problem.Errorf("%q: this key is missing from the first lines of the file; include it in every line", unknownKey))
 	case r.isUnmappedJSON:
 		row.setError(problem.Errorf("%q: this key is not a known field, but is close to one; %s", unknownKey,
-			problem.Remedy("correct it, map it with --column NAME=FIELD, or leave it out with --column '%s=-'",
-				"correct it, map it under “Columns”, or leave it out by entering %s=- there", unknownKey)))
+			problem.Remedy("correct it, map it with --column NAME=FIELD, or leave it out with --column %s",
+				"correct it, map it under “Columns”, or leave it out by entering %s there", problem.Mapping{Title: unknownKey, Field: "-"})))
 	default:
 		field := r.lateKeyField(unknownKey)
 		row.setError(problem.Errorf("%q: this key looks like the field %s, but is missing from the first lines of the file; %s",

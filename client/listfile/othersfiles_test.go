@@ -107,6 +107,26 @@ func TestWonDisputesAreNoOutcomes(t *testing.T) {
 	}
 }
 
+func TestOpenChargebacksAreSkipped(t *testing.T) {
+	const disputes = "T-1,lost\nT-2,needs_response\nT-3,Under review\nT-4,warning_needs_response\nT-5,WARNING_UNDER_REVIEW\nT-6,已扣款\n"
+	for _, c := range []struct {
+		format              Format
+		finding, file, want string
+	}{
+		{FormatCSV, "charged_back", "transaction_id,stage\n" + disputes, "T-1|T-6"},
+		{FormatCSV, "charged_back", "transaction_id,dispute_status\n" + disputes, "T-1|T-6"},
+		{FormatCSV, "charged_back", "transaction_id,result\nT-1,needs_response\nT-2,chargeback\n", "T-2 chargeback"},
+		{FormatNDJSON, "charged_back", `{"transaction_id":"T-1","stage":"under_review"}` + "\n" + `{"transaction_id":"T-2","stage":"lost"}`, "T-2"},
+		{FormatCSV, "", "transaction_id,result,stage\nT-1,chargeback,under_review\nT-2,approved,under_review\n", "T-2 approved"},
+		{FormatCSV, "confirmed_fraud", "transaction_id,stage\nT-1,under_review\n", "T-1"},
+	} {
+		o := RowOptions{Format: c.format, Finding: c.finding, Fields: []string{"transaction_id", "decision_id", "result"}}
+		if got := strings.Join(describeRows(c.file, o), "|"); got != c.want {
+			t.Errorf("%s, %q: got %q, want %q", c.finding, c.file, got, c.want)
+		}
+	}
+}
+
 func TestTheTreasurysRemarksGoOnInAThirdFile(t *testing.T) {
 	const wallet = "0xb23d1e7f1ebbfe668aa780fdce7315591209c8c4"
 	remarks := "Linked To: " + strings.Repeat("X", 956) + "; Digital Currency Address - ETH " + wallet + "."

@@ -219,8 +219,9 @@ func (r *RowReader) refuseOverlookedColumn() error {
 		case !isKind || !slices.Contains(personalKinds, kind) && kind != risk.KindMerchant:
 		case !hasParty("payee."), !hasParty("payer."):
 			return problem.Errorf("line %d: header: %q may belong to the payer or to the payee; %s; if it belongs to neither, map it to %s", r.headerLine, title,
-				problem.Remedy("use --column '%[1]s=payer.%[2]s' or --column '%[1]s=payee.%[2]s'",
-					"enter %[1]s=payer.%[2]s or %[1]s=payee.%[2]s under “Columns”", title, field),
+				problem.Remedy("use --column %s or --column %s",
+					"enter %s or %s under “Columns”",
+					problem.Mapping{Title: title, Field: "payer." + field}, problem.Mapping{Title: title, Field: "payee." + field}),
 				"other."+field)
 		}
 	}

@@ -142,8 +142,8 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 	}
 	title := titles[ambiguous[0]]
 	return nil, problem.Errorf("line %d: header: %q may belong to a victim or to another person who must not be listed; %s", r.headerLine, title,
-		problem.Remedy("specify which columns to import, for example --column '%s=%s'",
-			"specify which columns to import, for example %s=%s under “Columns”", title, o.field(title)))
+		problem.Remedy("specify which columns to import, for example --column %s",
+			"specify which columns to import, for example %s under “Columns”", problem.Mapping{Title: title, Field: o.field(title)}))
 }
 
 // existingTitles returns the titles that actually occur in the file. For JSON without column

@@ -50,6 +50,6 @@ func (r *RowReader) sameFieldError(a, b, field string) error {
 		return problem.Errorf("line %d: header: two columns are called %q; remove or rename one of them", r.headerLine, a)
 	}
 	return problem.Errorf("line %d: header: %q and %q both match the field %s; %s", r.headerLine, a, b, field,
-		problem.Remedy("choose one with --column '%s=%s' or --column '%s=%s'",
-			"choose one with %s=%s or %s=%s under “Columns”", a, field, b, field))
+		problem.Remedy("choose one with --column %s or --column %s",
+			"choose one with %s or %s under “Columns”", problem.Mapping{Title: a, Field: field}, problem.Mapping{Title: b, Field: field}))
 }

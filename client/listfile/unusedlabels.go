@@ -59,9 +59,11 @@ func (r *RowReader) RefuseUnusedLabels(isStrict bool) error {
 			continue
 		}
 		if slices.Contains(r.fields, "fraud") {
-			return problem.Errorf("column: %[1]q seems to mark some rows as not fraud; add --column '%[1]s=fraud' to read its labels, or --column '%[1]s=-' if every row is a fraud", title)
+			return problem.Errorf("column: %q seems to mark some rows as not fraud; add --column %s to read its labels, or --column %s if every row is a fraud",
+				title, problem.Mapping{Title: title, Field: "fraud"}, problem.Mapping{Title: title, Field: "-"})
 		}
-		return problem.Errorf("column: %[1]q seems to mark some rows as not fraud; rename it to is_fraud and omit the result argument, or add --column '%[1]s=-' if every row is a fraud", title)
+		return problem.Errorf("column: %q seems to mark some rows as not fraud; rename it to is_fraud and omit the result argument, or add --column %s if every row is a fraud",
+			title, problem.Mapping{Title: title, Field: "-"})
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package problem
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/risknet/risknet/internal/i18n"
@@ -70,7 +71,13 @@ type Advice struct{ commandLine, console i18n.Text }
 // Remedy returns a remedy that names a flag or a command at the command line, and a button or a form
 // field in the console. Both are whole clauses of the catalogue, with the same arguments.
 func Remedy(commandLine, console string, args ...any) Advice {
-	return Advice{i18n.Textf(commandLine, args...), i18n.Textf(console, args...)}
+	consoleArgs := slices.Clone(args)
+	for i, arg := range args {
+		if mapping, ok := arg.(Mapping); ok {
+			consoleArgs[i] = mapping.unquoted()
+		}
+	}
+	return Advice{i18n.Textf(commandLine, args...), i18n.Textf(console, consoleArgs...)}
 }
 
 // String returns the wording for the command line, which Go programs and logs get too.

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -28,6 +29,7 @@ const (
 	WarnStaySuspended WarningKind = "stay suspended"
 	WarnAdviceKept    WarningKind = "advice kept"
 	WarnCardsLeftOut  WarningKind = "cards left out"
+	WarnNotesCut      WarningKind = "notes cut"
 	WarnWouldBeHeld   WarningKind = "sync would be held back"
 )
 
@@ -56,6 +58,7 @@ func (p *ImportPlan) warningsAfter(result *client.ImportResult, keys *client.Key
 	w.addUnlistedCodes(result.Unlisted, keys)
 	w.addRowsLeftOut(p.Rows)
 	w.addCardsLeftOut(result)
+	w.addCutNotes(result.CutNotes)
 	p.warnOfOldFile(&w, result)
 	w.addListingsKept(result, p.Rows.MissingFile())
 	w.addSuspended(result)
@@ -98,6 +101,12 @@ func (w *Warnings) addRowsLeftOut(rows *client.RowReader) {
 		w.addWithRemedy(WarnMissingFile, i18n.Textf("%s is missing", name), problem.Remedy(
 			"it contains further identifiers, so pass sdn.csv, alt.csv and sdn_comments.csv together",
 			"it contains further identifiers, so import sdn.csv, alt.csv and sdn_comments.csv with risknet list import"))
+	}
+}
+
+func (w *Warnings) addCutNotes(records int) {
+	if records > 0 {
+		w.add(WarnNotesCut, i18n.Textf("the notes of %s were cut to %d bytes, the most that a listing can hold", i18n.Count(records, "record"), risk.MaxTextBytes))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -64,6 +65,7 @@ func (p *InspectionsPlan) Apply(ctx context.Context, node InspectionNode, author
 	counts, err := importer.Run(ctx, p.Rows)
 	result := ImportResult{ImportResult: counts, Warnings: *silence}
 	result.Warnings.addRowsLeftOut(p.Rows)
+	result.Warnings.addCutNotes(counts.CutNotes)
 	result.Warnings.addUnlistedCodes(counts.Unlisted, importer.Keys)
 	if counts.Undated > 0 && p.request.File.Open != nil {
 		result.Warnings.add(WarnUndatedResults, i18n.Textf("results without a date (%s) are recorded with the current time; send the oldest file first, or add a column named %s",
@@ -88,6 +90,9 @@ func (r *Inspections) rows() (*client.RowReader, error) {
 func (r *Inspections) open() (io.Reader, client.RowOptions, error) {
 	if r.File.Open != nil {
 		return r.File.open(risk.KindMerchant)
+	}
+	if len(r.Typed.Note) > risk.MaxTextBytes { // the import would cut it
+		return nil, client.RowOptions{}, problem.Usage.Errorf("note: must be UTF-8 text of at most %d bytes; shorten it", risk.MaxTextBytes)
 	}
 	record, options, err := openRecord(r.Typed)
 	options.Zone = r.File.Options.Zone

@@ -66,8 +66,8 @@ var chargebackTitle = regexp.MustCompile(`(?i)charge.?.?back|cbk|dispute|拒付|
 // parseLabel accepts yes and no only in the column fraud. In the column result, 1 may mean success.
 func parseLabel(column listfile.Column, text string) (label, error) {
 	if _, isYesOrNo := listfile.ParseYesNo(text); isYesOrNo && column.Field == fieldResult {
-		return label{}, problem.Errorf("result: %.40[1]q could mean success or fraud; add --column '%[2]s=fraud' if the column marks frauds, or --column '%[2]s=-' to leave it out",
-			text, column.Name)
+		return label{}, problem.Errorf("result: %.40q could mean success or fraud; add --column %s if the column marks frauds, or --column %s to leave it out",
+			text, problem.Mapping{Title: column.Name, Field: "fraud"}, problem.Mapping{Title: column.Name, Field: "-"})
 	}
 	name := listfile.ParseLabel(text)
 	l := label{result: outcome.Parse(name), step: stepOf(name, text)}

@@ -28,6 +28,9 @@ func WithDraftFlag(cmd *cobra.Command) *cobra.Command {
 	flags.String("why", "", "with --draft: a comment for the person who signs next; it is not stored in the ledger")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := RefuseEmptyDraft(cmd); err != nil {
+			return err
+		}
 		file, _ := cmd.Flags().GetString("draft")
 		if file == "" {
 			for _, name := range []string{"cosigner", "why"} {
@@ -50,6 +53,14 @@ func WithDraftFlag(cmd *cobra.Command) *cobra.Command {
 		return err
 	}
 	return cmd
+}
+
+// RefuseEmptyDraft keeps a command from being sent because a shell variable was unset.
+func RefuseEmptyDraft(cmd *cobra.Command) error {
+	if file, _ := cmd.Flags().GetString("draft"); cmd.Flags().Changed("draft") && strings.TrimSpace(file) == "" {
+		return Usagef("draft: is empty; name a file, or omit --draft to send the command now")
+	}
+	return nil
 }
 
 // WritesDraft reports whether the --draft flag added by WithDraftFlag is set. It ignores the unrelated

@@ -26,9 +26,10 @@ type idFile struct {
 	name         InputName
 	fields       []string // JSON fields or column titles to try, in order
 	ids          []InputID
-	skippedCount int  // number of records without an id
-	hasMorePages bool // the input is one page of a longer result
-	isTable      bool // the input is a table, so a spreadsheet may have altered the ids
+	skippedCount int    // number of records without an id
+	hasMorePages bool   // the input is one page of a longer result
+	isTable      bool   // the input is a table, so a spreadsheet may have altered the ids
+	emptyFilter  string // a flag that was empty in the search that printed the input
 }
 
 func readIDFile(cmd *cobra.Command, path string, fields []string) ([]InputID, error) {
@@ -43,6 +44,10 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]InputID, er
 	}
 	if err := f.read(in); err != nil {
 		return nil, err
+	}
+	if f.emptyFilter != "" {
+		return nil, problem.Errorf("file: %s comes from a search with an empty --%s, which filters nothing; search again with a value, or without that flag; nothing was sent",
+			f.name, f.emptyFilter)
 	}
 	if f.hasMorePages {
 		Note(cmd, "%s has only the first page of results from \"risknet list find\"; to get all listings, use \"risknet list export\"", f.name)
@@ -215,6 +220,9 @@ func (f *idFile) collect(value any, location i18n.Text) {
 	case map[string]any:
 		if next, _ := v["next"].(string); next != "" {
 			f.hasMorePages = true
+		}
+		if names, _ := v["empty_filters"].([]any); len(names) > 0 {
+			f.emptyFilter, _ = names[0].(string)
 		}
 		for _, field := range f.fields {
 			// Only inbox entries have a "what" field. Their "id" is not a listing id, so skip it

@@ -143,8 +143,8 @@ func NoteTable(cmd *cobra.Command, rows *client.RowReader) {
 	}
 	for _, c := range rows.Outranked { // columns ignored in favour of a better match for the same field
 		index := slices.IndexFunc(rows.Columns, func(other client.Column) bool { return other.Field == c.Field })
-		parts = append(parts, Tr("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'",
-			c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
+		parts = append(parts, Tr("the %s is read from the column %q, and %q is not used; if that is wrong, add --column %s",
+			c.Field, rows.Columns[index].Name, c.Name, problem.Mapping{Title: c.Name, Field: c.Field}))
 	}
 	if len(rows.Unused) > 0 {
 		parts = append(parts, unusedColumnsText(rows))
@@ -196,7 +196,7 @@ const previewRowCount = 3
 func unusedColumnsText(rows *client.RowReader) string {
 	var flags []string
 	for _, c := range rows.ReplaceableColumns() {
-		flags = append(flags, fmt.Sprintf("--column '%s=%s'", c.Name, c.Field))
+		flags = append(flags, fmt.Sprintf("--column %s", problem.Mapping{Title: c.Name, Field: c.Field}))
 	}
 	unused := listfile.JoinTitles(rows.Unused)
 	if len(flags) == 0 {

@@ -316,7 +316,7 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 		}
 		if len(args) == 1 && len(args[0]) != decisionIDDigits {
 			return cli.Usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s",
-				args[0], decisionIDDigits, args[0])
+				args[0], decisionIDDigits, problem.ShellQuote(args[0]))
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			var d *apiv1.Decision

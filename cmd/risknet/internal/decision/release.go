@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 )
 
@@ -58,7 +59,7 @@ func (s *releaseSteps) addCommand(words ...string) {
 		}
 	}
 	for i, word := range words {
-		words[i] = cli.ShellQuote(word)
+		words[i] = problem.ShellQuote(word)
 	}
 	s.add("risknet " + strings.Join(words, " "))
 }

@@ -162,7 +162,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err == nil || isDraft {
 				cli.SaveOpening(cmd, client.NamedCommitmentOpening{Opening: reporterAndSalt, Name: *name})
 				cli.Note(cmd, "next: to read complaints and monthly figures, the institution creates a sealing key in its profile's directory: risknet key seal --out %s",
-					cli.ShellQuote(keyfile.SealingName(*name)))
+					problem.ShellQuote(keyfile.SealingName(*name)))
 			}
 			if err != nil {
 				return cli.NewAdmissionDraftError(err, reporterAndSalt)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/internal/usecase/joining"
 	"github.com/risknet/risknet/node"
@@ -84,7 +85,7 @@ func noteSealingStep(cmd *cobra.Command, welcome *joining.Welcome) {
 	switch welcome.SealingStep {
 	case joining.CreateSealingKey:
 		cli.Note(cmd, "next: to read complaints and monthly figures, create a sealing key once you are live: risknet --profile %s key seal --out %s",
-			cli.ShellQuote(welcome.ProfilePath()), cli.ShellQuote(welcome.SealingKeyPath()))
+			problem.ShellQuote(welcome.ProfilePath()), problem.ShellQuote(welcome.SealingKeyPath()))
 	case joining.CopySealingKey:
 		cli.Note(cmd, "warning: your institution has a sealing key that this profile lacks; get its file from a colleague, and add it to sealing_keys in %s", welcome.ProfilePath())
 	case joining.NoSealingStep:

@@ -158,6 +158,9 @@ Step 3 prints {"name","role","reporter","salt","size"}.`,
 	flags.StringVar(&o.send, "send", "", "step 3, for the hub: submit the signed application in this `file`")
 	flags.StringVar(&o.signingKey, "signing-key", "", "the applicant's private key `file` (PEM PKCS#8)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := cli.RefuseEmptyDraft(cmd); err != nil {
+			return err
+		}
 		switch {
 		case o.cosign != "":
 			return o.cosignApplication(cmd)

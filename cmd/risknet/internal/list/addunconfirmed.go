@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 )
 
@@ -45,7 +46,7 @@ func emitUnconfirmed(cmd *cobra.Command, args []string, result *usecase.ImportRe
 		resend = append(resend, "--")
 	}
 	for _, arg := range args {
-		resend = append(resend, cli.ShellQuote(arg))
+		resend = append(resend, problem.ShellQuote(arg))
 	}
 	cli.Note(cmd, "to resend the report: %s", strings.Join(resend, " "))
 	cli.Note(cmd, "to unblock: %s", strings.Join(unblock, " "))
@@ -57,16 +58,16 @@ func formatFlag(f *pflag.Flag) string {
 	if repeated, ok := f.Value.(pflag.SliceValue); ok {
 		var flags []string
 		for _, value := range repeated.GetSlice() {
-			flags = append(flags, "--"+f.Name+" "+cli.ShellQuote(value))
+			flags = append(flags, "--"+f.Name+" "+problem.ShellQuote(value))
 		}
 		return strings.Join(flags, " ")
 	}
 	switch value := f.Value.String(); f.NoOptDefVal {
 	case "":
-		return "--" + f.Name + " " + cli.ShellQuote(value)
+		return "--" + f.Name + " " + problem.ShellQuote(value)
 	case value:
 		return "--" + f.Name
 	default:
-		return "--" + f.Name + "=" + cli.ShellQuote(value)
+		return "--" + f.Name + "=" + problem.ShellQuote(value)
 	}
 }

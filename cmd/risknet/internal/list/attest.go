@@ -92,7 +92,7 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.BoolVar(&o.strict, "strict", false,
-		"reject an inspection if its note contains a personal number, such as a phone number (default: mask the number)")
+		"reject an inspection if its note contains a personal number, such as a phone number, or exceeds 512 bytes (default: mask the number, and cut the note)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.validate(cmd); err != nil {
 			return err

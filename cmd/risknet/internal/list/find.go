@@ -118,12 +118,31 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 	return req, err
 }
 
+// emptyFilters returns the filter flags that were passed without a value, as from an unset shell variable. An empty
+// --after is not among them, because it asks for the first page.
+func (o *findOptions) emptyFilters(cmd *cobra.Command) (names []string) {
+	for _, name := range filterFlags {
+		value := cmd.Flags().Lookup(name).Value.String()
+		if name == "state" {
+			value = strings.Join(o.states, "")
+		}
+		if name != "after" && cmd.Flags().Changed(name) && strings.TrimSpace(value) == "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // find calls handle for each matching listing. It returns a cursor for resuming the search, even
 // after an error.
-func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*apiv1.Listing) error) (next string, err error) {
+func (o *findOptions) find(cmd *cobra.Command, c *client.Client, names shared.NamesByReporterID, handle func(shared.ListingJSON) error) (next string, err error) {
 	req, err := o.buildRequest(cmd, c)
 	if err != nil {
 		return "", err
+	}
+	emptyFilters := o.emptyFilters(cmd)
+	for _, name := range emptyFilters {
+		cli.Note(cmd, "warning: --%s is empty, so it filters nothing; commands that change listings will refuse this output", name)
 	}
 	var progress *cli.ProgressMeter // shown from the second page on
 	recordsRead := 0
@@ -136,7 +155,9 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 			progress.Update(recordsRead)
 		}
 		for _, l := range page.Listings {
-			if err := handle(l); err != nil {
+			listing := names.ToListingJSON(l)
+			listing.EmptyFilters = emptyFilters
+			if err := handle(listing); err != nil {
 				return err
 			}
 		}
@@ -189,8 +210,8 @@ the same fields as in "risknet list get". With -o ndjson, the cursor is printed 
 				return err
 			}
 			out := listingPageJSON{Listings: []shared.ListingJSON{}}
-			out.Next, err = o.find(cmd, c, func(l *apiv1.Listing) error {
-				out.Listings = append(out.Listings, names.ToListingJSON(l))
+			out.Next, err = o.find(cmd, c, names, func(l shared.ListingJSON) error {
+				out.Listings = append(out.Listings, l)
 				return nil
 			})
 			if err != nil && out.Next == o.after {
@@ -245,7 +266,7 @@ func (o *findOptions) exportMatchingListings(cmd *cobra.Command, c *client.Clien
 		return err
 	}
 	out := cli.NewRowWriter(cmd)
-	next, err := o.find(cmd, c, func(l *apiv1.Listing) error { return out.Write(names.ToListingJSON(l)) })
+	next, err := o.find(cmd, c, names, func(l shared.ListingJSON) error { return out.Write(l) })
 	err = out.Finish(err)
 	_, isCallError := errors.AsType[*client.CallError](err)
 	if next != o.after && (err == nil || isCallError || errors.Is(err, context.Canceled)) {

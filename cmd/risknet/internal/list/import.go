@@ -102,7 +102,7 @@ func (o *importOptions) addCommonFlags(cmd *cobra.Command) {
 		"accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
 			"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
 	flags.BoolVar(&o.request.Strict, "strict", false,
-		"reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
+		"reject a record if its notes contain a personal number, such as a phone or card number, or exceed 512 bytes (default: mask the number, and cut the note)")
 }
 
 // readFlags completes the request with the flags that need parsing.

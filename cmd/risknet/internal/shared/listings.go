@@ -66,6 +66,10 @@ type ListingJSON struct {
 	Identifiers []IdentifierJSON `json:"identifiers,omitempty"`
 	Matched     []string         `json:"matched,omitempty"`
 
+	// EmptyFilters names the filter flags of "list find" or "list export" that were passed without a value. Commands
+	// that read listing ids refuse such a listing, because the search was wider than intended.
+	EmptyFilters []string `json:"empty_filters,omitempty"`
+
 	Label string `json:"-"` // the reporter's name in tables; see NamesByReporterID
 }
 

@@ -55,10 +55,7 @@ func VerifyReplaceable[T any](path string, read func(string) (T, error)) error {
 
 // NextStage returns the command that moves an institution on, and what it needs. Both are empty once it is live.
 func NextStage(name, stage string) (command string, missing i18n.Text) {
-	if strings.ContainsAny(name, " ()") {
-		name = "'" + name + "'"
-	}
-	command = "risknet institution advance --reporter " + name + " --to "
+	command = "risknet institution advance --reporter " + problem.ShellQuote(name) + " --to "
 	switch stage {
 	case risk.StageApplied.String():
 		return command + "vetted", i18n.Textf("the hub to vet it")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // exampleMerchant is not one of the merchants that the demo's story reports.
@@ -22,7 +23,7 @@ func sharingCommands(program string, profiles map[string]string, nodes int) (str
 	// Without --yes, the confirmation would read the next pasted line as its answer.
 	const report = "list add --kind merchant " + exampleMerchant + " --code 12 --yes"
 	const check = "check --subject payee.merchant=" + exampleMerchant
-	program = cli.ShellQuote(shortProgramName(program))
+	program = problem.ShellQuote(shortProgramName(program))
 	var text strings.Builder
 	for _, step := range []struct{ caption, profile, arguments string }{
 		{cli.Tr("Institution A reports a merchant:"), a, report},
@@ -30,7 +31,7 @@ func sharingCommands(program string, profiles map[string]string, nodes int) (str
 		{cli.Tr("B reports the merchant too:"), b, report},
 		{cli.Tr("Now A, like every other institution, gets deny:"), a, check},
 	} {
-		fmt.Fprintf(&text, "%s\n  %s --profile %s \\\n    %s\n", step.caption, program, cli.ShellQuote(step.profile), step.arguments)
+		fmt.Fprintf(&text, "%s\n  %s --profile %s \\\n    %s\n", step.caption, program, problem.ShellQuote(step.profile), step.arguments)
 	}
 	fmt.Fprintf(&text, "%s\n%s", cli.Tr("A payment system sends its checks as JSON:"), curlCommand(profile, "payee", "merchant", exampleMerchant))
 	return text.String(), nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/testnet"
 )
@@ -31,7 +32,7 @@ func firstCommands(program, profilePath string) (string, error) {
 	fmt.Fprintf(&text, `%s
   %s --profile %s \
     list add --kind card %s --code 1004 --here deny --yes
-`, cli.Tr("Block a stolen card (any valid card number works):"), cli.ShellQuote(shortProgramName(program)), cli.ShellQuote(profilePath), exampleCard)
+`, cli.Tr("Block a stolen card (any valid card number works):"), problem.ShellQuote(shortProgramName(program)), problem.ShellQuote(profilePath), exampleCard)
 	fmt.Fprintf(&text, "%s\n%s", cli.Tr("Check a payment with that card:"), curlCommand(profile, "payer", "card", exampleCard))
 	return text.String(), nil
 }
@@ -42,7 +43,7 @@ func curlCommand(profile *client.Profile, role, kind, value string) string {
     --cert %s --key %s \
     -H 'Content-Type: application/json' \
     -d '{"payment":{"amount":9900,"currency":"CNY"},"subjects":[{"role":%q,"kind":%q,"value":%q}]}'
-`, profile.HTTP, cli.ShellQuote(profile.CA), cli.ShellQuote(profile.Certificate), cli.ShellQuote(profile.Key), role, kind, value)
+`, profile.HTTP, problem.ShellQuote(profile.CA), problem.ShellQuote(profile.Certificate), problem.ShellQuote(profile.Key), role, kind, value)
 }
 
 // noteFirstCommands prints the first commands for a test network. The network is running, so an error
