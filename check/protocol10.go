@@ -126,7 +126,7 @@ func (w *workspace) waiveStepUp(q *Query) {
 func (v *View) supportFor(detail *risk.ListingDetail, total risk.Weight, now int64) risk.Weight {
 	support := total
 	if !detail.Corroborates() {
-		support = v.policy.Weigh(now, []*risk.ListingDetail{detail})
+		support = v.policy.WeighUnder(risk.FirstProtocolWithDuties, now, []*risk.ListingDetail{detail}) // as v0.7.0 did
 	}
 	if ruling := detail.Listing.Dispute.AtMost; ruling != 0 {
 		support.AtMost = min(support.AtMost, max(ruling, risk.Observe))

@@ -22,7 +22,7 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 		9: {"end_import", "strike_errors"},
 		// Protocol 10 has no command. It lets the hub's rules read declines, frauds and refunds.
 		11: {"testimony"},
-		// Protocol 12 has no command. It changes the advice for transfers, payouts and refunds.
+		// Protocol 12 has no command. It changes the advice for transfers, payouts and refunds, and for old onboarding listings.
 	}
 	got := map[uint32][]string{}
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {

@@ -83,7 +83,8 @@ func (p *Policy) WeighUnder(protocol uint32, now int64, all []*ListingDetail) We
 		report := s.Report()
 		precision := p.precisionAt(&report.Reputation, now)
 		w.Precision = min(w.Precision, precision)
-		if p.hasCaseEnded(now, report, all) || p.isAtRest(&s.Listing) || s.Source != nil && p.isAtRest(&report.Listing) {
+		ages := protocol < firstProtocolWithLastingOnboarding || report.Body.Purposes != PurposeOnboarding
+		if ages && p.hasCaseEnded(now, report, all) || p.isAtRest(&s.Listing) || s.Source != nil && p.isAtRest(&report.Listing) {
 			w.ReviewDue = true
 			continue
 		}
@@ -92,12 +93,12 @@ func (p *Policy) WeighUnder(protocol uint32, now int64, all []*ListingDetail) We
 		}
 		if s.Listing.isUnansweredAt(now) || report.Listing.isUnansweredAt(now) {
 			if s.Corroborates() {
-				unansweredWeight = max(unansweredWeight, p.weighReport(now, report, precision))
+				unansweredWeight = max(unansweredWeight, p.weighReport(now, report, precision, ages))
 			}
 			continue
 		}
 		isLink := s.Listing.IsMerchantLink()
-		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weighReport(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
+		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weighReport(now, report, precision, ages), s.ByHub && !isLink, report.Body.Category == CategoryName,
 			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse, s.strength()}
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
@@ -172,8 +173,13 @@ func (s *ListingDetail) effectiveTier() Tier {
 	return s.Body.Tier
 }
 
+// firstProtocolWithLastingOnboarding is the first protocol in which a listing for onboarding only does not age: it
+// neither fades nor ends with [Policy.Cases]. A terminated merchant's owner may apply years later, and a match stops
+// no payment.
+const firstProtocolWithLastingOnboarding = 12
+
 // weighReport returns the weight of one report, per mille.
-func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16) int64 {
+func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16, ages bool) int64 {
 	shares := []uint16{precision, p.Kinds[s.Listing.Item.Kind]}
 	if s.Listing.Item.Origin.Kind == OriginCopy {
 		shares = append(shares, p.Copied)
@@ -185,7 +191,7 @@ func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16) int6
 	for _, share := range shares {
 		weight = weight * int64(share) / 1000
 	}
-	if s.Listing.Item.Origin.Kind == OriginAuthority {
+	if !ages || s.Listing.Item.Origin.Kind == OriginAuthority {
 		return weight // an authority's listing keeps its full weight until withdrawn
 	}
 	fade := int64(p.Fade)
