@@ -8,6 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -96,6 +97,9 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, explainBraked(e)...)
 	case e.Count > 1 && e.Partner == "" && (e.UndoFrom < e.UndoTo || strings.HasPrefix(e.What, "report_")):
 		texts = append(texts, i18n.Textf("%s", i18n.Count(int(e.Count), "listing")))
+	}
+	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {
+		texts = append(texts, onboarding.Note(e.Kind))
 	}
 	if e.Settlement != "" {
 		texts = append(texts, explainSettlement(e))

@@ -267,7 +267,8 @@ type InboxEntry struct {
 	// Of payments_passed: all listings of the payee that came after the payments. The field listing has the one with the
 	// strictest advice. Empty if the entry is about a whole import.
 	Listings []string `protobuf:"bytes,46,rep,name=listings,proto3" json:"listings,omitempty"`
-	// Of purposes_changed: the purposes that are permitted now, and those that were taken away.
+	// Of purposes_changed: the purposes that are permitted now, and those that were taken away. Of subject_listed:
+	// onboarding, if the listings have no other purpose.
 	Purposes      []string `protobuf:"bytes,47,rep,name=purposes,proto3" json:"purposes,omitempty"`
 	EndedPurposes []string `protobuf:"bytes,48,rep,name=ended_purposes,json=endedPurposes,proto3" json:"ended_purposes,omitempty"`
 	// Of subject_listed, if the merchant is reported with code 09, 13 or 14: what to do with its money, and until when.

@@ -33,6 +33,8 @@ type importedSubjects struct {
 	newest     *risk.ListingDetail // the newest listing of any of these subjects
 	advice     risk.Advice         // the strictest advice about any of them
 	settlement settlementAdvice    // the strictest settlement advice for any of them
+
+	hasOtherPurposes bool // than onboarding
 }
 
 // mergeIntoImportEntries updates the shared entries of imports that list many watched subjects. It returns
@@ -59,6 +61,7 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 			listingPtrs[i] = &listings[i]
 		}
 		byImport[imp].keys, byImport[imp].advice = append(byImport[imp].keys, key), max(byImport[imp].advice, view.StrictestAdvice(key.Kind, key.Token, listingPtrs, now))
+		byImport[imp].hasOtherPurposes = byImport[imp].hasOtherPurposes || !concernOnlyOnboarding(listings, now)
 		byImport[imp].settlement = byImport[imp].settlement.stricter(subjectSettlement(view, key, listings, now))
 	}
 	mergedSubjects, events, obsoleteEntryIDs := map[store.Key]bool{}, []event(nil), []string(nil)
@@ -214,6 +217,8 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 		if e.What != "" && e.Kind != kind {
 			kind = ""
 		}
+		hadOtherPurposes := e.What == "subject_listed" && len(e.Purposes) == 0
+		mustAct = markOnboardingOnly(e, !hasEnded && !hadOtherPurposes && !subjects.hasOtherPurposes) || mustAct
 		clearUndone(e)
 		e.What, e.Kind, e.Code, e.Reason, e.Advice = entryKind, kind, uint32(subjects.newest.Listing.Item.Code), "", ""
 		newSettlement := settlementAdvice{}

@@ -366,6 +366,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Advice, e.NewestListing = advice.String(), laterListing(previousNewest, newest).String()
 		}
 		hasChanged := before != subjectState{e.What, e.Listing}
+		hasChanged = markOnboardingOnly(e, entryKind == "subject_listed" && concernOnlyOnboarding(listings, now)) || hasChanged
 		isSettlementStricter := subjectSettlement(view, key, listings, now).writeTo(e)
 		mustAct := hasChanged || isSettlementStricter || laterListing(previousNewest, newest) != previousNewest || advice > previousAdvice
 		if !hasChanged && advice == previousAdvice {

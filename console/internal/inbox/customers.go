@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -36,10 +37,27 @@ func (h *Handlers) watchCustomers(pc *web.Page) error {
 	}
 	h.Identifiers.Add(identifiers)
 	page := &View{Confirmation: pc.Translate("Customers of this kind now being watched: %d.", n)}
+	page.Confirmation = pc.JoinSentences(page.Confirmation, unwatchedKindsText(pc, kind))
 	if kind == risk.KindMerchant {
 		return h.watchCreditCodes(pc, page)
 	}
 	return h.Show(pc, http.StatusOK, page)
+}
+
+// unwatchedKindsText names the other kinds in the form's table. It returns "" if there are none.
+func unwatchedKindsText(pc *web.Page, kind risk.Kind) string {
+	rows, err := client.SubjectRows(strings.NewReader(pc.PostForm.Get("values")), kind, client.RowOptions{Format: client.FormatValues, Guess: true})
+	if err != nil || pc.PostForm.Get("none") != "" {
+		return ""
+	}
+	var titles []string
+	for _, name := range usecase.UnwatchedKinds(rows, kind) {
+		titles = append(titles, pc.KindTitle(name))
+	}
+	if len(titles) == 0 {
+		return ""
+	}
+	return pc.Translate("The table's other kinds are left out: %s. To watch one, choose it and submit the table again.", strings.Join(titles, ", "))
 }
 
 // readCustomers parses the customer list in the form. Invalid lines are an error unless the user

@@ -47,13 +47,28 @@ func isSuspendedImport(e *apiv1.InboxEntry) bool {
 
 // hintTexts names the reporter of an entry as the other pages do.
 func (h *Handlers) hintTexts(pc *web.Page, e *apiv1.InboxEntry) []string {
-	texts := pc.FormatAll(entryHints(e))
+	texts := append(h.ownedMerchantTexts(pc, e), pc.FormatAll(entryHints(e))...)
 	if e.Reporter == "" || !strings.Contains(strings.Join(texts, " "), e.Reporter) {
 		return texts
 	}
 	names, _ := h.LoadNames(pc) // without them, the id stays
 	for i := range texts {
 		texts[i] = names.ReplaceIDs(texts[i])
+	}
+	return texts
+}
+
+// maxOwnedMerchants limits the merchants in a task, because a chain's shops share one owner.
+const maxOwnedMerchants = 5
+
+// ownedMerchantTexts names the merchants of an entry's subject, if the table of merchants has it as their owner.
+func (h *Handlers) ownedMerchantTexts(pc *web.Page, e *apiv1.InboxEntry) (texts []string) {
+	owned := h.Identifiers.Merchants.OwnedBy(web.SubjectOfEntry(e))
+	for _, merchant := range owned[:min(len(owned), maxOwnedMerchants)] {
+		texts = append(texts, pc.Translate("Your merchant: %s", pc.JoinWords(merchant.Number, merchant.Name)))
+	}
+	if more := len(owned) - maxOwnedMerchants; more > 0 {
+		texts = append(texts, pc.Translate("More of your merchants: %d", more))
 	}
 	return texts
 }

@@ -29,6 +29,9 @@ func (h *Handlers) planWatch(pc *web.Page) (*web.Plan, error) {
 	distinct := slices.Compact(slices.Sorted(maps.Values(identifiers)))
 	plan.Add(pc.Translate("Identifiers"), strconv.Itoa(len(distinct)))
 	plan.Source = pc.PostForm.Get("values")
+	if text := unwatchedKindsText(pc, kind); text != "" {
+		plan.Lines = []string{text}
+	}
 	return plan, pc.CountUpload()
 }
 

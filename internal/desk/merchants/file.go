@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"regexp"
 	"slices"
@@ -111,15 +112,20 @@ func (f *File) read(ctx context.Context) (*Result, error) {
 	if number < 0 || name < 0 {
 		return nil, errNoTable
 	}
-	next, result := &content{byToken: map[risk.Token]*Merchant{}}, &Result{}
+	next, result := &content{byToken: map[risk.Token]*Merchant{}, byOwner: map[string][]*Merchant{}}, &Result{}
+	byLine := map[int]*Merchant{}
 	for {
 		row, err := rows.Next()
 		switch {
 		case errors.Is(err, io.EOF):
+			next.readOwners(ctx, f.Tokens, io.NewSectionReader(file, 0, math.MaxInt64), byLine)
 			return result, f.publish(next, result)
 		case err != nil:
 			return nil, problem.Errorf("merchants.file: cannot be read after %d merchants; save the table again", len(next.all))
-		case row.Fault != "" || next.add(ctx, f, row.Cells[number], row.Cells[name]) != nil:
+		case row.Fault == "":
+			byLine[row.Line] = next.add(ctx, f, row.Cells[number], row.Cells[name])
+		}
+		if byLine[row.Line] == nil {
 			result.noteLeftOut(row.Line)
 		}
 	}
@@ -152,15 +158,18 @@ func (c Config) withCode(number string) string {
 	return number
 }
 
-// add keeps the first row of a merchant.
-func (c *content) add(ctx context.Context, f *File, number, name string) error {
+// add returns the merchant of a row, or nil if its number is unreadable. It keeps the first row of a merchant.
+func (c *content) add(ctx context.Context, f *File, number, name string) *Merchant {
 	number = f.withCode(listfile.NormaliseNumberOrID(number))
 	if rounded.MatchString(number) {
-		return errNoTable
+		return nil
 	}
 	subject, err := f.Tokens.ListedSubject(ctx, risk.KindMerchant, number)
-	if err != nil || c.byToken[risk.Token(subject.Tokens[0].Token)] != nil {
-		return err
+	if err != nil {
+		return nil
+	}
+	if first := c.byToken[risk.Token(subject.Tokens[0].Token)]; first != nil {
+		return first
 	}
 	name = strings.Join(strings.Fields(name), " ")
 	m := &Merchant{Number: strings.Clone(number), Name: strings.Clone(name), Subject: subject, folded: fold(name)}
@@ -168,7 +177,7 @@ func (c *content) add(ctx context.Context, f *File, number, name string) error {
 	for _, t := range subject.Tokens {
 		c.byToken[risk.Token(t.Token)] = m
 	}
-	return nil
+	return m
 }
 
 func (f *File) publish(next *content, result *Result) error {

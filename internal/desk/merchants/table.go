@@ -30,6 +30,7 @@ func (m *Merchant) bareNumber() string { return m.Number[strings.IndexByte(m.Num
 type content struct {
 	all     []*Merchant
 	byToken map[risk.Token]*Merchant
+	byOwner map[string][]*Merchant // by the token of an owner's identifier
 }
 
 // Table is safe for concurrent use. A nil table is empty.

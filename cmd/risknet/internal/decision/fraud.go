@@ -54,8 +54,9 @@ type fraudReportJSON struct {
 	IsUnchanged bool `json:"unchanged,omitempty"` // always false; v0.7.0 skipped some runs
 
 	WithdrawnNotInFile []string `json:"withdrawn_not_in_file,omitempty"`
-	HistoryFrom        string   `json:"history_from,omitempty"` // set if the stored decisions cover less than 28 days
-	Witnessed          []string `json:"witnessed,omitempty"`    // a listing of each payee to testify for
+	HistoryFrom        string   `json:"history_from,omitempty"`   // set if the stored decisions cover less than 28 days
+	Witnessed          []string `json:"witnessed,omitempty"`      // a listing of each payee to testify for
+	OwnerFields        []string `json:"owner_left_out,omitempty"` // fields of a reported merchant's owner
 }
 
 func newDecisionReportCommand() *cobra.Command {
@@ -195,7 +196,7 @@ func findFraudSubjects(
 	if err != nil {
 		return nil, err
 	}
-	out := &fraudReportJSON{Subjects: []fraudSubjectJSON{}}
+	out, fileFields := &fraudReportJSON{Subjects: []fraudSubjectJSON{}}, usecase.FileFields(rows)
 	var unreachableNodes []string
 	if out.Frauds, unreachableNodes, err = finder.Find(cmd.Context(), from, wallclock.Now()); err != nil {
 		return nil, err
@@ -225,6 +226,7 @@ func findFraudSubjects(
 		cli.Note(cmd, "warning: your stored decisions begin at %s and cover less than the 28 days, so payers and victims may be missing; include the earlier payments in the file, with payer and time columns",
 			cli.LocalTime(finder.HistoryFrom))
 	}
+	noteOwnersLeftOut(cmd, out, fileFields, o.subjects)
 	out.WithdrawnNotInFile = finder.MissingWithdrawn()
 	out.NotInFile = append([]string{}, finder.Missing()...)
 	return out, nil

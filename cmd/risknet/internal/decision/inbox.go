@@ -289,7 +289,7 @@ another node may repeat entries, but never skips any.`,
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			var identifiersByToken client.IdentifiersByToken
 			if *names != "" {
-				customers, err := fileFlags.Read(cmd, c, *names, true)
+				customers, err := fileFlags.Read(cmd, c, *names)
 				if err != nil {
 					return err
 				}
@@ -437,81 +437,6 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 			}
 		}), errors.Join(errs...))
 	})
-}
-
-type watchedSubjectsJSON struct {
-	Watched uint64 `json:"watched"`
-	Kind    string `json:"kind"`
-
-	LinkQuestions []*shared.LinkJSON `json:"questions,omitempty"` // merchants that may belong to a case
-}
-
-func (j *watchedSubjectsJSON) print(w io.Writer) {
-	cli.Printf(w, "%s watched\n", i18n.Count(int(j.Watched), "subject"))
-	for _, line := range shared.LinkQuestionLines(j.LinkQuestions) {
-		fmt.Fprintln(w, line)
-	}
-}
-
-func newInboxWatchCommand() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "watch FILE --kind KIND",
-		Short: "Register your merchants, to get an inbox entry when any of them is listed",
-		Long: `Register your merchants or other customers. You then get an inbox entry when a customer is listed,
-and when its listing is suspended or ends. FILE has one identifier per line or is a table, as for
-"risknet list import".
-
-The file replaces all identifiers of the same kind that you registered before, so pass the complete
-list each time. An empty file changes nothing. A file with an invalid line is refused; to skip such
-lines, use --partial.
-
-Your node receives only hashes of the identifiers, and does not send them to other institutions.
-Register all customers again whenever the network rotates its token key (the key for hashing
-identifiers).
-
-A table of merchants can also have a column of credit codes (company registration numbers). If a
-merchant's credit code was reported under a different merchant number, your inbox asks you whether
-it is the same merchant. See "risknet link list --help".`,
-		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
-		Args:    cobra.MaximumNArgs(1),
-	}
-	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers")
-	partial := cmd.Flags().Bool("partial", false, "skip invalid lines, and register the identifiers in the other lines")
-	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the selected --kind; use this flag instead of FILE")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if *none == (len(args) == 1) {
-			return cli.Usagef("file: required; specify a file of identifiers, or use --none without a file to stop watching this kind")
-		}
-		return cli.WithNode(cmd, func(c *client.Client) error {
-			kind, err := fileFlags.KindOrDefault()
-			if err != nil {
-				return err
-			}
-			customers := &shared.CustomerList{}
-			if !*none {
-				if customers, err = fileFlags.Read(cmd, c, args[0], false); err != nil {
-					return err
-				}
-				if customers.ErrorCount > 0 && !*partial {
-					return problem.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct the file, or add --partial to watch the rest",
-						i18n.Count(customers.ErrorCount, "line"), args[0], customers.ErrorSummary())
-				}
-				customers.NoteSkippedLines(cmd, args[0])
-			}
-			n, err := c.WatchTokens(cmd.Context(), kind, customers.Tokens)
-			if err != nil {
-				return err
-			}
-			out := watchedSubjectsJSON{Watched: n, Kind: kind.String()}
-			if kind == risk.KindMerchant {
-				if out.LinkQuestions, err = customers.WatchCreditCodes(cmd, c); err != nil {
-					return err
-				}
-			}
-			return cli.Emit(cmd, out, out.print)
-		})
-	}
-	return cmd
 }
 
 // nextHoldCommand suggests the command to run for an inbox entry about several holds. It returns ""

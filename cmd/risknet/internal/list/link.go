@@ -70,7 +70,7 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 			states := []string{"asked", "yes"}
 			if *names != "" {
 				var err error
-				if customers, err = fileFlags.Read(cmd, c, *names, true); err != nil {
+				if customers, err = fileFlags.Read(cmd, c, *names); err != nil {
 					return err
 				}
 				customers.NoteSkippedLines(cmd, *names)

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -156,6 +157,9 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 		}
 		if l.EndedAt != "" {
 			cli.Printf(w, "%s ended at %s\n", l.ID, l.EndedAt)
+		}
+		if onboarding.IsOnly(l.Purposes) {
+			cli.Printf(w, "%s: %s\n", l.ID, onboarding.Note(l.Kind))
 		}
 	}
 	printCases(w, out.Listings)

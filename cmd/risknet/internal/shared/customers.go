@@ -39,25 +39,21 @@ func (f *customerFileFlags) KindOrDefault() (risk.Kind, error) {
 // CustomerList holds the customers read from a file. Their identifiers never leave this machine;
 // nodes receive only tokens, which are keyed hashes.
 type CustomerList struct {
-	Identifiers client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
-	Tokens      []risk.TokenLookup        // set only if keepIdentifiers is false
+	Identifiers client.IdentifiersByToken // identifiers by token; set only by Read
+	Tokens      []risk.TokenLookup        // set only by ReadWatched
 	Lines       []client.LineTokens       // set only by ReadLines
 	lineErrors  []i18n.Text               // errors for the first few unreadable lines
 	ErrorCount  int                       // number of unreadable lines
 
-	creditCodes *client.CreditCodes // merchants' credit codes; set only if keepIdentifiers is false
+	creditCodes *client.CreditCodes // merchants' credit codes; set only by ReadWatched
 }
 
 // Read reads the customers from a file. It skips unreadable lines, and fails if no line is
 // readable.
-func (f *customerFileFlags) Read(cmd *cobra.Command, c *client.Client, path string, keepIdentifiers bool) (*CustomerList, error) {
+func (f *customerFileFlags) Read(cmd *cobra.Command, c *client.Client, path string) (*CustomerList, error) {
 	customers := &CustomerList{}
 	err := f.read(cmd, path, customers, func(kind risk.Kind, rows *client.RowReader) (err error) {
-		if keepIdentifiers {
-			customers.Identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, customers.reject)
-		} else {
-			customers.Tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, customers.reject)
-		}
+		customers.Identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, customers.reject)
 		return err
 	})
 	return customers, err
@@ -84,18 +80,26 @@ func (f *customerFileFlags) read(cmd *cobra.Command, path string, customers *Cus
 		return err
 	}
 	defer file.Close()
-	rows, err := f.table.Open(cmd, file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-		return client.SubjectRows(in, kind, options)
-	})
+	rows, err := f.table.Open(cmd, file, subjectRowsOf(kind))
 	if err != nil {
 		return err
 	}
 	err = fill(kind, rows)
 	cli.NoteSkippedRows(cmd, rows)
-	if err == nil && len(customers.Tokens)+len(customers.Identifiers)+len(customers.Lines) == 0 {
-		err = problem.Errorf("file: %s has no readable lines: %s", path, customers.ErrorSummary())
+	return cmp.Or(err, customers.errorIfEmpty(path))
+}
+
+func subjectRowsOf(kind risk.Kind) cli.TableOpener {
+	return func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+		return client.SubjectRows(in, kind, options)
 	}
-	return err
+}
+
+func (customers *CustomerList) errorIfEmpty(path string) error {
+	if len(customers.Tokens)+len(customers.Identifiers)+len(customers.Lines) > 0 {
+		return nil
+	}
+	return problem.Errorf("file: %s has no readable lines: %s", path, customers.ErrorSummary())
 }
 
 func (customers *CustomerList) reject(line int, err error) {

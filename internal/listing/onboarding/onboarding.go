@@ -1,0 +1,26 @@
+// Package onboarding describes the listings whose only purpose is onboarding, such as those of a terminated merchant.
+package onboarding
+
+import (
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+)
+
+// FirstProtocolWithoutFading is the first protocol in which such a listing keeps its weight until it expires.
+const FirstProtocolWithoutFading = 12
+
+// OwnerKinds are the identifiers that an owner keeps when a merchant gets a new number at another acquirer.
+var OwnerKinds = []risk.Kind{risk.KindCompany, risk.KindPerson, risk.KindAccount, risk.KindPhone}
+
+// IsOnly reports whether purposes, as the API writes them, name nothing but onboarding.
+func IsOnly(purposes ...string) bool {
+	return len(purposes) == 1 && purposes[0] == risk.PurposeOnboarding.String()
+}
+
+// Note tells the reader of such a listing what it means. kind is the kind of the listed identifier.
+func Note(kind string) i18n.Text {
+	if kind == risk.KindPhone.String() {
+		return i18n.Textf("the listing concerns only onboarding, and stops no payment; the phone number may have changed hands, so compare the other identifiers")
+	}
+	return i18n.Textf("the listing concerns only onboarding, and stops no payment")
+}
