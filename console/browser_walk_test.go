@@ -58,6 +58,8 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 
 		"about": "about" + subjectQuery,
 
+		"terminate": "terminate?subject=" + strings.Replace(testSubject, "phone", "merchant", 1), "terminate/{number}": "", // see TestOfficerTerminatesAMerchant
+
 		"ledger/{entry}":         "ledger/0",
 		"verify/evidence/{file}": "", // a download
 		"a running task":         "rules/hits/" + itoa(c.StartEndlessTask()),

@@ -51,15 +51,16 @@ var deskPages = map[web.Access][]string{
 		"GET /warnings.csv", "GET /complaints.csv", "GET /network.csv", "GET /permits.csv",
 		"GET /month.csv", "GET /month.xlsx", "GET /month/print", "GET /comparison/{number}/sheet.csv", "GET /merchants.csv",
 		"GET /rules.csv", "GET /rules/compare.csv", "GET /rules/trials/{number}/sheet.csv", "GET /rules/hits/{number}/sheet.csv",
+		"GET /terminate/{number}/row.csv",
 	},
 	{Role: team.Officer, Act: web.ActRead}: { // forms
 		"GET /report", "GET /inspections", "GET /undo", "GET /listings/{id}/extend", "GET /listings/{id}/lift",
 		"GET /exceptions/extend", "GET /exceptions/end", "GET /holds/ask", "GET /warnings/send",
 		"GET /complaints/new", "GET /complaints/objected/{number}", "GET /report/{number}",
 		"GET /rules/edit", "GET /rules/edit/{number}", "GET /rules/trials/{number}", "GET /rules/new",
-		"GET /undo/{number}", "GET /inbox/many/{number}", "GET /names", "GET /month/close",
+		"GET /undo/{number}", "GET /inbox/many/{number}", "GET /names", "GET /month/close", "GET /terminate", "GET /terminate/{number}",
 	},
-	{Role: team.Officer, Act: "try"}:         {"POST /report", "POST /" + web.PapersPath, "POST /rules/edit", "POST /rules/trials", "POST /rules/new"},
+	{Role: team.Officer, Act: "try"}:         {"POST /report", "POST /terminate", "POST /" + web.PapersPath, "POST /rules/edit", "POST /rules/trials", "POST /rules/new"},
 	{Role: team.Officer, Act: web.ActSearch}: {"POST /names"},
 
 	{Role: team.Officer, Act: "decide"}:       {"POST /proposals/{id}/withdraw"},
@@ -104,6 +105,7 @@ var deskChanges = map[string]web.Access{
 	"POST /report/{number}": proposed("report", web.Phrase("Report to the network"), ""),
 
 	"POST /decisions/{id}/release": proposed("false_positive", web.Phrase("Release a false positive"), ""),
+	"POST /terminate/{number}":     proposed("merchant.terminate", web.Phrase("Terminate a merchant"), ""),
 
 	"POST /exceptions":           proposed("exception.add", web.Phrase("Add an exception"), ""),
 	"POST /exceptions/extend":    proposed("exception.extend", web.Phrase("Extend an exception"), ""),

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/ui/ledgertext"
 	"github.com/risknet/risknet/risk"
@@ -49,6 +50,7 @@ type ListingRow struct {
 	Subject       web.SubjectLink
 	Root          string // for the template "listingrows"
 	ShowsReporter bool
+	PurposeNote   string // set if the listing concerns only onboarding
 
 	Identifier                                                    string // the raw identifier, if still in memory
 	Case                                                          string // the reporter's case number and note
@@ -76,6 +78,9 @@ func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterN
 		IsOwn:      listing.Reporter == h.Node.Profile().Reporter,
 		URL:        ListingURL(listing),
 		Case:       pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing)),
+	}
+	if onboarding.IsOnly(listing.Purposes) {
+		row.PurposeNote = web.Capitalize(pc.Format(onboarding.Note(listing.Kind)))
 	}
 	if ListingHasEnded(listing) {
 		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -161,11 +162,11 @@ func (h *Handlers) showReportFault(pc *web.Page, formErr error) error {
 }
 
 // triedReport returns the report of a proposal or of the URL, if its dry run has succeeded.
-func (h *Handlers) triedReport(pc *web.Page) (*report, error) {
+func triedReport(pc *web.Page, reports *reportStore) (*report, error) {
 	if pc.Proposal != nil {
 		return pc.Proposal.Upload.Prepared.(*report), nil
 	}
-	r := h.reports.get(pc.PathValue("number"))
+	r := reports.get(pc.PathValue("number"))
 	switch {
 	case r == nil:
 		return nil, errReportExpired
@@ -177,18 +178,22 @@ func (h *Handlers) triedReport(pc *web.Page) (*report, error) {
 
 var errNotTried = web.Errorf("path: the preview of this report has not succeeded; go back to its page")
 
-// sendReport starts the import, unless it has already started.
 func (h *Handlers) sendReport(pc *web.Page) error {
-	resultPage := "report/" + pc.PathValue("number")
-	if pc.Proposal != nil {
-		resultPage = web.ProposalsPath + "/" + pc.Proposal.ID
-	}
-	r, err := h.triedReport(pc)
+	r, err := triedReport(pc, &h.reports)
 	if errors.Is(err, errNotTried) {
-		return pc.Redirect(resultPage)
+		return pc.Redirect("report/" + pc.PathValue("number"))
 	}
 	if err != nil {
 		return err
+	}
+	return h.startImport(pc, r)
+}
+
+// startImport starts the import, unless it has already started, and redirects to its result.
+func (h *Handlers) startImport(pc *web.Page, r *report) error {
+	resultPage := strings.TrimPrefix(pc.URL.Path, "/")
+	if pc.Proposal != nil {
+		resultPage = web.ProposalsPath + "/" + pc.Proposal.ID
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

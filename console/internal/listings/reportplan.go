@@ -17,7 +17,7 @@ import (
 // planReport lets one person report one subject. A report that makes an exception needs two, and so does
 // one about a subject that we list already, because it could weaken that listing.
 func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
-	r, err := h.triedReport(pc)
+	r, err := triedReport(pc, &h.reports)
 	if err != nil {
 		return nil, err
 	}
@@ -40,13 +40,18 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 	}
 	describeImport(pc.Locale, plan, tried)
 	describeReportForm(pc, plan, r)
+	return plan, h.attachReport(pc, plan, r)
+}
+
+// attachReport gives a new proposal its copy of the report, and an approved one the start of its ledger range.
+func (h *Handlers) attachReport(pc *web.Page, plan *web.Plan, r *report) (err error) {
 	if pc.Proposal == nil {
 		plan.Upload, err = r.copyForProposal()
-		return plan, err
+		return err
 	}
 	network, err := h.Node.Network(pc.Context())
 	plan.IfInterrupted = trail.Details{"range": fmt.Sprint(network.GetHead().GetSize(), "-")}
-	return plan, err
+	return err
 }
 
 func describeImport(l web.Locale, plan *web.Plan, tried *importResult) {

@@ -23,6 +23,7 @@ type Handlers struct {
 
 	signing        *signing.Handlers
 	reports        reportStore
+	terminations   reportStore
 	uploadCounters sync.Map // maps a reporting id to its *ledgercount.Counter
 }
 
@@ -40,6 +41,10 @@ func (h *Handlers) Area() web.Area {
 			"GET /report":                      h.reportPage,
 			"GET /report/{number}":             h.reportResultPage,
 			"GET /report/{number}/rejects.csv": h.rejectsCSV,
+
+			"GET /terminate":                  h.terminatePage,
+			"GET /terminate/{number}":         h.terminationPage,
+			"GET /terminate/{number}/row.csv": h.terminationCSV,
 
 			"GET /inspections": h.inspectionsPage,
 
@@ -64,6 +69,10 @@ func (h *Handlers) Area() web.Area {
 		Changes: web.Changes{
 			"POST /report":          {Apply: h.startReportDryRun, Show: h.showReportFault},
 			"POST /report/{number}": {Plan: h.planReport, Apply: h.sendReport},
+
+			"POST /terminate":          {Apply: h.previewTermination, Show: h.showTerminationFault},
+			"POST /terminate/{number}": {Plan: h.planTermination, Apply: h.terminate},
+
 			"POST /inspections": {
 				MaxFileBytes: web.MaxInspectionsBytes,
 				Plan:         h.planInspections,
@@ -81,6 +90,8 @@ func (h *Handlers) Area() web.Area {
 		},
 		Forms: map[string][]web.Field{
 			"report": slices.Concat(mainFields, otherFields, payments.PaymentForm()), // a report may describe a payment
+
+			"terminate": terminationForm(web.Locale{}),
 		},
 		Labels: labels,
 	}
@@ -108,4 +119,7 @@ var labels = web.Labels{
 }
 
 // CloseUploads deletes the uploaded files, which also stops the tasks that read them.
-func (h *Handlers) CloseUploads() { h.reports.closeFiles() }
+func (h *Handlers) CloseUploads() {
+	h.reports.closeFiles()
+	h.terminations.closeFiles()
+}

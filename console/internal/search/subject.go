@@ -31,6 +31,7 @@ type subjectPageView struct {
 	ShowsLetters   bool
 	CanQueryPast   bool // auditors can run checks against a past state
 	CanSeePayments bool // false for auditors
+	IsMerchant     bool
 	// IsLoading makes the page reload while the payments are being read.
 	IsLoading bool
 	activityView
@@ -73,6 +74,7 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 		Kind:           title,
 		Identifier:     h.Identifiers.Label(subject),
 		CanSeePayments: h.canSeePayments(),
+		IsMerchant:     subject.Kind == risk.KindMerchant.String(),
 		CanQueryPast:   h.Role == web.RoleAuditor,
 		EncodedSubject: web.EncodeSubject(subject),
 	}

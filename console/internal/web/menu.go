@@ -49,7 +49,7 @@ var Sections = []Section{
 
 // sectionByFirstSegment assigns a section to pages whose URL is not below that section's path.
 // For example, the search results under "found" belong to the "listings" section.
-var sectionByFirstSegment = map[string]string{"found": "listings", "undo": "listings", "answers": "institutions"}
+var sectionByFirstSegment = map[string]string{"found": "listings", "undo": "listings", "terminate": "listings", "answers": "institutions"}
 
 // MenuEntry is a top-level menu item. Its pages appear as tabs.
 type MenuEntry struct {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -175,9 +176,18 @@ func CSVName(name string, isPartial bool) string {
 	return name
 }
 
-// SendSheet serves rows as a UTF-8 CSV download. Cells that a spreadsheet would evaluate or alter,
-// such as formulas and long numbers, are marked as text.
+// SendSheet serves rows as a CSV download.
 func (pc *Page) SendSheet(name string, rows [][]string) error {
+	sheet, err := EncodeSheet(rows)
+	if err != nil {
+		return err
+	}
+	return pc.SendCSVFile(name+".csv", bytes.NewReader(sheet))
+}
+
+// EncodeSheet writes rows as UTF-8 CSV. Cells that a spreadsheet would evaluate or alter, such as
+// formulas and long numbers, are marked as text.
+func EncodeSheet(rows [][]string) ([]byte, error) {
 	out := bytes.NewBufferString("\ufeff") // without a BOM, spreadsheets on Windows garble Chinese
 	w := csv.NewWriter(out)
 	for _, row := range rows {
@@ -188,13 +198,18 @@ func (pc *Page) SendSheet(name string, rows [][]string) error {
 			}
 		}
 		if err := w.Write(row); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	w.Flush()
+	return out.Bytes(), nil
+}
+
+// SendCSVFile serves the result of [EncodeSheet].
+func (pc *Page) SendCSVFile(name string, sheet io.Reader) error {
 	pc.Out.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	pc.Out.Header().Set("Content-Disposition", `attachment; filename="`+name+`.csv"`)
-	_, _ = pc.Out.Write(out.Bytes())
+	pc.Out.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	_, _ = io.Copy(pc.Out, sheet) // fails only if the browser has gone
 	return nil
 }
 

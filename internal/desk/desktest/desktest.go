@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/desk"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/testnet"
@@ -64,7 +65,8 @@ func New(t *testing.T, editors ...string) *Site {
 	s := &Site{T: t, Dir: t.TempDir()}
 	options := testnet.Options{
 		Dir: t.TempDir(), Nodes: 3, Voters: 1, Rules: industry.Source, Now: time.Now(),
-		Tune: func(c *node.Config) { c.Editors = editors },
+		Tune:        func(c *node.Config) { c.Editors = editors },
+		Environment: func(string) node.Environment { return node.Environment{Now: wallclock.Now} },
 	}
 	var err error
 	s.Network, err = testnet.NewLocal(t.Context(), options, slog.New(slog.DiscardHandler))
