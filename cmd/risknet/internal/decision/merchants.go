@@ -71,7 +71,7 @@ upper bound. Payments are missing if there is "unreachable", "left_out", "comple
 		return cli.WithNode(cmd, func(c *client.Client) (err error) {
 			customers := &shared.CustomerList{}
 			if *names != "" {
-				if customers, err = fileFlags.Read(cmd, c, *names, true); err != nil {
+				if customers, err = fileFlags.Read(cmd, c, *names); err != nil {
 					return err
 				}
 				customers.NoteSkippedLines(cmd, *names)
