@@ -136,7 +136,7 @@ func TestTaskAboutAnOwnerShowsTheMerchant(t *testing.T) {
 	approver.Post(watch.Path+"/release", "seen", approver.Get(watch.Path).Find(seen)).Want(200, "other kinds are left out")
 
 	site.Import("member-2", "merchant,phone,purposes,advice\n0305/1,"+owner["phone"]+",onboarding,step_up\n")
-	inbox := officer.Await("inbox?all=no", "Your merchant: "+desktest.Shop+" "+desktest.ShopName).Want(200, "concerns only onboarding", "changed hands")
+	inbox := officer.Await("inbox?all=no", "Your merchant: "+desktest.Shop).Want(200, desktest.ShopName, "concerns only onboarding", "changed hands")
 	wantNotOn(t, inbox, desktest.SecondName)
 	officer.Get(inbox.Find(`/(listings/[\d.]+)"`)).Want(200, "concerns only onboarding", "changed hands")
 	officer.Get(inbox.Find(`/(about\?subject=phone[^"]+)"`)).Want(200, "concerns only onboarding", "changed hands")
