@@ -65,7 +65,8 @@ type casePart struct {
 	item    risk.Item
 	body    risk.Body
 
-	isAddedCard bool // the record names only the account with this number
+	isAddedCard  bool         // the record names only the account with this number
+	expirySource expirySource // set in the first part
 }
 
 func (run *importRun) newCasePart(report *Report, s token.Subject) casePart {

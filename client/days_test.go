@@ -74,7 +74,7 @@ func TestDateUsesMachineTimeZone(t *testing.T) {
 			{"occurred_from", &report.Body.OccurredFrom, firstMs}, {"occurred_to", &report.Body.OccurredTo, lastMs},
 			{"found", &report.Body.Found, firstMs}, {"review", &report.Body.Review, firstMs},
 			{"source_date", &report.Item.SourceDate, firstMs}, {"expires", &report.Item.Expiry, lastMs},
-			{"delisted", &report.Delisted, lastMs},
+			{"delisted", &report.Delisted, firstMs + time.Hour.Milliseconds()}, // a removal dated today has happened
 		} {
 			if err := report.Set(f.field, c.date); err != nil || *f.target != f.want {
 				t.Errorf("%s, %s=%s: got %s (%v), want %s", c.zone, f.field, c.date,
@@ -135,10 +135,10 @@ func TestDelistingDateEndsCurrentListing(t *testing.T) {
 	withFakeClock(t, func(t *testing.T) {
 		source := newSource(t, newNetwork(t), risk.KindDevice).useDatedCSV()
 		source.importList("value,from,until\na,2020-01-01,\nb,2020-01-01,\n")
-		if got := source.importList("value,from,until\na,2020-01-01,2026-12-18\nb,2020-01-01,2026-12-17\n"); got.Revised != 1 || got.Lifted != 1 {
+		if got := source.importList("value,from,until\na,2020-01-01,2026-12-19\nb,2020-01-01,2026-12-18\n"); got.Revised != 1 || got.Lifted != 1 {
 			t.Errorf("%s lifted %d (%v)", got.counts(), got.Lifted, got.err)
 		}
-		midnight := time.Date(2026, 12, 19, 0, 0, 0, 0, time.Local)
+		midnight := time.Date(2026, 12, 20, 0, 0, 0, 0, time.Local)
 		time.Sleep(time.Until(midnight) - time.Second)
 		if count := len(source.n.currentListings(t)); count != 1 {
 			t.Errorf("%d listings are current on the last evening, want 1", count)

@@ -265,9 +265,7 @@ func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingC
 			}
 			command = newPendingCommand()
 		}
-		for i := range parts {
-			command.add(row, parts[i].key, parts[i].item, parts[i].body)
-		}
+		command.add(row, parts)
 		return nil
 	})
 	if err != nil || len(command.items) == 0 {

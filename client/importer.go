@@ -86,6 +86,10 @@ type Importer struct {
 	// token, or is reported again under [SingleReportsSource], then keeps its expiry if that is later.
 	HasDefaultExpiry bool
 
+	// CorrectsExpiry lets an earlier expiry in a row or a single report shorten the listing, unless the listing
+	// is newer than the file. A default expiry then never shortens one. It requires [Client.PrepareImport].
+	CorrectsExpiry bool
+
 	// Exact declares that no number was rounded by a spreadsheet. Otherwise, numbers that end in zeros may be
 	// rejected.
 	Exact bool
@@ -166,6 +170,7 @@ type importRun struct {
 	ended    map[listingKey]bool // nil until the first stale record
 	moves    listingMoves        // nil if older listings are not replaced
 	comparisons
+	expiryCorrections
 
 	earlier     *earlierListings        // nil until the first record that has an older token
 	linkSources map[risk.ListingID]bool // nil until a company is about to move
@@ -225,6 +230,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		run.subjects = newFileSubjects(&im.Template, rows.Kinds(im.Template.Kind))
 	}
 	run.configureSanctionsSync(rows)
+	run.startCorrections(rows)
 	if im.To != nil && im.Past != nil && im.Keys != nil {
 		run.moves = listingMoves{}
 	}
@@ -241,6 +247,10 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if err == nil {
 		err = run.flushBufferedRecords(true)
 	}
+	if err == nil {
+		err = run.shortening.visit(run.sendShortening)
+	}
+	run.shortening.discard()
 	run.stopComparing()
 	if sendErr := group.Wait(); sendErr != nil {
 		err = sendErr // the reason why reading stopped
@@ -302,6 +312,9 @@ func (run *importRun) progress(force bool) {
 func (run *importRun) addRow(rows *RowReader, row Row) error {
 	report, subject, err := run.parseRow(rows, row)
 	if err != nil {
+		if report.hasPastExpiry && run.coverClaims(&report) {
+			return run.reject(row, err) // a sync treats the record as missing from the file
+		}
 		if subject.Kind != 0 && !strings.Contains(subject.Value, "*") { // rejected, but still counts as present in the file
 			run.recordSubject(&report, subject, run.tokenOf(subject))
 		} else {
@@ -387,11 +400,13 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	report := run.Template
 	report.acceptsSeveralIdentifiers = run.Cases
 	report.isImported = true
+	report.hasExpiry = false
 	report.cardWithoutLuhnErr = run.refusalOfCardsWithoutLuhn()
 	if row.Fault != "" {
 		return report, token.Subject{}, row.Err()
 	}
 	if known, err := report.setFields(rows.Columns, row.Cells); err != nil {
+		report.hasPastExpiry = report.hasPastExpiry && known
 		subject, subjectErr := report.subject()
 		if !known || subjectErr != nil || len(report.extraIdentifiers) > 0 {
 			subject = token.Subject{}
@@ -445,9 +460,8 @@ func (run *importRun) enqueueRecord(row Row, report *Report, parts []casePart) e
 			return err
 		}
 	}
-	for i := range parts {
-		run.next.add(row, parts[i].key, parts[i].item, parts[i].body)
-	}
+	run.recordExpiry(report, parts)
+	run.next.add(row, parts)
 	if len(run.next.items) == risk.MaxItems {
 		return run.submitNext(false)
 	}
@@ -497,6 +511,15 @@ func (run *importRun) recordSubject(report *Report, s token.Subject, lookup risk
 		}
 	}
 	return run.subjects.add(claimOf(lookup.Kind, &report.Item), tokens, !report.isDelisted())
+}
+
+// coverClaims lets a sync lift the listings with a record's claims. It reports whether the identifiers are readable.
+func (run *importRun) coverClaims(report *Report) bool {
+	subjects, err := report.subjects()
+	for i := 0; i < len(subjects) && run.subjects != nil; i++ {
+		run.subjects.registerClaim(claimOf(subjects[i].Kind, &report.Item))
+	}
+	return err == nil
 }
 
 // OpenRows opens a file for an import. If r has no source date, OpenRows sets it to the creation time stated in the
@@ -702,7 +725,7 @@ type ImportResult struct {
 	// Unmoved counts the records that stay under the older token key, because their listing is suspended, disputed
 	// or capped, or has a link.
 	Unmoved int
-	// Kept counts listings that are absent from the file but were not lifted, because they are newer than the file.
+	// Kept counts listings that the file would have lifted or shortened, if they were not newer than the file.
 	Kept int
 	// KeptUnnamed counts listings that are absent from the file but were not lifted; see [Importer.KeepsUnnamed].
 	KeptUnnamed int

@@ -424,14 +424,13 @@ type importBuffer struct {
 const noExtension = -1
 
 // submit sends a command, comparing it first if possible. isLast marks the end of the file. A file
-// that fits into one command is not compared.
+// that fits into one command is not buffered.
 func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 	if run.mustHoldRecords() {
 		return run.hold(command, isLast)
 	}
 	if run.Comparer == nil && len(run.comparing) == 0 && run.recordBuffer == nil || isLast && run.submitted == 0 {
-		run.send(command)
-		return nil
+		return run.sendUnbuffered(command)
 	}
 	compared := &comparedCommand{pendingCommand: command, done: make(chan struct{})}
 	run.comparing = append(run.comparing, compared)
@@ -440,11 +439,7 @@ func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 	if comparer != nil && len(command.items) > 0 && (run.misses < sampleEvery || run.submitted%sampleEvery == 0) {
 		go func() {
 			defer close(compared.done)
-			compared.result, compared.err = comparer.CompareReports(run.ctx, &risk.Comparison{
-				Reporter: run.Reporter,
-				Items:    command.items,
-				Bodies:   command.bodies,
-			})
+			compared.result, compared.err = comparer.CompareReports(run.ctx, run.comparisonOf(command))
 		}()
 	} else {
 		close(compared.done)
@@ -471,6 +466,9 @@ func (run *importRun) finishComparisons(maxPending int) error {
 			command.result = risk.ComparisonResult{}
 		}
 		matches := run.usableMatches(&command.result)
+		if err := run.correctExpiries(command.pendingCommand, matches); err != nil {
+			return err
+		}
 		if run.recordBuffer == nil && len(matches) >= minListingsPerExtend {
 			run.startBuffering()
 		}
@@ -573,7 +571,7 @@ func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.
 func (w *importBuffer) addRecord(command *pendingCommand, start, end int, needsReport bool) error {
 	w.needsReport = append(w.needsReport, needsReport)
 	w.items += end - start
-	return w.records.add(command.sourceRows[start], command.items[start:end], command.bodies[start:end])
+	return w.records.add(command.sourceRows[start], command.expirySources[start], command.items[start:end], command.bodies[start:end])
 }
 
 // findExtension returns the index of the extension for these dates, creating it if needed. It

@@ -264,6 +264,7 @@ type waitingRecord struct {
 	Line            int
 	Text            string
 	EncodedListings []byte
+	ExpirySource    expirySource
 }
 
 // waitingRecords buffers records in a temporary file, because a long list may not fit in memory.
@@ -302,7 +303,7 @@ func (w *waitingRecords) newStream() cipher.Stream {
 }
 
 // add appends a record. It omits the random salts and hashes, which do not compress.
-func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) error {
+func (w *waitingRecords) add(row Row, source expirySource, items []risk.Item, bodies []risk.Body) error {
 	// An item is the header of a listing, and a body is its content. risk.Comparison is used here
 	// only for its compact encoding.
 	parts := risk.Comparison{Items: append([]risk.Item(nil), items...), Bodies: bodies}
@@ -310,7 +311,7 @@ func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) err
 		parts.Items[i].Commitment = risk.Hash{}
 	}
 	w.count++
-	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, EncodedListings: parts.Encode()})
+	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, EncodedListings: parts.Encode(), ExpirySource: source})
 }
 
 // finish flushes the file. No records can be added afterwards.
@@ -367,6 +368,7 @@ func (r *waitingRecord) decodeParts() ([]casePart, error) {
 		}
 		p.key = listingKey{p.item.Kind, content.Token, p.item.List, p.item.Code, p.item.Origin}
 	}
+	parts[0].expirySource = r.ExpirySource
 	return parts, nil
 }
 

@@ -52,7 +52,7 @@ func (run *importRun) copyExceptionsOfMoved(ctx context.Context) error {
 	var copies []*apiv1.Override
 	err = run.eachOwnListing(ctx, func(l *apiv1.Listing, id risk.ListingID, key listingKey) {
 		for _, token := range [][]byte{l.Token, l.PlainToken} {
-			if inherited[key] == nil || len(token) == 0 {
+			if inherited[key] == nil || len(token) == 0 || run.isReplacedCase(l) {
 				continue
 			}
 			exception := proto.CloneOf(inherited[key])
@@ -94,7 +94,7 @@ func (run *importRun) findInheritedExceptions(ctx context.Context) (map[listingK
 	err = run.eachOwnListing(ctx, func(l *apiv1.Listing, id risk.ListingID, key listingKey) {
 		e := byToken[string(l.Token)]
 		belongsToListing := e != nil && (e.ListedAtLeaf == 0 || id.Leaf <= e.ListedAtLeaf)
-		if newKey := run.moves.newest(key); belongsToListing && newKey != key {
+		if newKey := run.moves.newest(key); belongsToListing && (newKey != key || run.isReplacedCase(l)) {
 			inherited[newKey] = e
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"google.golang.org/grpc/status"
@@ -204,11 +205,13 @@ type pendingCommand struct {
 	keys       []listingKey
 	bytes      int
 	done       chan struct{}
+
+	expirySources []expirySource // set for the first item of each record
 }
 
 // submitNext submits the current command and starts a new one. isLast marks the end of the file.
 func (run *importRun) submitNext(isLast bool) error {
-	if !isLast || run.mayMoveAcrossOrigins() {
+	if !isLast || run.mayMoveAcrossOrigins() || run.replacesUnnamedCases() {
 		run.startMarking()
 	}
 	command := run.next
@@ -331,16 +334,38 @@ func newPendingCommand() *pendingCommand {
 		bodies:     make([]risk.Body, 0, risk.MaxItems),
 		sourceRows: make([]Row, 0, risk.MaxItems),
 		keys:       make([]listingKey, 0, risk.MaxItems),
+
+		expirySources: make([]expirySource, 0, risk.MaxItems),
 	}
 }
 
-func (c *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.Body) {
+func (c *pendingCommand) add(row Row, parts []casePart) {
 	row.Cells = nil
-	c.items = append(c.items, item)
-	c.bodies = append(c.bodies, body)
-	c.sourceRows = append(c.sourceRows, row)
-	c.keys = append(c.keys, key)
-	c.bytes += len(body.Data) + 24
+	for i := range parts {
+		c.items = append(c.items, parts[i].item)
+		c.bodies = append(c.bodies, parts[i].body)
+		c.sourceRows = append(c.sourceRows, row)
+		c.keys = append(c.keys, parts[i].key)
+		c.expirySources = append(c.expirySources, parts[i].expirySource)
+		c.bytes += len(parts[i].body.Data) + 24
+	}
+}
+
+// parts returns a copy of the items from start to end.
+func (c *pendingCommand) parts(start, end int) (parts []casePart) {
+	for i := start; i < end; i++ {
+		parts = append(parts, casePart{key: c.keys[i], item: c.items[i], body: c.bodies[i], expirySource: c.expirySources[i]})
+	}
+	return parts
+}
+
+// remove removes the items from start to end.
+func (c *pendingCommand) remove(start, end int) {
+	c.items = slices.Delete(c.items, start, end)
+	c.bodies = slices.Delete(c.bodies, start, end)
+	c.sourceRows = slices.Delete(c.sourceRows, start, end)
+	c.keys = slices.Delete(c.keys, start, end)
+	c.expirySources = slices.Delete(c.expirySources, start, end)
 }
 
 // hasSpaceFor reports whether all parts of a record fit into the command. A record has one part

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -253,7 +254,7 @@ func (m listingMoves) newest(key listingKey) listingKey {
 // before this step, both listings remain. A later import that contains the subject and adds any
 // listing lifts the old one.
 func (run *importRun) liftMoved(ctx context.Context) error {
-	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
+	if len(run.moves) == 0 && !run.replacesUnnamedCases() || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil
 	}
 	current := map[listingKey]bool{}
@@ -268,7 +269,7 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 			return err
 		}
 		_, isMoved := run.moves[key]
-		isMoved = isMoved && decided.Of(l, run.Template.now) != decided.Disputed // any lift would concede
+		isMoved = (isMoved || run.isReplacedCase(l)) && decided.Of(l, run.Template.now) != decided.Disputed // any lift would concede
 		if l.CaseId != "" {
 			err = cases.add(l, key, isMoved)
 		} else if isMoved {
@@ -305,6 +306,16 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	}
 	run.result.Moved, err = run.liftSuperseded(ctx, toLift, note)
 	return err
+}
+
+// replacesUnnamedCases reports whether the list's cases may have been reported without a list name, as up to
+// v0.7.0. The network adds the name to a single listing, but a case must move.
+func (run *importRun) replacesUnnamedCases() bool {
+	return run.Source == listname.NumberedFiles && run.sources != nil && run.moves != nil
+}
+
+func (run *importRun) isReplacedCase(l *apiv1.Listing) bool {
+	return run.replacesUnnamedCases() && l.CaseId != "" && hasUnnamedOrigin(l)
 }
 
 // liftSuperseded ends listings that have a replacement, and returns their number. It uses

@@ -34,6 +34,8 @@ type Report struct {
 
 	ambiguousTypeText string // the risk type as entered, if its meaning depends on CodeTable
 	hasRole           bool
+	hasExpiry         bool // in an import, the row has an expiry of its own
+	hasPastExpiry     bool // that expiry was rejected, because it has passed
 
 	extraIdentifiers          []identifier // additional identifiers in the same case
 	acceptsSeveralIdentifiers bool         // the network accepts several identifiers per report
@@ -115,7 +117,7 @@ var reportFields = func() map[string]func(*Report, string) error {
 		"code":          (*Report).setRiskType,
 		"level":         (*Report).setLevel,
 		"list":          func(r *Report, v string) error { return parseInto(&r.Item.List, v, risk.ParseList) },
-		"expires":       func(r *Report, v string) error { return parseInto(&r.Item.Expiry, v, r.parseUntil) },
+		"expires":       (*Report).setExpiry,
 		"source_date":   (*Report).setSourceDate,
 		"origin":        func(r *Report, v string) error { return parseInto(&r.Item.Origin, v, parseOrigin) },
 		"advice":        func(r *Report, v string) error { return parseInto(&r.Body.Action, v, risk.ParseAdvice) },
@@ -178,6 +180,11 @@ func (r *Report) parseEnd(text string) (int64, error) {
 	return s.last, err
 }
 
+func (r *Report) setExpiry(text string) error {
+	r.hasExpiry = true
+	return parseInto(&r.Item.Expiry, text, r.parseUntil)
+}
+
 // parseUntil parses an expiry, which is either a duration from now or a future time.
 func (r *Report) parseUntil(text string) (int64, error) {
 	if end, isPeriod, err := listfile.ParsePeriod(text, r.now); isPeriod {
@@ -191,6 +198,7 @@ func (r *Report) parseUntil(text string) (int64, error) {
 	case err != nil:
 		return 0, problem.Errorf("%q is neither a duration nor a time; write 30d, 3 months, 2026-12-31 or permanent", text)
 	case at <= r.now.UnixMilli():
+		r.hasPastExpiry = true
 		return 0, problem.Errorf("%q is %s, which is in the past; write 720h, 30d or a future date",
 			text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
 	}
@@ -220,9 +228,15 @@ func (r *Report) setSourceDate(text string) error {
 }
 
 // parseDelisted parses the time at which the source ended its listing. The prefix "after " is
-// optional.
+// optional. Without it, today's date means that the listing has already ended.
 func (r *Report) parseDelisted(text string) (int64, error) {
-	return r.parseEnd(strings.TrimPrefix(text, "after "))
+	text, isAfter := strings.CutPrefix(text, "after ")
+	s, err := parseSpan(text, r.now.Location())
+	r.usedTimeZone = r.usedTimeZone || s.day
+	if now := r.now.UnixMilli(); !isAfter && s.first <= now {
+		return min(s.last, now), err
+	}
+	return s.last, err
 }
 
 // isDelisted reports whether the source has ended its listing.

@@ -216,6 +216,7 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	for _, i := range r.identityColumns {
 		row.Cells[i] = completeShortIdentityNumber(row.Cells[i])
 	}
+	hasStatus, isRemoved := false, false
 	for i := range r.helperColumns {
 		helper := &r.helperColumns[i]
 		switch {
@@ -243,9 +244,14 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		case len(helper.targets) > 0:
 			r.addInstitutionCode(row.Cells, helper.targets, cellAt(helper.index))
 		case r.hasEndDate(row.Cells): // an end date overrides the status column
+		case r.onlyRemoved:
+			hasStatus, isRemoved = true, isRemoved || !r.isListedStatus(helper, cellAt(helper.index))
 		case !r.isListedStatus(helper, cellAt(helper.index)):
 			return false
 		}
+	}
+	if r.onlyRemoved && (hasStatus || r.HasDelistingDates()) {
+		return isRemoved || r.hasEndDate(row.Cells)
 	}
 	r.setRowCurrency(row)
 	if !r.isOutcomes {

@@ -148,6 +148,7 @@ type RowReader struct {
 	sanctionsList     partyReader    // for a sanctions list; used instead of lines
 	queuedRows        []Row          // remaining rows of the current sanctions list record
 	onlyKind          risk.Kind      // see RowOptions.Only
+	onlyRemoved       bool           // see RowOptions.OnlyRemoved
 	skipCounts        map[string]int // number of skipped records, by reason
 	createdAt         string         // see CreatedAt
 }
@@ -194,6 +195,9 @@ type RowOptions struct {
 	InstitutionCode string
 	// OverridesAdvice says that the caller gives all rows one advice. A row whose own is "allow" then stops the reader.
 	OverridesAdvice bool
+	// OnlyRemoved reads a notice of removal. If the table has a status or a "delisted" column, the reader returns
+	// only the rows with a status such as "lifted", or with a date in that column.
+	OnlyRemoved bool
 	// HasFacts also accepts each field whose name begins with [risk.FactPrefix].
 	HasFacts bool
 	// FindDateOrder, if set, is called at most once, for a date such as 01/02/2026 whose order the first
@@ -228,6 +232,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		Columns:     o.Columns,
 		kind:        o.Kind,
 		onlyKind:    o.Only,
+		onlyRemoved: o.OnlyRemoved,
 		isPayments:  isPayments,
 		isOutcomes:  o.isOutcomes(),
 		ownCode:     o.InstitutionCode,

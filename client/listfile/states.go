@@ -60,11 +60,11 @@ func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) b
 	return true
 }
 
-// isPastDate reports whether a cell is a date in the past. Some lists put the deletion date in a
+// isPastDate reports whether a cell is today's date or an earlier one. Some lists put the deletion date in a
 // column titled "deleted".
 func (r *RowReader) isPastDate(cell string) bool {
 	span, err := ParseSpan(normaliseCell(cell), r.Zone())
-	return err == nil && span.Last > 0 && span.Last < wallclock.Now().UnixMilli()
+	return err == nil && span.Last > 0 && span.First <= wallclock.Now().UnixMilli()
 }
 
 // maxUnknownStatuses is the maximum number of entries in [RowReader.UnknownStatusValues].

@@ -146,7 +146,7 @@ func (r *RowReader) ValidateRest() error {
 // refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	if !r.isBlacklist {
+	if !r.isBlacklist || r.onlyRemoved && line <= 1 { // a later caption may apply to only some rows
 		return nil
 	}
 	for _, text := range captions {

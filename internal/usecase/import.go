@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -65,6 +66,8 @@ type ImportPlan struct {
 	request Import
 	node    ImportNode
 	victims victimFilter
+	// removals is set if the file may be a notice of removal.
+	removals []removal
 	// filterOwn, if not nil, selects the advice for the own nodes before it is stored.
 	filterOwn func([]*apiv1.Override) []*apiv1.Override
 }
@@ -114,6 +117,28 @@ func (r *Import) listName() string {
 		return client.SingleReportsSource
 	}
 	return client.SourceOf(r.Input.Name)
+}
+
+// sharedListName is listName for a list that is reported to the network.
+func (r *Import) sharedListName() string {
+	name := r.listName()
+	isPipe := r.Input.Name == "" || path.Dir(r.Input.Name) == "/dev/fd" || path.Dir(r.Input.Name) == "/proc/self/fd"
+	if name == "" && !isPipe {
+		return listname.NumberedFiles
+	}
+	return name
+}
+
+// ListName returns the name under which a sync finds the file's listings. It is empty for a pipe without a
+// name, and if the template's origin takes its place.
+func (p *ImportPlan) ListName() string {
+	switch {
+	case p.request.OnlyHere:
+		return p.request.listName()
+	case p.Template.Item.Origin != risk.Origin{Kind: risk.OriginOwn}:
+		return ""
+	}
+	return p.request.sharedListName()
 }
 
 // fitNetwork runs the guards that depend on the network's limits and its protocol.
@@ -220,6 +245,9 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	result.Warnings = append(result.Warnings, *silence...)
 	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
 	p.recordComparison(ctx, &result)
+	if err == nil && result.HeldBack == nil && result.Lifted == 0 && result.Ended+result.Rejected == result.Read {
+		result.HeldBack = p.refuseIneffectiveNotice(ctx)
+	}
 	return result, suggestOnlyHere(err)
 }
 
@@ -229,6 +257,7 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 		Template: p.Template, Sync: r.Sync, Anyway: r.Anyway, Exact: r.Exact, Strict: r.Strict, AskCodeTable: r.AskCodeTable,
 		Reject: watcher.Reject, Progress: watcher.Progress, Stage: watcher.Stage, HasRead: watcher.HasRead,
 		HasDefaultExpiry: !r.HasChosenExpiry && !r.NamesOwnPayees, // fraud reports compute their own lifetimes
+		CorrectsExpiry:   !r.NamesOwnPayees,
 	}
 	if r.Here != nil {
 		p.victims.includesStolenCards = r.Input.Open == nil && !r.OnlyHere
@@ -254,7 +283,7 @@ func (p *ImportPlan) prepare(ctx context.Context, importer *client.Importer) err
 
 func (p *ImportPlan) prepareWithNode(ctx context.Context, importer *client.Importer) error {
 	r := &p.request
-	importer.Source = r.listName()
+	importer.Source = r.sharedListName()
 	importer.KeepsUnnamed = r.Input.Name == "" && r.Source != "" // the unnamed listings may be those of other pipes
 	if err := p.node.PrepareImport(ctx, importer, p.reporter()); err != nil {
 		return err

@@ -142,6 +142,11 @@ func (p *ImportPlan) readAhead(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if p.mayBeNotice() {
+		if p.removals, err = readRemovals(*in, p.Template); err != nil {
+			return err
+		}
+	}
 	if p.Rows, err = reopen(); err != nil {
 		return err
 	}

@@ -129,7 +129,7 @@ func (p *ImportPlan) warnOfOldFile(w *Warnings, result *client.ImportResult) {
 			"download the file again, or set --source-date if the file is up to date", "download the file again"))
 	}
 	if result.Kept > 0 {
-		w.add(WarnListingsKept, i18n.Textf("kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date",
+		w.add(WarnListingsKept, i18n.Textf("kept %s that the file omits or ends earlier, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date",
 			i18n.Count(result.Kept, "listing"), day))
 	}
 }

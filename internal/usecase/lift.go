@@ -24,6 +24,8 @@ type Lift struct {
 	// Kind and Identifier select the institution's own listings of an identifier.
 	Kind       risk.Kind
 	Identifier string
+	// File takes the place of Identifier. It has identifiers, or is a table with removed rows.
+	File *Input
 	// IDs may name listings of other institutions, if the hub lifts them.
 	IDs []risk.ListingID
 	// AreOwn says that the caller's records have the IDs as its own reports, so no node is asked for them.
@@ -54,6 +56,8 @@ type LiftPlan struct {
 	CanUndo  bool
 	// Afterwards has the warnings that matter only if the lift ends a listing.
 	Afterwards Warnings
+	// Skipped has the records of the file whose listings are not lifted.
+	Skipped []SkippedRemoval
 
 	note string
 }
@@ -61,6 +65,11 @@ type LiftPlan struct {
 type liftNode interface {
 	networkReader
 	weightReader
+	listingFinder
+}
+
+type listingFinder interface {
+	Profile() *client.Profile
 	ListedSubject(ctx context.Context, kind risk.Kind, value string) (*apiv1.Subject, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
@@ -94,7 +103,7 @@ func (r Lift) Plan(ctx context.Context, node liftNode) (*LiftPlan, error) {
 	if !r.AreOwn {
 		plan.Warnings = append(plan.Warnings, silenceWarnings(ctx, node, risk.Correction{Listings: plan.IDs, Reason: plan.Reason})...)
 	}
-	plan.NeedsConfirmation = len(plan.IDs) > maxUnconfirmedLifts || areFromSeveralImports(plan.Listings)
+	plan.NeedsConfirmation = r.File != nil || len(plan.IDs) > maxUnconfirmedLifts || areFromSeveralImports(plan.Listings)
 	plan.NeedsSecondPerson = true
 	plan.CanUndo = plan.canUndo(ctx, node)
 	return plan, nil
@@ -105,8 +114,12 @@ func (r Lift) selectListings(ctx context.Context, node liftNode, plan *LiftPlan)
 	case r.Listing != nil:
 		plan.Listings = []*apiv1.Listing{r.Listing}
 		err = requireOwnAndCurrent(r.Listing, node.Profile())
+	case r.File != nil:
+		err = r.selectRemoved(ctx, node, plan)
 	case r.Kind != 0:
-		plan.Listings, err = r.findOwnListings(ctx, node)
+		if plan.Listings, err = findOwnListings(ctx, node, r.Kind, r.Identifier); err == nil && len(plan.Listings) == 0 {
+			err = problem.Errorf("%s: your institution has no listing in force for this identifier; see list get", r.Kind)
+		}
 	default:
 		plan.IDs = r.IDs
 		err = r.verifyReporters(ctx, node)
@@ -140,20 +153,13 @@ func requireOwnAndCurrent(listing *apiv1.Listing, profile *client.Profile) error
 	return nil
 }
 
-func (r Lift) findOwnListings(ctx context.Context, node liftNode) ([]*apiv1.Listing, error) {
-	subject, err := node.ListedSubject(ctx, r.Kind, r.Identifier)
+func findOwnListings(ctx context.Context, node listingFinder, kind risk.Kind, value string) ([]*apiv1.Listing, error) {
+	subject, err := node.ListedSubject(ctx, kind, value)
 	if err != nil {
 		return nil, err
 	}
 	listings, err := node.ListingsOf(ctx, subject.Kind, subject.Tokens)
-	if err != nil {
-		return nil, err
-	}
-	listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return requireOwnAndCurrent(l, node.Profile()) != nil })
-	if len(listings) == 0 {
-		return nil, problem.Errorf("%s: your institution has no listing in force for this identifier; see list get", r.Kind)
-	}
-	return listings, nil
+	return slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return requireOwnAndCurrent(l, node.Profile()) != nil }), err
 }
 
 // reporterFinder is a whole client. The console's node lacks the method, and lifts no ids.

@@ -22,6 +22,7 @@ type importResult struct {
 	usecase.ImportResult                 // with the warnings of the plan too
 	Rejects              []client.Reject // the first maxRejects, sorted by line
 	FileFormat           i18n.Text       // detected format
+	ListName             string          // empty without a file, or with a named origin
 	UnusedColumns        []string
 	Item                 risk.Item       // default values from the form
 	Tier                 risk.Tier       // default strength of evidence
@@ -60,6 +61,10 @@ func (h *Handlers) importTask(r *report, l web.Locale, isDryRun bool) func(conte
 			result.Preview = previewRows(l, plan.Rows)
 		}
 		result.ImportResult, err = plan.Apply(ctx, author, result.watcher(l, t, tried.Read))
+		err = cmp.Or(err, result.HeldBack)
+		if r.file != nil {
+			result.ListName = plan.ListName()
+		}
 		result.Warnings = slices.Concat(plan.Warnings, result.Warnings)
 		result.Item, result.Tier = plan.Template.Item, plan.Template.Body.Tier
 		result.NeedsSecondPerson = plan.NeedsSecondPerson
@@ -144,6 +149,9 @@ func importNotes(l web.Locale, result *importResult) []string {
 	notes := l.WarningLines(result.Warnings)
 	if result.FileFormat.String() != "" {
 		notes = append(notes, l.Translate("Read as: %s.", result.FileFormat))
+	}
+	if result.ListName != "" {
+		notes = append(notes, l.Translate("List name: %s.", result.ListName))
 	}
 	if len(result.UnusedColumns) > 0 {
 		notes = append(notes,

@@ -14,6 +14,10 @@ type Source struct {
 	Kinds []string // none if a program has chosen a source of another form
 }
 
+// NumberedFiles is the shared list of all files without letters in their names, such as 20270103.txt. Listings
+// without a list name would be lifted by the sync of any list.
+const NumberedFiles = "numbered-files"
+
 const separator = ": "
 
 // Parse reads a source.

@@ -50,9 +50,10 @@ The sanctions lists of the UN Security Council (--format un-xml) and of the US T
 (--format ofac-sdn, with the files sdn.csv, alt.csv and sdn_comments.csv) contain several kinds
 of identifiers. Use --kind to import only one kind.
 
-If the date in a line's "delisted" column has passed, the line is not reported. If you imported it
-earlier from the same source (see --source), its listing is lifted. With --sync, a listing is also
-lifted if its identifier is no longer in the file.
+An earlier date in a line's "expires" column shortens its listing, unless the file is older than the
+listing. If a line's "delisted" date is today or earlier, the line is not reported, and its listing
+from the same source (see --source) is lifted. With --sync, a listing is also lifted if its line is
+gone or has expired. To apply a separate notice of removal, use "risknet list lift --file".
 
 If only one institution has listed an identifier, the strictest advice for its payments is step_up
 (verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
@@ -215,6 +216,9 @@ func (o *importOptions) emit(
 			Unusual: paid.IsUnusual, Entry: result.InboxEntry,
 		}
 	}
+	if o.request.Input.Open != nil {
+		out.Source, out.Origin = plan.ListName(), overridingOrigin(cmd, plan)
+	}
 	counts, own := result.ImportResult, result.OwnList
 	if o.request.OnlyHere {
 		counts.Own = 0 // they are entries, not exceptions
@@ -224,6 +228,11 @@ func (o *importOptions) emit(
 		out.Undo = own.Id
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) {
+		if out.Source != "" {
+			cli.Printf(w, "list name: %s\n", cli.OneLine(out.Source))
+		} else if out.Origin != "" {
+			cli.Printf(w, "list origin: %s\n", cli.OneLine(out.Origin))
+		}
 		shared.PrintImport(w, counts, rejects, o.request.DryRun)
 		if own == nil {
 			return
@@ -234,6 +243,17 @@ func (o *importOptions) emit(
 		}
 		cli.Printf(w, "nothing was sent to the network; to undo this: risknet list undo %s\n", own.Id)
 	})
+}
+
+// overridingOrigin returns the origin that takes the place of a list's name, or "".
+func overridingOrigin(cmd *cobra.Command, plan *usecase.ImportPlan) string {
+	if plan.Template.Item.Origin == (risk.Origin{Kind: risk.OriginOwn}) {
+		return ""
+	}
+	if flag := cmd.Flags().Lookup("origin"); flag.Changed {
+		return flag.Value.String()
+	}
+	return client.OriginOf(plan.Rows.Format())
 }
 
 // noteUnfinished prints the result of an import that was interrupted, or that was written as a draft.

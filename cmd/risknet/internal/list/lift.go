@@ -24,23 +24,31 @@ type liftedListingsJSON struct {
 	Size   uint64   `json:"size"`            // ledger size after the change
 	Ended  []string `json:"ended,omitempty"` // had ended before, or ended with a related listing
 	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
+
+	Skipped []skippedRemovalJSON `json:"skipped,omitempty"`
 }
 
 // liftOptions holds the flags of `risknet list lift`, which ends listings before they expire.
 type liftOptions struct {
 	listings            *shared.ListingIDFlags
+	table               *cli.TableFlags
 	kind, reason, note  string
 	keepRestOfCase, yes bool
 }
 
 func newListLiftCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "lift ID … | lift --kind KIND VALUE",
+		Use:     "lift ID … | lift --kind KIND VALUE | lift --kind KIND --file FILE",
 		Aliases: []string{"remove"},
 		Short:   "Lift listings before they expire",
 		Long: `Lifts listings before they expire. Pass the ids of the listings, or pass --kind and an identifier to
 lift your own listings of that identifier. Identifiers that were reported together, on one line of a
 file, form a case. Lifting one listing lifts its whole case, unless you add --alone.
+
+With --kind, --file takes one identifier per line, or a table such as a notice of removal. If the
+table has a status or a date of removal, only its removed rows count. The command skips subjects
+that are under a complaint or on several of your lists, shows a preview, and needs a confirmation
+or --yes.
 
 When run interactively, the command asks for confirmation if it would lift more than 20 listings, if
 your listings of the identifier come from several imports, or if your other listings would then no
@@ -51,10 +59,14 @@ output shows the "risknet list undo" command to run. A listing that you lift wit
 cannot be restored, and the network rejects the same report from then on.
 ` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
+			"  risknet list lift --kind merchant --file removals.csv\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -",
 	}
 	o := &liftOptions{listings: shared.AddListingFlags(cmd)}
 	kind := cli.KindFlag(cmd, "treat the argument as an identifier of this kind, instead of a listing id")
+	o.table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
+	o.table.DefaultFormat = client.FormatValues
+	o.table.AddCodeFlag(cmd)
 	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn",
 		"why the listing is lifted: \"error\" if it was wrong, otherwise \"withdrawn\"")
 	cmd.Flags().StringVar(&o.note, "note", "", "explanation, as free text")
@@ -79,10 +91,15 @@ func (o *liftOptions) readRequest(cmd *cobra.Command, args []string) (request us
 	switch {
 	case o.kind == "":
 		request.IDs, err = o.listings.Read(cmd, args)
+		return request, err
+	case len(args) == 0 && o.listings.File != "":
+		request.File, err = o.readRemovalFile(cmd)
 	case len(args) != 1 || o.listings.File != "":
-		err = cli.Usagef("kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
+		err = cli.Usagef("kind: --kind requires exactly one identifier; to lift several, put them in a file and pass it with --file")
 	default:
 		request.Identifier = args[0]
+	}
+	if err == nil {
 		request.Kind, err = cli.ParseKind(o.kind)
 	}
 	return request, err
@@ -116,6 +133,9 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 
 func emitLift(cmd *cobra.Command, plan *usecase.LiftPlan, result changedListings) error {
 	out := liftedListingsJSON{Lifted: result.changed, Size: result.LedgerSize, Ended: result.ended}
+	for _, s := range plan.Skipped {
+		out.Skipped = append(out.Skipped, skippedRemovalJSON{s.Line, s.Subject, s.Reason.String(), s.Listings})
+	}
 	if len(out.Lifted) == 0 {
 		return cli.Emit(cmd, out, func(io.Writer) {})
 	}
@@ -131,8 +151,11 @@ func emitLift(cmd *cobra.Command, plan *usecase.LiftPlan, result changedListings
 	})
 }
 
-// confirm asks only a person at a terminal.
+// confirm asks only a person at a terminal, unless the listings were selected by a file of identifiers.
 func (o *liftOptions) confirm(cmd *cobra.Command, plan *usecase.LiftPlan) error {
+	if o.kind != "" && o.listings.File != "" {
+		return o.confirmRemovals(cmd, plan)
+	}
 	if o.yes || !plan.NeedsConfirmation || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) {
 		return nil
 	}
@@ -141,11 +164,15 @@ func (o *liftOptions) confirm(cmd *cobra.Command, plan *usecase.LiftPlan) error 
 	} else {
 		fmt.Fprintln(w, abbreviateIDList(listingIDTexts(plan.IDs)))
 	}
+	return askToLift(cmd, false, plan)
+}
+
+func askToLift(cmd *cobra.Command, yes bool, plan *usecase.LiftPlan) error {
 	count := cli.FormatCount(len(plan.IDs))
 	if plan.Reason == risk.LiftWrongReport {
-		return cli.Confirm(cmd, false, "Lift all %s as reported in error? This cannot be undone.", count)
+		return cli.Confirm(cmd, yes, "Lift all %s as reported in error? This cannot be undone.", count)
 	}
-	return cli.Confirm(cmd, false, "Lift all %s?", count)
+	return cli.Confirm(cmd, yes, "Lift all %s?", count)
 }
 
 func listingIDTexts(ids []risk.ListingID) (texts []string) {

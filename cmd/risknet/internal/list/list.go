@@ -210,8 +210,11 @@ listings, use the same filter flags as in "risknet list find". If a filtered exp
 interrupted, it prints an --after value on standard error. Run the command again with that value
 to get the rest.
 
+To keep a copy up to date with --changed-since, add --ended, or the output omits lifted listings.
+Expiry is not a change, so remove a listing from your copy once its "expires_at" has passed.
+
 ` + reporterHelp,
-		Example: "  risknet list export --format ndjson > listings.ndjson\n  risknet list export --kind phone --changed-since 2026-12-01 > phones.ndjson",
+		Example: "  risknet list export --format ndjson > listings.ndjson\n  risknet list export --kind phone --changed-since 2026-12-01 --ended > phones.ndjson",
 		Args:    cobra.NoArgs,
 	}
 	o.addFlags(cmd)

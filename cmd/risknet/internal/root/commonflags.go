@@ -21,6 +21,7 @@ var commonFlags = map[string]string{
 	"list add":         "kind code level expires note here dry-run",
 	"list import":      "kind code level expires note column here sync dry-run yes",
 	"list find":        "kind code state reporter changed-since limit",
+	"list lift":        "kind file reason note alone yes",
 	"list undo":        "since dry-run note reporter yes",
 	"list export":      "format kind code state reporter changed-since",
 	"hold ask":         "partner amount-decimal currency code note file merchant since dry-run",

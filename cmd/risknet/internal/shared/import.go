@@ -163,6 +163,9 @@ type ImportJSON struct {
 	Moved       int     `json:"moved,omitempty"`  // listings replaced because their token changed
 	Masked      int     `json:"masked,omitempty"` // records in which a personal number was masked
 
+	Source string `json:"source,omitempty"` // the list's name
+	Origin string `json:"origin,omitempty"` // the origin that takes the place of a name
+
 	LeftOut map[string]int         `json:"left_out,omitempty"` // skipped records of a published list, by reason
 	Paid    *PaymentComparisonJSON `json:"paid,omitempty"`     // comparison of the list with earlier payments
 	ImportUndoJSON

@@ -1,0 +1,225 @@
+package client
+
+import (
+	"hash/maphash"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/risk"
+)
+
+// The network applies an earlier expiry if, and only if, the report also changes the listing's content. With
+// [Importer.CorrectsExpiry], the result depends on where the expiry came from instead.
+
+// expirySource says where a record's expiry came from. Its fields are exported for package gob.
+type expirySource struct {
+	IsDefault  bool  // nobody chose the expiry, so it never shortens a listing
+	IsExplicit bool  // it was chosen for this record, so it shortens a listing that is not newer
+	AsOf       int64 // the date of the file or the row; zero means now
+}
+
+// expiryCorrections is the state of these corrections in an [importRun]. Only the reading goroutine uses it.
+type expiryCorrections struct {
+	shortening    heldRecords      // records that wait for the end of the file
+	latestExpiry  map[uint64]int64 // in the file, by the hash of a [listingKey]; nil without an expiry column
+	keySeed       maphash.Seed
+	expiryLookups int
+	longListings  *earlierListings // nil until maxExpiryLookups is exceeded
+}
+
+// maxExpiryLookups is how many records are looked up one by one, before all our listings are exported instead.
+const maxExpiryLookups = 100
+
+func (run *importRun) correctsExpiries() bool {
+	return run.CorrectsExpiry && run.node != nil && run.To != nil
+}
+
+func (run *importRun) isSingleReport() bool {
+	return run.Source == SingleReportsSource || run.Past == nil
+}
+
+func (run *importRun) startCorrections(rows *RowReader) {
+	if run.correctsExpiries() && slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "expires" }) {
+		run.latestExpiry, run.keySeed = map[uint64]int64{}, maphash.MakeSeed()
+	}
+}
+
+// recordExpiry notes a record's expiry, and where it came from.
+func (run *importRun) recordExpiry(report *Report, parts []casePart) {
+	if !run.correctsExpiries() {
+		return
+	}
+	if report.hasExpiry || run.isSingleReport() && !run.HasDefaultExpiry {
+		parts[0].expirySource = expirySource{IsExplicit: true, AsOf: report.Item.SourceDate}
+	} else {
+		parts[0].expirySource.IsDefault = run.HasDefaultExpiry && report.Delisted == 0
+	}
+	for i := 0; i < len(parts) && run.latestExpiry != nil; i++ {
+		hash := maphash.Comparable(run.keySeed, parts[i].key)
+		run.latestExpiry[hash] = max(run.latestExpiry[hash], parts[i].item.Expiry)
+	}
+}
+
+// comparisonOf returns the comparison of a command. A match tells only whether a report would extend the
+// listing, so an explicit expiry is compared as if it were newer and a millisecond later. If even that would
+// not extend the listing, the record may shorten it. An unchanged file thus needs no further request.
+func (run *importRun) comparisonOf(command *pendingCommand) *risk.Comparison {
+	c := &risk.Comparison{Reporter: run.Reporter, Items: command.items, Bodies: command.bodies}
+	if run.latestExpiry == nil {
+		return c
+	}
+	c.Items = slices.Clone(c.Items)
+	for i, source := range command.expirySources {
+		if source.IsExplicit {
+			c.Items[i].Expiry++
+			c.Items[i].SourceDate = max(c.Items[i].SourceDate, run.Template.now.UnixMilli())
+		}
+	}
+	return c
+}
+
+// sendUnbuffered sends a command as reports. The comparison only saves lookups, so its error does not matter.
+func (run *importRun) sendUnbuffered(command *pendingCommand) error {
+	var result risk.ComparisonResult
+	if run.correctsExpiries() && run.Comparer != nil && !run.isSingleReport() && len(command.items) > 0 {
+		result, _ = run.Comparer.CompareReports(run.ctx, run.comparisonOf(command))
+	}
+	if err := run.correctExpiries(command, run.usableMatches(&result)); err != nil {
+		return err
+	}
+	run.send(command)
+	return nil
+}
+
+// correctExpiries moves the records that shorten a listing from command to run.shortening, and keeps the others
+// from shortening one. It updates the indexes in matches.
+func (run *importRun) correctExpiries(command *pendingCommand, matches map[int]risk.Match) error {
+	shortening := &pendingCommand{}
+	for start, end := 0, 0; start < len(command.items); start = end {
+		end = reportEnd(command.items, start)
+		formerStart := start + len(shortening.items)
+		match, isMatched := matches[formerStart]
+		source := command.expirySources[start]
+		if source.IsExplicit && !match.Extends || source.IsDefault && !isMatched {
+			shortens, err := run.correctExpiry(command, start, end)
+			if err != nil {
+				return err
+			}
+			if shortens {
+				shortening.add(command.sourceRows[start], command.parts(start, end))
+				command.remove(start, end)
+				delete(matches, formerStart)
+				end = start
+				continue
+			}
+		}
+		if isMatched && formerStart != start {
+			delete(matches, formerStart)
+			matches[start] = match
+		}
+	}
+	if len(shortening.items) == 0 {
+		return nil
+	}
+	run.startMarking()
+	return run.shortening.add(shortening)
+}
+
+// correctExpiry reports whether a record shortens its listing. If the record ends earlier but must not shorten
+// the listing, it gets the listing's expiry.
+func (run *importRun) correctExpiry(command *pendingCommand, start, end int) (shortens bool, err error) {
+	parts := command.parts(start, end)
+	listing, err := run.findLongestListing(parts)
+	if err != nil || listing == nil || listing.expiry <= parts[0].item.Expiry {
+		return false, err
+	}
+	if source := parts[0].expirySource; source.IsExplicit {
+		if source.AsOf == 0 || source.AsOf >= listing.sourceDate {
+			return true, nil
+		}
+		run.count(&run.result.Kept)
+	}
+	err = run.inheritExpiry(parts, listing.expiry)
+	for i := range parts {
+		command.items[start+i].Expiry = parts[i].item.Expiry
+	}
+	return false, err
+}
+
+// findLongestListing returns the current listing with the latest expiry that a record would update, or nil.
+func (run *importRun) findLongestListing(parts []casePart) (longest *earlierListing, err error) {
+	tokens := make([][]risk.TokenLookup, len(parts))
+	for i := range parts {
+		tokens[i] = []risk.TokenLookup{{Token: parts[i].key.token}} // a node finds listings by the token alone
+	}
+	index := run.longListings
+	if run.expiryLookups++; run.expiryLookups <= maxExpiryLookups || run.Past == nil {
+		index, err = run.lookupEarlierListings(parts, tokens)
+	} else if index == nil {
+		index, err = run.exportLongListings()
+		run.longListings = index
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range continuedReports(run.matchListings(index, parts, tokens), parts) {
+		if r[0].isCurrent && (longest == nil || r[0].expiry > longest.expiry) {
+			longest = r[0].earlierListing
+		}
+	}
+	return longest, nil
+}
+
+// exportLongListings indexes the listings that the file could shorten. It asks for ended listings too, because
+// the export otherwise omits those that are suspended or not yet in force.
+func (run *importRun) exportLongListings() (*earlierListings, error) {
+	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
+	return index, run.exportOwn(run.ctx, run.Past, true, func(l *apiv1.Listing) error {
+		if decided.HasEnded(l, run.Template.now) || run.latestExpiry == nil && l.ExpiresAtMs <= run.Template.Item.Expiry {
+			return nil
+		}
+		return run.indexListing(index, l)
+	})
+}
+
+// sendShortening sends a command of run.shortening twice. The first copy has a different review date, so that the
+// network accepts the earlier expiry. The second restores the file's content, or the next import would revise it.
+// If we crash in between, the next import does so.
+func (run *importRun) sendShortening(command *pendingCommand) error {
+	changed, original := newPendingCommand(), newPendingCommand()
+	for start, end := 0, 0; start < len(command.items); start = end {
+		end = reportEnd(command.items, start)
+		parts := command.parts(start, end)
+		if run.hasLaterRow(parts) {
+			run.count(&run.result.Unchanged)
+			continue
+		}
+		original.add(command.sourceRows[start], parts)
+		halfway := (run.Template.now.UnixMilli() + parts[0].item.Expiry) / 2 // as by default
+		for i := range parts {
+			if err := parts[i].editBody(func(content *risk.ListingBody) { content.Review = halfway }); err != nil {
+				return err
+			}
+		}
+		changed.add(command.sourceRows[start], parts)
+	}
+	if run.Past == nil || len(changed.items) == 0 { // without Past, the caller accepts only one command
+		run.send(changed)
+		return nil
+	}
+	run.waitForCommands()
+	if _, err := sendItems(run.ctx, run.To, changed.items, changed.bodies); err != nil && !isAddedToDraft(err) {
+		return err
+	}
+	run.send(original)
+	return nil
+}
+
+// hasLaterRow reports whether the file also lists a record's identifiers until a later time. The two rows would
+// otherwise shorten and extend the listing in turn.
+func (run *importRun) hasLaterRow(parts []casePart) bool {
+	return run.latestExpiry != nil && !slices.ContainsFunc(parts, func(p casePart) bool {
+		return run.latestExpiry[maphash.Comparable(run.keySeed, p.key)] <= p.item.Expiry
+	})
+}

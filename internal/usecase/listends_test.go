@@ -1,0 +1,396 @@
+//go:build guides
+
+package usecase_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/risk"
+)
+
+const defaultDays = 30
+
+// lister imports lists of merchants. Its imports have one time, so that their expiries are whole days apart.
+type lister struct {
+	t      *testing.T
+	c      *client.Client
+	author *client.Author
+	now    time.Time
+	files  int
+}
+
+func newLister(t *testing.T, n *network, profile string) *lister {
+	c := n.connect(profile)
+	return &lister{t: t, c: c, author: n.author(c), now: time.Now().Truncate(time.Second)}
+}
+
+func (l *lister) inDays(days int) string {
+	return l.now.Add(time.Duration(days) * 24 * time.Hour).UTC().Format(time.RFC3339)
+}
+
+// file returns the import of a file that is newer than the earlier ones.
+func (l *lister) file(name string, lines ...string) usecase.Import {
+	l.files++
+	request := importOf(risk.KindMerchant, name, strings.Join(lines, "\n")+"\n")
+	request.Template = client.NewReport(risk.KindMerchant, l.now)
+	request.Input.ModTime = l.now.Add(-time.Hour + time.Duration(l.files)*time.Second)
+	return request
+}
+
+func (l *lister) sync(name string, lines ...string) usecase.Import {
+	request := l.file(name, lines...)
+	request.Sync = true
+	return request
+}
+
+func (l *lister) apply(request usecase.Import) usecase.ImportResult {
+	l.t.Helper()
+	return applyImport(l.t, l.c, l.author, request)
+}
+
+func (l *lister) lift(lines ...string) *usecase.LiftPlan {
+	l.t.Helper()
+	input := l.file("notice.csv", lines...).Input
+	plan, err := usecase.Lift{Kind: risk.KindMerchant, File: &input, Reason: risk.LiftWithdrawn}.Plan(l.t.Context(), l.c)
+	must(l.t, err)
+	_, err = plan.Apply(l.t.Context(), l.author, nil)
+	must(l.t, err)
+	return plan
+}
+
+func (l *lister) undo(result usecase.ImportResult) {
+	l.t.Helper()
+	plan, err := usecase.Undo{From: result.From, To: result.Size}.Plan(l.t.Context(), l.c, nil)
+	must(l.t, err)
+	_, err = plan.Apply(l.t.Context(), l.author, nil)
+	must(l.t, err)
+}
+
+func (l *lister) current(merchant string) []*apiv1.Listing {
+	l.t.Helper()
+	listings, err := l.c.Listings(l.t.Context(), risk.KindMerchant, merchant, 0)
+	must(l.t, err)
+	return slices.DeleteFunc(listings, func(listing *apiv1.Listing) bool { return decided.HasEnded(listing, time.Now()) })
+}
+
+// want verifies in how many days each of a merchant's current listings ends.
+func (l *lister) want(merchant string, days ...int) {
+	l.t.Helper()
+	var got []int
+	for _, listing := range l.current(merchant) {
+		got = append(got, int(time.UnixMilli(listing.ExpiresAtMs).Sub(l.now).Round(24*time.Hour)/(24*time.Hour)))
+	}
+	slices.Sort(got)
+	slices.Sort(days)
+	if !slices.Equal(got, days) {
+		l.t.Fatalf("the listings of %s end in %v days, want %v", merchant, got, days)
+	}
+}
+
+type modelKey struct{ list, merchant string }
+
+type modelListing struct {
+	days          int
+	note          string
+	isFromOldFile bool
+}
+
+type modelRow struct {
+	days      int // zero for the default lifetime; negative for a past expiry
+	note      string
+	isRemoved bool
+}
+
+type listModel map[modelKey]modelListing
+
+// applyRow applies a row, or its absence. It reports whether an undo reverts the change.
+func (m listModel) applyRow(key modelKey, row *modelRow, isSync, isOld bool) (canUndo bool) {
+	listing, isListed := m[key]
+	mayEnd := !isOld || listing.isFromOldFile
+	if row == nil || row.isRemoved || row.days < 0 {
+		if isListed && (row != nil && row.isRemoved || isSync && mayEnd) {
+			delete(m, key)
+			return true
+		}
+		return false
+	}
+	next := modelListing{days: row.days, note: row.note, isFromOldFile: isOld && (!isListed || listing.isFromOldFile)}
+	if row.days == 0 {
+		next.days = defaultDays
+	}
+	shortens := next.days < listing.days && row.days > 0 && mayEnd
+	extends := next.days > listing.days && !isOld
+	if isListed && !shortens && !extends {
+		next.days = listing.days
+	}
+	canUndo = !isListed || shortens || next.note != listing.note
+	if canUndo || extends {
+		m[key] = next
+	}
+	return canUndo
+}
+
+// playFile imports a random file of one list, and sometimes undoes it.
+func (m listModel) playFile(l *lister, random *rand.Rand, merchants []string) {
+	list := []string{"fraud.csv", "20270103.csv"}[random.IntN(2)]
+	isSync, isOld := random.IntN(2) == 0, random.IntN(5) == 0
+	lines, before := []string{"merchant,expires,note,delisted"}, maps.Clone(m)
+	var reverted []modelKey
+	for _, merchant := range merchants {
+		var row *modelRow
+		if random.IntN(6) > 0 {
+			row = &modelRow{days: []int{0, 0, -2, 3, 10, 100, 300, 300}[random.IntN(8)], note: []string{"a", "a", "a", "b"}[random.IntN(4)]}
+			var expires, delisted string
+			if row.days != 0 {
+				expires = l.inDays(row.days)
+			}
+			if row.isRemoved = row.days >= 0 && random.IntN(8) == 0; row.isRemoved {
+				delisted = l.now.Format(time.DateOnly)
+			}
+			lines = append(lines, strings.Join([]string{merchant, expires, row.note, delisted}, ","))
+		}
+		if key := (modelKey{list, merchant}); m.applyRow(key, row, isSync, isOld) {
+			reverted = append(reverted, key)
+		}
+	}
+	request := l.file(list, lines...)
+	request.Sync, request.Anyway, request.Input.Options.Format = isSync, true, client.FormatCSV
+	if isOld {
+		request.Input.ModTime = l.now.Add(-2 * time.Hour)
+	}
+	l.t.Logf("%s (sync %v, old %v): %q", list, isSync, isOld, lines[1:])
+	result := l.apply(request)
+	if result.CanUndo != (len(reverted) > 0) {
+		l.t.Fatalf("CanUndo is %v, but the model has changed %v", result.CanUndo, reverted)
+	}
+	if !result.CanUndo || random.IntN(4) > 0 {
+		return
+	}
+	l.t.Log("undo")
+	l.undo(result)
+	for _, key := range reverted {
+		if m[key] = before[key]; m[key].days == 0 {
+			delete(m, key)
+		}
+	}
+}
+
+func (m listModel) keysOf(merchant string) []modelKey {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(m)), func(key modelKey) bool { return key.merchant != merchant })
+}
+
+func TestListEndsAgreeWithTheModel(t *testing.T) {
+	t.Parallel()
+	// The games are short, because the network keeps only eight parallel listings of a subject, ended ones included.
+	for seed := range uint64(12) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			l := newLister(t, startNetwork(t, 1), "hub")
+			random, model := rand.New(rand.NewPCG(seed, 0)), listModel{}
+			merchants := []string{"0102/A", "0102/B", "0102/C", "0102/D"} // too few for the guard against another list
+			for range 25 {
+				if merchant := merchants[random.IntN(len(merchants))]; random.IntN(8) == 0 {
+					t.Log("lift", merchant)
+					l.lift(merchant)
+					if keys := model.keysOf(merchant); len(keys) == 1 {
+						delete(model, keys[0])
+					}
+				} else {
+					model.playFile(l, random, merchants)
+				}
+				for _, merchant := range merchants {
+					var days []int
+					for _, key := range model.keysOf(merchant) {
+						days = append(days, model[key].days)
+					}
+					l.want(merchant, days...)
+				}
+			}
+		})
+	}
+}
+
+func TestShortening(t *testing.T) {
+	t.Parallel()
+	n := startNetwork(t, 1)
+	run := func(name string, test func(t *testing.T, l *lister)) {
+		t.Run(name, func(t *testing.T) { test(t, newLister(t, n, "hub")) })
+	}
+
+	run("a long list revises only its corrected rows, and only once", func(t *testing.T, l *lister) {
+		table := func(corrected int) []string {
+			lines := []string{"merchant,expires"}
+			for i := range 3 * risk.MaxItems {
+				days := 300
+				if i%10 == 3 {
+					days = corrected
+				}
+				lines = append(lines, fmt.Sprintf("0102/LONG%d,%s", i, l.inDays(days)))
+			}
+			return lines
+		}
+		l.apply(l.sync("long.csv", table(300)...))
+		corrected := l.apply(l.sync("long.csv", table(3)...))
+		if corrected.Revised != 154 || corrected.Unchanged != corrected.Read-154 {
+			t.Errorf("the correction: %+v", corrected.ImportResult)
+		}
+		if again := l.apply(l.sync("long.csv", table(3)...)); again.Unchanged != again.Read || again.CanUndo {
+			t.Errorf("the next night: %+v", again.ImportResult)
+		}
+		l.want("0102/LONG3", 3)
+		l.want("0102/LONG1533", 3)
+		l.want("0102/LONG1534", 300)
+		l.undo(corrected)
+		l.want("0102/LONG3", 300)
+		l.want("0102/LONG1533", 300)
+	})
+
+	run("a case is shortened, and its past expiry does not hold back a sync", func(t *testing.T, l *lister) {
+		table := func(days int) usecase.Import {
+			return l.sync("cases.csv", "merchant,phone,code,expires", "0102/CASE,13800138000,12,"+l.inDays(days), "0102/OTHER,,13,")
+		}
+		l.apply(table(300))
+		l.apply(table(3))
+		l.want("0102/CASE", 3)
+		must(t, l.apply(table(-2)).HeldBack)
+		l.want("0102/CASE")
+	})
+
+	run("past expiries do not get around the size guard", func(t *testing.T, l *lister) {
+		l.apply(l.sync("cards.csv", "merchant,expires", "0102/GUARDED,"+l.inDays(300)))
+		if result := l.apply(l.sync("cards.csv", "merchant,expires", "0102/GUARDED,"+l.inDays(-2))); result.HeldBack == nil {
+			t.Error("the sync was not held back")
+		}
+		l.want("0102/GUARDED", 300)
+	})
+
+	run("of two rows, the later end applies", func(t *testing.T, l *lister) {
+		for night := range 3 {
+			result := l.apply(l.file("twice.csv", "merchant,expires", "0102/TWICE,"+l.inDays(300), "0102/TWICE,"+l.inDays(3)))
+			if l.want("0102/TWICE", 300); result.Revised > 0 {
+				t.Errorf("night %d has revised the listing", night)
+			}
+		}
+	})
+
+	run("a row's period shortens even if it equals the default", func(_ *testing.T, l *lister) {
+		l.apply(l.file("period.csv", "merchant,expires", "0102/PERIOD,300d"))
+		l.apply(l.file("period.csv", "merchant,expires", "0102/PERIOD,720h"))
+		l.want("0102/PERIOD", defaultDays)
+	})
+
+	run("a single report with --here shortens its listing", func(t *testing.T, l *lister) {
+		for _, days := range []int{300, 3} {
+			request := usecase.Import{Template: client.NewReport(risk.KindDevice, l.now), HasChosenExpiry: true, Here: new(risk.Deny)}
+			request.Input.Value = "single"
+			must(t, request.Template.Set("expires", l.inDays(days)))
+			l.apply(request)
+		}
+		listings, err := l.c.Listings(t.Context(), risk.KindDevice, "single", 0)
+		must(t, err)
+		if want := l.now.Add(72 * time.Hour).UnixMilli(); len(listings) != 1 || listings[0].ExpiresAtMs != want {
+			t.Errorf("got %v, want one listing that ends at %d", listings, want)
+		}
+	})
+
+	run("a program shortens with one command, but not by default", func(t *testing.T, l *lister) {
+		for _, step := range []struct {
+			expires, note string
+			days          int
+		}{{"300d", "a", 300}, {"", "b", 300}, {"10d", "b", 10}, {"3d", "b", 3}} {
+			request := usecase.Import{Template: client.NewReport(0, l.now), HasChosenExpiry: step.expires != "", Source: "program/p"}
+			request.Input.Case = map[string]string{"merchant": "0102/PROGRAM"}
+			must(t, request.Template.Set("expires", step.expires))
+			must(t, request.Template.Set("note", step.note))
+			plan, err := request.Plan(t.Context(), l.c)
+			must(t, err)
+			command, err := plan.Command(t.Context())
+			must(t, err)
+			signed, err := command.Sign(l.author)
+			must(t, err)
+			_, err = l.author.Send(t.Context(), signed)
+			must(t, err)
+			l.want("0102/PROGRAM", step.days)
+		}
+	})
+
+	run("a numbered file takes over the listings without a list name", func(t *testing.T, l *lister) {
+		pipe := l.file("", "merchant,code,expires", "0102/KEPT,15,300d", "0102/ALSO,15,300d", "0102/GONE,15,300d")
+		l.apply(pipe) // as an earlier release imported a numbered file
+		must(t, l.apply(l.sync("20270104.csv", "merchant,code", "0102/KEPT,15", "0102/ALSO,15")).HeldBack)
+		must(t, l.apply(l.sync("nightly.csv", "merchant,code", "0102/NIGHTLY,15")).HeldBack)
+		l.want("0102/KEPT", 300)
+		l.want("0102/GONE")
+	})
+
+	run("a numbered file moves a case without a list name, with its exception", func(t *testing.T, l *lister) {
+		pipe := l.file("", "merchant,device,code,expires", "0102/MOVES,moves,16,300d")
+		pipe.Here = new(risk.HoldFunds)
+		l.apply(pipe)
+		old := l.current("0102/MOVES")[0]
+		moved := l.apply(l.file("20270104.csv", "merchant,device,code", "0102/MOVES,moves,16"))
+		l.want("0102/MOVES", 300)
+		id, err := risk.ParseItemID(l.current("0102/MOVES")[0].Id)
+		must(t, err)
+		if e := exceptionOf(t, l.c, "moves"); moved.Moved != 1 || e.ListedAtLeaf < id.Leaf {
+			t.Errorf("moved %d, and the exception of %s is %v", moved.Moved, id, e)
+		}
+		l.undo(moved)
+		if restored := l.current("0102/MOVES"); len(restored) != 1 || restored[0].Id != old.Id {
+			t.Errorf("after the undo: %v", restored)
+		}
+	})
+}
+
+func TestNoticeOfRemoval(t *testing.T) {
+	t.Parallel()
+	n := startNetwork(t, 1)
+	l := newLister(t, n, "hub")
+	today := l.now.Format(time.DateOnly)
+	for i, notice := range [][]string{
+		{"商户号,解除日期", "%s," + today},
+		{"商户号,状态", "%s,已解除"},
+		{"商户号,状态,是否解除", "%s,正常,是"},
+		{"merchant,deleted", "%s," + today},
+	} {
+		merchant := fmt.Sprint("0102/NOTICE", i)
+		notice[1] = fmt.Sprintf(notice[1], merchant)
+		l.apply(l.file("fraud.csv", "商户号,风险类型", merchant+",12"))
+		if result := l.apply(l.file("notice.csv", notice...)); result.HeldBack == nil || result.Accepted > 0 {
+			t.Errorf("%q was imported without an error: %+v", notice, result.ImportResult)
+		}
+		l.lift(notice...)
+		l.want(merchant)
+		must(t, l.apply(l.file("notice.csv", notice...)).HeldBack)
+	}
+
+	l.apply(l.file("fraud.txt", "0102/ONE", "0102/BOTH", "0102/DISPUTED", "0102/STAYS", "0102/LATER"))
+	l.apply(l.file("other.txt", "0102/BOTH"))
+	disputed, err := risk.ParseItemID(l.current("0102/DISPUTED")[0].Id)
+	must(t, err)
+	_, id := client.NewComplaintReceipt()
+	filing := risk.Filing{Listing: disputed, Complaint: id, Ground: risk.WrongFacts}
+	_, err = client.Complain(t.Context(), l.author, []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
+	must(t, err)
+	plan := l.lift("merchant,delisted", "0102/ONE,"+today, "0102/ONE,"+today, "0102/BOTH,"+today, "0102/DISPUTED,"+today,
+		"0102/STAYS,", "0102/LATER,"+l.inDays(5), "0102/UNKNOWN,"+today, "4711,"+today)
+	var skipped []int
+	for _, s := range plan.Skipped {
+		skipped = append(skipped, s.Line)
+	}
+	if len(plan.IDs) != 1 || !plan.CanUndo || !slices.Equal(skipped, []int{4, 5, 7, 8, 9}) {
+		t.Errorf("lifted %v and skipped %v", plan.IDs, plan.Skipped)
+	}
+	l.want("0102/ONE")
+	l.want("0102/BOTH", defaultDays, defaultDays)
+	l.want("0102/STAYS", defaultDays)
+}

@@ -1,0 +1,185 @@
+package usecase
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+// removal is a record in a notice of removal.
+type removal struct {
+	line    int
+	values  map[risk.Kind]string
+	hasDate bool
+	err     error // why the record removes nothing
+}
+
+// SkippedRemoval is a record whose subject a lift leaves as it is.
+type SkippedRemoval struct {
+	Line     int
+	Subject  string // personal numbers are masked
+	Reason   i18n.Text
+	Listings []string // the ids of the institution's listings that stay
+}
+
+// readRemovals returns the removed rows of a table, or all records if the file has no column that marks them.
+func readRemovals(in Input, template client.Report) (removals []removal, err error) {
+	in.Options.OnlyRemoved = true
+	rows, err := in.rows(&template)
+	if err != nil {
+		return nil, err
+	}
+	rows.Peek() // finds the order of day and month
+	for {
+		row, err := rows.Next()
+		if errors.Is(err, io.EOF) {
+			return removals, nil
+		}
+		if err != nil {
+			return nil, problem.Errorf("read line %d: %w", rows.LineOf(row), err)
+		}
+		removals = append(removals, parseRemoval(template, rows.Columns, row))
+	}
+}
+
+func parseRemoval(report client.Report, columns []client.Column, row client.Row) removal {
+	r := removal{line: row.Line, values: map[risk.Kind]string{}, err: row.Err()}
+	var chain string
+	for i := 0; i < len(columns) && row.Fault == ""; i++ {
+		field, cell := columns[i].Field, row.Cells[i]
+		switch kind, kindErr := risk.ParseKind(field); {
+		case cell == "":
+		case kindErr == nil:
+			r.values[kind] = cell
+		case field == "value":
+			r.values[report.Kind] = cell
+		case field == "chain":
+			chain = cell + ":"
+		case field == "delisted":
+			r.hasDate, r.err = true, report.Set(field, cell)
+		}
+	}
+	if address, hasWallet := r.values[risk.KindWallet]; hasWallet {
+		r.values[risk.KindWallet] = chain + address
+	}
+	if report.Delisted > wallclock.Now().UnixMilli() {
+		r.err = problem.Errorf("its date of removal is in the future")
+	}
+	return r
+}
+
+// selectRemoved adds the listings of a file's subjects to the plan. It skips a subject if a person should decide.
+func (r Lift) selectRemoved(ctx context.Context, node listingFinder, plan *LiftPlan) error {
+	removals, err := readRemovals(*r.File, client.NewReport(r.Kind, wallclock.Now()))
+	if err != nil {
+		return err
+	}
+	if len(removals) == 0 {
+		return problem.Errorf("file: it has no identifiers, or no row that is marked as removed; to lift every row, leave out the status or date column with --column NAME=-")
+	}
+	isSelected := map[string]bool{}
+	for _, removed := range removals {
+		value := removed.values[r.Kind]
+		var listings []*apiv1.Listing
+		if removed.err == nil {
+			listings, removed.err = findOwnListings(ctx, node, r.Kind, value)
+		}
+		if _, isOfNode := errors.AsType[*client.CallError](removed.err); isOfNode || ctx.Err() != nil {
+			return errors.Join(removed.err, ctx.Err())
+		}
+		if reason := whyNotLifted(listings, removed.err); reason != nil {
+			skipped := SkippedRemoval{Line: removed.line, Subject: mask.Text(value), Reason: CauseText(reason)}
+			for _, l := range listings {
+				skipped.Listings = append(skipped.Listings, l.Id)
+			}
+			plan.Skipped = append(plan.Skipped, skipped)
+			continue
+		}
+		for _, l := range listings {
+			if !isSelected[l.Id] {
+				isSelected[l.Id] = true
+				plan.Listings = append(plan.Listings, l)
+			}
+		}
+	}
+	return nil
+}
+
+func whyNotLifted(listings []*apiv1.Listing, err error) error {
+	isDisputed := func(l *apiv1.Listing) bool { return l.VerifiesFromMs != 0 } // even if it is suspended
+	isOnOtherList := func(l *apiv1.Listing) bool {
+		return l.Origin != listings[0].Origin || l.OriginRef != listings[0].OriginRef
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(listings) == 0:
+		return problem.Errorf("you do not list it")
+	case slices.ContainsFunc(listings, isDisputed):
+		return problem.Errorf("a complaint about it is open, and a lift would concede the complaint")
+	case slices.ContainsFunc(listings, isOnOtherList):
+		return problem.Errorf("it is on several of your lists")
+	}
+	return nil
+}
+
+// mayBeNotice reports whether the first rows of an import are all removals. Rows with a status such as "lifted"
+// are skipped by the reader.
+func (p *ImportPlan) mayBeNotice() bool {
+	isAddition := func(row client.Row) bool {
+		r := parseRemoval(p.Template, p.Rows.Columns, row)
+		return row.Fault == "" && (!r.hasDate || r.err != nil)
+	}
+	if p.request.OnlyHere || p.request.IsOffline || slices.ContainsFunc(p.Rows.Peek(), isAddition) {
+		return false
+	}
+	return p.Rows.HasDelistingDates() || len(p.Rows.SkippedByReason()) > 0
+}
+
+// refuseIneffectiveNotice is for an import that has only removals, and has lifted nothing. It returns an error if
+// the institution still lists one of the subjects.
+func (p *ImportPlan) refuseIneffectiveNotice(ctx context.Context) error {
+	node, canFind := p.node.(listingFinder)
+	for i := 0; canFind && i < len(p.removals); i++ {
+		removed := &p.removals[i]
+		for _, kind := range slices.Sorted(maps.Keys(removed.values)) {
+			listings, err := findOwnListings(ctx, node, kind, removed.values[kind])
+			if _, isOfNode := errors.AsType[*client.CallError](err); isOfNode {
+				return err
+			}
+			if len(listings) > 0 && removed.err == nil {
+				return problem.Errorf("file: it has only removals, but nothing was lifted, and you still list the subject on line %d; to lift the removed subjects from any of your lists, run %s",
+					removed.line, p.request.Input.liftCommand(kind))
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// liftCommand returns the command that reads the input as this import does, and lifts its subjects.
+func (in *Input) liftCommand(kind risk.Kind) string {
+	command := "risknet list lift --kind " + kind.String()
+	addFlag := func(name, value string) {
+		if value != "" {
+			command += " --" + name + " " + problem.ShellQuote(value)
+		}
+	}
+	addFlag("file", cmp.Or(in.Name, "-"))
+	addFlag("sheet", in.Options.Sheet)
+	addFlag("institution-code", in.Options.InstitutionCode)
+	for _, column := range in.Options.Columns {
+		addFlag("column", column.Name+"="+column.Field)
+	}
+	return command
+}
