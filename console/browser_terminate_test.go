@@ -49,12 +49,16 @@ func TestOfficerTerminatesAMerchant(t *testing.T) {
 	press("#terminate", kb.Enter)
 	chrome.checkPage("form", "#merchant")
 	form := address()
+	lastDay, err := time.Parse(time.DateOnly, readPage(chrome, chromedp.Evaluate[string](`document.querySelector("#expires").value`)))
+	if days := time.Until(lastDay).Hours() / 24; err != nil || days < 1822 || days > 1828 {
+		t.Errorf("the form offers %s, want five years (%v)", lastDay, err)
+	}
 	press("#merchant", desktest.Shop)
 	for _, kind := range []string{"company", "person", "account", "phone"} {
 		press("#"+kind, owner[kind])
 	}
 	press("#reference", "TM-17", kb.Enter)
-	chrome.checkPage("preview", "#row", owner["person"], time.Now().AddDate(5, 0, -1).Format("2006"))
+	chrome.checkPage("preview", "#row", owner["person"])
 	preview := address()
 	press("#go", kb.Enter)
 	chrome.checkPage("proposed", "#withdraw", "Terminate a merchant")

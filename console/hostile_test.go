@@ -66,6 +66,7 @@ func TestHostileTextsAreEscaped(t *testing.T) {
 			"decisions":  web.get(200, "decisions"),
 			"decision":   web.get(200, "decisions/"+decisionID),
 			"comparison": web.waitForPage("comparison/0"),
+			"terminate":  web.post(400, "terminate?subject="+strings.Replace(testSubject, "phone", "merchant", 1), "reference", hostileText),
 			"network":    web.get(200, "network"),
 			"rules":      web.get(200, "rules"),
 		} {
