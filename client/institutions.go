@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/format/walletname"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -169,7 +170,18 @@ func (u UnlistedCode) suggest(codes *token.Codes) i18n.Text {
 	if current := codes.Current(u.Kind, u.Code); current != "" {
 		return i18n.Textf("{unlisted codes}use %s", current)
 	}
+	if known := u.knownOperator(); known != "" {
+		return i18n.Textf("checks that name the operator %[1]s will not match; report the wallet as %[1]s:NUMBER", known)
+	}
 	return i18n.Textf("see risknet institution code list%s", rules.SuggestText(u.Code, codes.InUse(u.Kind)))
+}
+
+// knownOperator returns the wallet operator of which the code is another spelling, or "".
+func (u UnlistedCode) knownOperator() string {
+	if known := walletname.Operator(u.Code); u.Kind == risk.KindWallet && known != u.Code {
+		return known
+	}
+	return ""
 }
 
 // countInstitutionCode counts a record whose institution code is unknown or retired. It returns
@@ -179,10 +191,10 @@ func (run *importRun) countInstitutionCode(s token.Subject) error {
 		return nil
 	}
 	state, code := run.Keys.codes.StateOf(s.Kind, s.Value)
-	if state == token.CodeKnown {
+	unlisted := UnlistedCode{Kind: s.Kind, Code: cmp.Or(s.WalletAlias(), code), Retired: state == token.CodeRetired}
+	if state == token.CodeKnown && unlisted.Code == code {
 		return nil
 	}
-	unlisted := UnlistedCode{Kind: s.Kind, Code: code, Retired: state == token.CodeRetired}
 	if run.Keys.codes.IsComplete() && run.Keys.codes.Current(s.Kind, code) == "" {
 		return unlisted.refuse(run.Keys.codes)
 	}
@@ -195,7 +207,7 @@ func (run *importRun) countInstitutionCode(s token.Subject) error {
 
 // refuse returns the error for a record with a code that has no replacement.
 func (u UnlistedCode) refuse(codes *token.Codes) error {
-	similar := rules.SuggestText(u.Code, codes.InUse(u.Kind))
+	similar := rules.SuggestText(cmp.Or(u.knownOperator(), u.Code), codes.InUse(u.Kind))
 	if u.Retired {
 		return problem.Errorf("%s: the institution code %q is retired; see risknet institution code list%s", u.Kind, u.Code, similar)
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/format/walletname"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/ui/tally"
@@ -472,49 +472,17 @@ func walletBrand(columns []Column, row *Row) string {
 	return name
 }
 
-// reportOnlyWallets are the names of wallets that reports know, but package token does not. They
-// cannot move there: that would change the tokens of wallets that are listed under these names.
-var reportOnlyWallets = []struct {
-	name     string
-	spelling *regexp.Regexp
-}{
-	{"wechatpayhk", walletSpelling(`(?:wechat|weixin|微信)(?:pay|支付)?(?:港币|港幣|港元|香港|hkd?|hongkong)`)},
-	{"alipayhk", walletSpelling(`(?:alipay|支付宝|支付寶)(?:港币|港幣|港元|香港|hkd?|hongkong)`)},
-	{"payme", walletSpelling(`payme(?:by|from)?hsbc|(?:hsbc|汇丰|滙豐|匯豐)payme`)},
-	{"liquidpay", walletSpelling(`liquidpay`)},
-	{"boost", walletSpelling(`boost`)},
-	{"tapgo", walletSpelling(`tap(?:and|n)?go(?:拍住[赏賞])?|拍住[赏賞]`)},
-}
-
-func walletSpelling(pattern string) *regexp.Regexp {
-	return regexp.MustCompile(`^(?:` + pattern + `)(?:e?wallet|电子钱包|钱包|錢包)?$`)
-}
-
 // reportedWallet returns the name of a wallet in reports, or "" if text cannot be such a name.
 // isKnown reports whether the wallet is built in.
 func reportedWallet(text string) (name string, isKnown bool) {
 	name, isKnown = token.WalletOperator(text)
-	brand, _, hasNote := strings.Cut(text, "(") // as in 微信(港币钱包) or Boost (Malaysia)
-	if isKnown && !hasNote {
+	if isKnown && !strings.Contains(text, "(") {
 		return name, true
 	}
-	whole := foldWalletName(text)
-	brand = foldWalletName(brand)
-	for _, wallet := range reportOnlyWallets {
-		if wallet.spelling.MatchString(whole) || wallet.spelling.MatchString(brand) {
-			return wallet.name, true
-		}
+	if operator := walletname.Operator(text); operator != "" {
+		return operator, true
 	}
 	return name, isKnown
-}
-
-func foldWalletName(text string) string {
-	return strings.Map(func(c rune) rune {
-		if unicode.IsLetter(c) || unicode.IsDigit(c) {
-			return unicode.ToLower(c)
-		}
-		return -1
-	}, text)
 }
 
 // isDomesticWallet reports whether a wallet that counted as domestic is known to be so. A note after

@@ -16,7 +16,7 @@ func SourceOf(r *store.Reader) check.Source { return serving.Source(r) }
 // transaction. It runs on the goroutine that applies entries, after the commit and before receipts are
 // sent. So by the time a caller gets a receipt, the view reflects the caller's command.
 func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
-	if changes.ScopesChanged || changes.EpochsChanged {
+	if changes.ScopesChanged || changes.EpochsChanged || changes.Protocol != 0 {
 		// Update the keys before the view; see Service.answer in package serving.
 		n.refreshKeys()
 	}

@@ -292,10 +292,16 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 // UnknownCode returns a note that says that an institution code is not in the directory. The note
 // is added to the answer of a check.
 func UnknownCode(kind risk.Kind, code string) string {
+	if text, isAlias := walletAliasNote(code); isAlias {
+		return text.String()
+	}
 	return fmt.Sprintf("no institution has the code %q, so this %s was looked up under that code only; run risknet institution code list to see all codes", code, kind)
 }
 
 // UnknownCodeChinese is [UnknownCode] in Chinese.
 func UnknownCodeChinese(code string) string {
+	if text, isAlias := walletAliasNote(code); isAlias {
+		return text.Chinese()
+	}
 	return fmt.Sprintf(i18n.Chinese("no institution has the code %s, so only that code was looked up; check the code, or ask the hub to add it"), code)
 }

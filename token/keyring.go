@@ -19,6 +19,8 @@ type Keyring struct {
 	listsPlainForms bool      // listings can have the token of a plain form
 	codes           *Codes    // the directory of institution codes, or nil
 
+	findsWalletAliases bool // see walletAliasProtocol
+
 	// borrowed holds a state of each hasher. It is set only in the private copy that AppendManyLookups uses.
 	borrowed [risk.MaxLiveEpochs]*state
 }
@@ -46,7 +48,10 @@ func NewKeyring(keys ...Key) (*Keyring, error) {
 // Before version 3, listings use the first release's normal forms, because some programs support
 // only those. A keyring from [NewKeyring] also uses the old forms.
 func (r *Keyring) ForProtocol(protocol uint32) *Keyring {
-	return &Keyring{hashers: r.hashers, newForms: protocol >= newFormsProtocol, listsPlainForms: protocol >= risk.FirstProtocolWithPlainTokens, codes: r.codes}
+	return &Keyring{
+		hashers: r.hashers, newForms: protocol >= newFormsProtocol, listsPlainForms: protocol >= risk.FirstProtocolWithPlainTokens,
+		findsWalletAliases: protocol >= walletAliasProtocol, codes: r.codes,
+	}
 }
 
 // Newest returns the newest epoch, which new listings use.
@@ -122,6 +127,7 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //   - for an account whose number is a card number, the card;
 //   - for a value with an institution's code, the same value under its other codes (see [Codes]);
 //   - for a wallet identified by a phone number, the number with the country calling code;
+//   - for a wallet with a [Subject.WalletAlias], the wallet at the known operator;
 //   - for an XRP address with a tag, the whole account;
 //   - for a company, the agent with the same value, and the reverse;
 //   - the plain form, which all spellings of a subject share (see [Keyring.PlainTokens]);

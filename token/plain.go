@@ -54,6 +54,9 @@ func (r *Keyring) appendSpellingTokens(dst []risk.TokenLookup, s *Subject, inUse
 	if s.unwrapped != "" {
 		dst = r.appendValueTokens(dst, s.Kind, s.unwrapped, inUse)
 	}
+	if s.walletAlias != "" && r.findsWalletAliases {
+		dst = r.appendValueTokens(dst, s.Kind, s.walletAtKnownOperator(), inUse)
+	}
 	if hasPlainForms[s.Kind] {
 		var buffer [plainBufferBytes]byte
 		if plain := appendPlainForm(buffer[:0], s); len(plain) > 0 && string(plain) != s.Value {

@@ -40,6 +40,8 @@ type Subject struct {
 	// The plain form is computed from these fields if they are set, and otherwise from Value.
 	unwrapped   string // the normal form of the input without the brackets or other marks around it
 	orderedName string // a person's name with Chinese characters, before its words were sorted
+
+	walletAlias string // see [Subject.WalletAlias]
 }
 
 // Weak reports whether s is only weak evidence of identity, because several parties can share it.
@@ -114,6 +116,9 @@ func (s *Subject) normalise(raw string, validate func(value string) error) error
 	err := s.setNormalForm(raw, validate)
 	if err == nil {
 		s.recordUnwrapped(raw)
+		if s.Kind == risk.KindWallet {
+			s.recordWalletAlias(raw)
+		}
 	}
 	return err
 }

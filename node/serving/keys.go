@@ -111,6 +111,13 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 	if state.Ring, err = token.NewKeyring(ringKeys...); err != nil {
 		return nil, err
 	}
+	network, err := st.Network()
+	if err != nil {
+		return nil, err
+	}
+	if network != nil {
+		state.Ring = state.Ring.ForProtocol(network.Protocol)
+	}
 	if err = state.loadCodes(st, previous); err != nil {
 		return nil, err
 	}
