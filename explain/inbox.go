@@ -63,6 +63,8 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, i18n.Textf("you no longer need %[1]s, because the overridden listings were undone; view your exceptions with risknet override list, and remove the unneeded ones with risknet override remove", i18n.Count(int(e.Count), "exception")))
 	case e.What == "complaint_ended" && e.Passed && (e.Outcome == "upheld" || e.Outcome == "amended" || e.Outcome == "cancelled"):
 		texts = append(texts, i18n.Textf("the listing stays in force; if you released the payment, find its allow exception with risknet override list, and remove it with risknet override remove"))
+	case e.What == "payments_passed" && e.Advice == risk.Allow.String():
+		texts = append(texts, i18n.Textf("the listing is no longer in force, but was not found to be wrong, so these payments are still suspect"))
 	case e.Reason == "undone":
 		texts = append(texts, explainUndone(e))
 	case e.What == "subject_suspended" && e.Action != "":

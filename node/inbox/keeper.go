@@ -80,6 +80,10 @@ type Keeper struct {
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
 	seenAlerts          alertIndex // only Run uses this field
+	// mustUpdatePayments makes updatePaymentEntries read the listings of all entries. endedImports holds, by entry id,
+	// the listing that was chosen when none of an import's listings was in force. Only Run uses these two fields.
+	mustUpdatePayments bool
+	endedImports       map[string]string
 }
 
 // OpenKeeper opens the inbox that all nodes of the institution share.
@@ -96,7 +100,8 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 
 func newKeeper(e *env.Env) *Keeper {
 	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1), hubWatch: hubWatch{changed: make(chan struct{}, 1)},
-		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
+		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{},
+		endedImports: map[string]string{}}
 }
 
 // HandleTransaction records which watched subjects are affected by a store transaction. It must be fast,
@@ -147,6 +152,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	for cause := range schedule.Rounds(ctx) {
 		if cause == loop.Due {
 			k.scheduleSubjectRecheck()
+			k.mustUpdatePayments = true // listings expire without a command
 		}
 		schedule.Changed = k.alerts.MoreAlerts()
 		if err := k.updateEntries(ctx); err != nil && ctx.Err() == nil {
@@ -170,7 +176,7 @@ func (k *Keeper) updateEntries(ctx context.Context) error {
 	exceptionEvents, err := k.unneededExceptionEvents(view)
 	errs = append(errs, err, k.putEvents(exceptionEvents...))
 	alertCursor, err = k.readAlerts(alertCursor)
-	errs = append(errs, err, k.remind(ledgerRange{size, size}), k.SaveReadPosition(size, alertCursor)) // no command causes a reminder, so its range is empty
+	errs = append(errs, err, k.updatePaymentEntries(view), k.remind(ledgerRange{size, size}), k.SaveReadPosition(size, alertCursor)) // no command causes a reminder, so its range is empty
 	return errors.Join(errs...)
 }
 

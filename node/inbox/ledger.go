@@ -29,6 +29,9 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 		return nil, err
 	}
 	cause, isAccepted := ledgerRange{index, index + 1}, func(i int) bool { return i < len(leaf.Outcomes) && leaf.Outcomes[i].Status != risk.Refused }
+	if command.Params.Kind() == risk.KindAnswerComplaints || slices.ContainsFunc(leaf.Outcomes, mayEndListing) {
+		k.mustUpdatePayments = true
+	}
 	var complaints []risk.ID
 	switch params := command.Params.(type) {
 	case *risk.Listings:

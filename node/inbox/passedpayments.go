@@ -49,6 +49,7 @@ func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 		if err != nil {
 			return after, err
 		}
+		k.mustUpdatePayments = true // an alert may be late, or about a payee that has an older entry
 		if err := k.indexAlerts(alerts); err != nil {
 			return after, err
 		}
@@ -74,7 +75,7 @@ func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 }
 
 // passedPayments extracts the passed payments from alerts. It skips payments whose listing was
-// undone.
+// undone or lifted as an error.
 func (k *Keeper) passedPayments(alerts []store.Alert) (payments []passedPayment, err error) {
 	view, reader, isBulk := k.checker.Load(), k.state.Reader(), map[uint64]bool{}
 	for i := range alerts {
@@ -90,7 +91,7 @@ func (k *Keeper) passedPayments(alerts []store.Alert) (payments []passedPayment,
 			payments = append(payments, passedPayment{Alert: alert})
 			continue
 		}
-		if detail.Listing.State == risk.Undone {
+		if detail.Listing.State == risk.Undone || detail.Listing.State == risk.LiftedError {
 			continue
 		}
 		p := passedPayment{Alert: alert, reporter: detail.Listing.Reporter.String(), epoch: detail.Body.Epoch, token: detail.Body.Token}

@@ -88,10 +88,10 @@ func (k *Keeper) paymentEntriesByListing() map[string]string {
 }
 
 // undonePaymentsEvent returns an event that updates a payee's entry after one of its listings was
-// undone. The entry is cleared only if no other listing remains. cause is the position of the undo
-// command in the ledger.
+// undone or proved wrong. The entry is cleared only if all others were too. cause is the position of
+// the undo command in the ledger.
 func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, listing risk.ListingID, undone undoneReport, cause ledgerRange) (event, error) {
-	otherListings, err := k.currentListings(view, slices.DeleteFunc(slices.Clone(entry.Listings), func(id string) bool { return id == listing.String() }))
+	otherListings, _, err := k.splitListings(view, slices.DeleteFunc(listingsOf(entry), func(id risk.ListingID) bool { return id == listing }))
 	if err != nil || len(otherListings) == 0 {
 		return cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			if e.What == "payments_cleared" {
@@ -102,20 +102,42 @@ func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, 
 			return closeOrRequestReopen(e, undone.needsReversal())
 		}), err
 	}
-	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.ListingDetail) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })
-	advice := view.StrictestAdvice(mostSevere.Listing.Item.Kind, mostSevere.Body.Token, otherListings, max(k.Now().UnixMilli(), view.Time))
-	if slices.ContainsFunc(otherListings, func(detail *risk.ListingDetail) bool { return detail.Listing.State.Terminal() }) {
-		previous, _ := risk.ParseAdvice(entry.Advice)
-		advice = max(advice, previous) // the advice of a moved listing is unknown
-	}
+	main, advice, err := k.payeeAdvice(view, entry, otherListings)
 	return cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 		if !slices.Contains(e.Listings, listing.String()) { // the undo was repeated
 			return false
 		}
 		e.Listings = slices.DeleteFunc(e.Listings, func(id string) bool { return id == listing.String() })
-		e.Listing, e.Code, e.Advice = mostSevere.Listing.ID.String(), uint32(mostSevere.Listing.Item.Code), advice.String()
+		e.Listing, e.Code, e.Advice = main.ID.String(), uint32(main.Item.Code), advice.String()
 		return updateAfterUndo(e, undone, false)
-	}), nil
+	}), err
+}
+
+// payeeAdvice returns the listing that an entry should name, and the current advice for its payee. listings must not
+// be empty.
+func (k *Keeper) payeeAdvice(view *check.View, entry *apiv1.InboxEntry, listings []*risk.ListingDetail) (*risk.Listing, risk.Advice, error) {
+	now, main := max(k.Now().UnixMilli(), view.Time), listings[0]
+	for _, detail := range listings {
+		if detail.Listing.ActiveAt(now) && (!main.Listing.ActiveAt(now) || detail.Listing.Item.Level < main.Listing.Item.Level) {
+			main = detail
+		}
+	}
+	kind, token := main.Listing.Item.Kind, main.Body.Token
+	standing, _, err := k.state.Reader().StandingAt(view.Version, kind, token, now) // the payee may have further listings
+	if err != nil {
+		return nil, 0, err
+	}
+	all := make([]*risk.ListingDetail, len(standing))
+	for i := range standing {
+		all[i] = &standing[i]
+	}
+	advice := view.StrictestAdvice(kind, token, all, now)
+	hasMoved, err := k.hasAnyMoved(view, standing, now)
+	if hasMoved { // the advice of a moved listing is unknown
+		previous, _ := risk.ParseAdvice(entry.Advice)
+		advice = max(advice, previous)
+	}
+	return &main.Listing, advice, err
 }
 
 // maxIndexedAlerts is the size at which alertIndex is rebuilt to drop deleted alerts. It is twice
