@@ -63,6 +63,7 @@ type compiledRule struct {
 	wordFieldsRead wordSet // the enumerated fields that the rule reads, such as the channel
 	words          [len(wordFields)]*fieldUsage
 	allGuards      []guard // all guards, including those that the index evaluates
+	counters       []*fact // the velocity facts that the rule reads
 }
 
 // guard is an operand of the top-level && in a rule's condition. Evaluating a guard cannot fail.
@@ -326,6 +327,11 @@ func (r *compiledRule) addNeededFacts(closures *closureCompiler) {
 	r.velocity |= velocity
 	r.windows |= windows
 	closures.eachFact(r.bySubject.addFact)
+	closures.eachFact(func(f *fact) {
+		if f.isPaymentCounter {
+			r.counters = append(r.counters, f)
+		}
+	})
 	r.products = r.products || closures.readsFact(func(f *fact) bool { return f.isAboutProducts })
 	r.habits = r.habits || closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 && !f.isAboutToday })
 	r.today = r.today || closures.readsFact(func(f *fact) bool { return f.isAboutToday })

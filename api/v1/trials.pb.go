@@ -735,7 +735,9 @@ type TrialResult struct {
 	// the reporters, have changed since. They are neither in stopped nor in released.
 	Unknown *Count `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	// Only of an own set: payments that are in no count, because a fact that a rule reads was not declared then.
-	BeforeFacts   uint64 `protobuf:"varint,10,opt,name=before_facts,json=beforeFacts,proto3" json:"before_facts,omitempty"`
+	BeforeFacts uint64 `protobuf:"varint,10,opt,name=before_facts,json=beforeFacts,proto3" json:"before_facts,omitempty"`
+	// Only of an own set: the rules that stop more payments on activation than in stopped.
+	ColdStarts    []*ColdStart `protobuf:"bytes,11,rep,name=cold_starts,json=coldStarts,proto3" json:"cold_starts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -840,6 +842,85 @@ func (x *TrialResult) GetBeforeFacts() uint64 {
 	return 0
 }
 
+func (x *TrialResult) GetColdStarts() []*ColdStart {
+	if x != nil {
+		return x.ColdStarts
+	}
+	return nil
+}
+
+// ColdStart is a rule whose counters the nodes have not kept for a whole window. A trial rebuilds such
+// counters, but on the nodes they start from zero.
+type ColdStart struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Rule  string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
+	// Such as payee.count_30d.
+	Counters []string `protobuf:"bytes,2,rep,name=counters,proto3" json:"counters,omitempty"`
+	// The payments that the rule may stop until these counters are full.
+	Payments         uint64 `protobuf:"varint,3,opt,name=payments,proto3" json:"payments,omitempty"`
+	WithFullCounters *Count `protobuf:"bytes,4,opt,name=with_full_counters,json=withFullCounters,proto3" json:"with_full_counters,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ColdStart) Reset() {
+	*x = ColdStart{}
+	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColdStart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColdStart) ProtoMessage() {}
+
+func (x *ColdStart) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColdStart.ProtoReflect.Descriptor instead.
+func (*ColdStart) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ColdStart) GetRule() string {
+	if x != nil {
+		return x.Rule
+	}
+	return ""
+}
+
+func (x *ColdStart) GetCounters() []string {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
+func (x *ColdStart) GetPayments() uint64 {
+	if x != nil {
+		return x.Payments
+	}
+	return 0
+}
+
+func (x *ColdStart) GetWithFullCounters() *Count {
+	if x != nil {
+		return x.WithFullCounters
+	}
+	return nil
+}
+
 type TrialExample struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DecisionId    string                 `protobuf:"bytes,1,opt,name=decision_id,json=decisionId,proto3" json:"decision_id,omitempty"`
@@ -858,7 +939,7 @@ type TrialExample struct {
 
 func (x *TrialExample) Reset() {
 	*x = TrialExample{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	mi := &file_risknet_v1_trials_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +951,7 @@ func (x *TrialExample) String() string {
 func (*TrialExample) ProtoMessage() {}
 
 func (x *TrialExample) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[8]
+	mi := &file_risknet_v1_trials_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +964,7 @@ func (x *TrialExample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialExample.ProtoReflect.Descriptor instead.
 func (*TrialExample) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{8}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TrialExample) GetDecisionId() string {
@@ -954,7 +1035,7 @@ type HitsResult struct {
 
 func (x *HitsResult) Reset() {
 	*x = HitsResult{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[9]
+	mi := &file_risknet_v1_trials_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -966,7 +1047,7 @@ func (x *HitsResult) String() string {
 func (*HitsResult) ProtoMessage() {}
 
 func (x *HitsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[9]
+	mi := &file_risknet_v1_trials_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -979,7 +1060,7 @@ func (x *HitsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HitsResult.ProtoReflect.Descriptor instead.
 func (*HitsResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HitsResult) GetReach() *Reach {
@@ -1021,7 +1102,7 @@ type RuleHits struct {
 
 func (x *RuleHits) Reset() {
 	*x = RuleHits{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[10]
+	mi := &file_risknet_v1_trials_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1114,7 @@ func (x *RuleHits) String() string {
 func (*RuleHits) ProtoMessage() {}
 
 func (x *RuleHits) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[10]
+	mi := &file_risknet_v1_trials_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1127,7 @@ func (x *RuleHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleHits.ProtoReflect.Descriptor instead.
 func (*RuleHits) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RuleHits) GetRule() string {
@@ -1099,7 +1180,7 @@ type HubQuestion struct {
 
 func (x *HubQuestion) Reset() {
 	*x = HubQuestion{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[11]
+	mi := &file_risknet_v1_trials_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1192,7 @@ func (x *HubQuestion) String() string {
 func (*HubQuestion) ProtoMessage() {}
 
 func (x *HubQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[11]
+	mi := &file_risknet_v1_trials_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1205,7 @@ func (x *HubQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubQuestion.ProtoReflect.Descriptor instead.
 func (*HubQuestion) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{11}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HubQuestion) GetCall() []byte {
@@ -1164,7 +1245,7 @@ type HubCall struct {
 
 func (x *HubCall) Reset() {
 	*x = HubCall{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[12]
+	mi := &file_risknet_v1_trials_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1257,7 @@ func (x *HubCall) String() string {
 func (*HubCall) ProtoMessage() {}
 
 func (x *HubCall) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[12]
+	mi := &file_risknet_v1_trials_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1270,7 @@ func (x *HubCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HubCall.ProtoReflect.Descriptor instead.
 func (*HubCall) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{12}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HubCall) GetNetworkId() []byte {
@@ -1240,7 +1321,7 @@ type MembersAnswer struct {
 
 func (x *MembersAnswer) Reset() {
 	*x = MembersAnswer{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	mi := &file_risknet_v1_trials_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1333,7 @@ func (x *MembersAnswer) String() string {
 func (*MembersAnswer) ProtoMessage() {}
 
 func (x *MembersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[13]
+	mi := &file_risknet_v1_trials_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1346,7 @@ func (x *MembersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersAnswer.ProtoReflect.Descriptor instead.
 func (*MembersAnswer) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{13}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MembersAnswer) GetTrial() *TrialResult {
@@ -1301,7 +1382,7 @@ type ListQuestionsRequest struct {
 
 func (x *ListQuestionsRequest) Reset() {
 	*x = ListQuestionsRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	mi := &file_risknet_v1_trials_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1313,7 +1394,7 @@ func (x *ListQuestionsRequest) String() string {
 func (*ListQuestionsRequest) ProtoMessage() {}
 
 func (x *ListQuestionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[14]
+	mi := &file_risknet_v1_trials_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1326,7 +1407,7 @@ func (x *ListQuestionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuestionsRequest.ProtoReflect.Descriptor instead.
 func (*ListQuestionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{14}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListQuestionsRequest) GetLimit() uint32 {
@@ -1355,7 +1436,7 @@ type ListQuestionsResponse struct {
 
 func (x *ListQuestionsResponse) Reset() {
 	*x = ListQuestionsResponse{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	mi := &file_risknet_v1_trials_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1448,7 @@ func (x *ListQuestionsResponse) String() string {
 func (*ListQuestionsResponse) ProtoMessage() {}
 
 func (x *ListQuestionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[15]
+	mi := &file_risknet_v1_trials_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1461,7 @@ func (x *ListQuestionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuestionsResponse.ProtoReflect.Descriptor instead.
 func (*ListQuestionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{15}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListQuestionsResponse) GetQuestions() []*AskedQuestion {
@@ -1420,7 +1501,7 @@ type AskedQuestion struct {
 
 func (x *AskedQuestion) Reset() {
 	*x = AskedQuestion{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[16]
+	mi := &file_risknet_v1_trials_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1513,7 @@ func (x *AskedQuestion) String() string {
 func (*AskedQuestion) ProtoMessage() {}
 
 func (x *AskedQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[16]
+	mi := &file_risknet_v1_trials_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1526,7 @@ func (x *AskedQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedQuestion.ProtoReflect.Descriptor instead.
 func (*AskedQuestion) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{16}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AskedQuestion) GetAtMs() int64 {
@@ -1533,7 +1614,7 @@ type CountRefusalsRequest struct {
 
 func (x *CountRefusalsRequest) Reset() {
 	*x = CountRefusalsRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[17]
+	mi := &file_risknet_v1_trials_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1626,7 @@ func (x *CountRefusalsRequest) String() string {
 func (*CountRefusalsRequest) ProtoMessage() {}
 
 func (x *CountRefusalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[17]
+	mi := &file_risknet_v1_trials_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1639,7 @@ func (x *CountRefusalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRefusalsRequest.ProtoReflect.Descriptor instead.
 func (*CountRefusalsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{17}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CountRefusalsRequest) GetDecisionId() string {
@@ -1596,7 +1677,7 @@ type RefusalsResult struct {
 
 func (x *RefusalsResult) Reset() {
 	*x = RefusalsResult{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[18]
+	mi := &file_risknet_v1_trials_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1689,7 @@ func (x *RefusalsResult) String() string {
 func (*RefusalsResult) ProtoMessage() {}
 
 func (x *RefusalsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[18]
+	mi := &file_risknet_v1_trials_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1702,7 @@ func (x *RefusalsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalsResult.ProtoReflect.Descriptor instead.
 func (*RefusalsResult) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{18}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RefusalsResult) GetReach() *Reach {
@@ -1665,7 +1746,7 @@ type Refusals struct {
 
 func (x *Refusals) Reset() {
 	*x = Refusals{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[19]
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1677,7 +1758,7 @@ func (x *Refusals) String() string {
 func (*Refusals) ProtoMessage() {}
 
 func (x *Refusals) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[19]
+	mi := &file_risknet_v1_trials_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1690,7 +1771,7 @@ func (x *Refusals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusals.ProtoReflect.Descriptor instead.
 func (*Refusals) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{19}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Refusals) GetRule() string {
@@ -1748,7 +1829,7 @@ type SurveyHistoryRequest struct {
 
 func (x *SurveyHistoryRequest) Reset() {
 	*x = SurveyHistoryRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +1841,7 @@ func (x *SurveyHistoryRequest) String() string {
 func (*SurveyHistoryRequest) ProtoMessage() {}
 
 func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[20]
+	mi := &file_risknet_v1_trials_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +1854,7 @@ func (x *SurveyHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SurveyHistoryRequest.ProtoReflect.Descriptor instead.
 func (*SurveyHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{20}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SurveyHistoryRequest) GetFromMs() int64 {
@@ -1813,7 +1894,7 @@ type HistorySurvey struct {
 
 func (x *HistorySurvey) Reset() {
 	*x = HistorySurvey{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1906,7 @@ func (x *HistorySurvey) String() string {
 func (*HistorySurvey) ProtoMessage() {}
 
 func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[21]
+	mi := &file_risknet_v1_trials_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1919,7 @@ func (x *HistorySurvey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySurvey.ProtoReflect.Descriptor instead.
 func (*HistorySurvey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{21}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HistorySurvey) GetMarksMs() []int64 {
@@ -1889,7 +1970,7 @@ type HistoryGap struct {
 
 func (x *HistoryGap) Reset() {
 	*x = HistoryGap{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +1982,7 @@ func (x *HistoryGap) String() string {
 func (*HistoryGap) ProtoMessage() {}
 
 func (x *HistoryGap) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[22]
+	mi := &file_risknet_v1_trials_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +1995,7 @@ func (x *HistoryGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryGap.ProtoReflect.Descriptor instead.
 func (*HistoryGap) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{22}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HistoryGap) GetFromMs() int64 {
@@ -1950,7 +2031,7 @@ type ReadHistoryRequest struct {
 
 func (x *ReadHistoryRequest) Reset() {
 	*x = ReadHistoryRequest{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2043,7 @@ func (x *ReadHistoryRequest) String() string {
 func (*ReadHistoryRequest) ProtoMessage() {}
 
 func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[23]
+	mi := &file_risknet_v1_trials_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2056,7 @@ func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{23}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReadHistoryRequest) GetFromMs() int64 {
@@ -2010,7 +2091,7 @@ type HistoryPage struct {
 
 func (x *HistoryPage) Reset() {
 	*x = HistoryPage{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2103,7 @@ func (x *HistoryPage) String() string {
 func (*HistoryPage) ProtoMessage() {}
 
 func (x *HistoryPage) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[24]
+	mi := &file_risknet_v1_trials_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2116,7 @@ func (x *HistoryPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryPage.ProtoReflect.Descriptor instead.
 func (*HistoryPage) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{24}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HistoryPage) GetRecords() []*HistoryRecord {
@@ -2064,7 +2145,7 @@ type HistoryRecord struct {
 
 func (x *HistoryRecord) Reset() {
 	*x = HistoryRecord{}
-	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	mi := &file_risknet_v1_trials_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2157,7 @@ func (x *HistoryRecord) String() string {
 func (*HistoryRecord) ProtoMessage() {}
 
 func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_trials_proto_msgTypes[25]
+	mi := &file_risknet_v1_trials_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2170,7 @@ func (x *HistoryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRecord.ProtoReflect.Descriptor instead.
 func (*HistoryRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_trials_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HistoryRecord) GetAtMs() int64 {
@@ -2172,7 +2253,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +
-	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\x9e\x03\n" +
+	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\xd6\x03\n" +
 	"\vTrialResult\x12'\n" +
 	"\x05reach\x18\x01 \x01(\v2\x11.risknet.v1.ReachR\x05reach\x12+\n" +
 	"\apassing\x18\x02 \x01(\v2\x11.risknet.v1.CountR\apassing\x12,\n" +
@@ -2184,7 +2265,14 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\x04hash\x18\b \x01(\fR\x04hash\x12+\n" +
 	"\aunknown\x18\t \x01(\v2\x11.risknet.v1.CountR\aunknown\x12!\n" +
 	"\fbefore_facts\x18\n" +
-	" \x01(\x04R\vbeforeFacts\"\xe7\x01\n" +
+	" \x01(\x04R\vbeforeFacts\x126\n" +
+	"\vcold_starts\x18\v \x03(\v2\x15.risknet.v1.ColdStartR\n" +
+	"coldStarts\"\x98\x01\n" +
+	"\tColdStart\x12\x12\n" +
+	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x1a\n" +
+	"\bcounters\x18\x02 \x03(\tR\bcounters\x12\x1a\n" +
+	"\bpayments\x18\x03 \x01(\x04R\bpayments\x12?\n" +
+	"\x12with_full_counters\x18\x04 \x01(\v2\x11.risknet.v1.CountR\x10withFullCounters\"\xe7\x01\n" +
 	"\fTrialExample\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +
@@ -2306,7 +2394,7 @@ func file_risknet_v1_trials_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_trials_proto_rawDescData
 }
 
-var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_risknet_v1_trials_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_risknet_v1_trials_proto_goTypes = []any{
 	(*TryRulesRequest)(nil),       // 0: risknet.v1.TryRulesRequest
 	(*CountHitsRequest)(nil),      // 1: risknet.v1.CountHitsRequest
@@ -2316,24 +2404,25 @@ var file_risknet_v1_trials_proto_goTypes = []any{
 	(*Reach)(nil),                 // 5: risknet.v1.Reach
 	(*Missing)(nil),               // 6: risknet.v1.Missing
 	(*TrialResult)(nil),           // 7: risknet.v1.TrialResult
-	(*TrialExample)(nil),          // 8: risknet.v1.TrialExample
-	(*HitsResult)(nil),            // 9: risknet.v1.HitsResult
-	(*RuleHits)(nil),              // 10: risknet.v1.RuleHits
-	(*HubQuestion)(nil),           // 11: risknet.v1.HubQuestion
-	(*HubCall)(nil),               // 12: risknet.v1.HubCall
-	(*MembersAnswer)(nil),         // 13: risknet.v1.MembersAnswer
-	(*ListQuestionsRequest)(nil),  // 14: risknet.v1.ListQuestionsRequest
-	(*ListQuestionsResponse)(nil), // 15: risknet.v1.ListQuestionsResponse
-	(*AskedQuestion)(nil),         // 16: risknet.v1.AskedQuestion
-	(*CountRefusalsRequest)(nil),  // 17: risknet.v1.CountRefusalsRequest
-	(*RefusalsResult)(nil),        // 18: risknet.v1.RefusalsResult
-	(*Refusals)(nil),              // 19: risknet.v1.Refusals
-	(*SurveyHistoryRequest)(nil),  // 20: risknet.v1.SurveyHistoryRequest
-	(*HistorySurvey)(nil),         // 21: risknet.v1.HistorySurvey
-	(*HistoryGap)(nil),            // 22: risknet.v1.HistoryGap
-	(*ReadHistoryRequest)(nil),    // 23: risknet.v1.ReadHistoryRequest
-	(*HistoryPage)(nil),           // 24: risknet.v1.HistoryPage
-	(*HistoryRecord)(nil),         // 25: risknet.v1.HistoryRecord
+	(*ColdStart)(nil),             // 8: risknet.v1.ColdStart
+	(*TrialExample)(nil),          // 9: risknet.v1.TrialExample
+	(*HitsResult)(nil),            // 10: risknet.v1.HitsResult
+	(*RuleHits)(nil),              // 11: risknet.v1.RuleHits
+	(*HubQuestion)(nil),           // 12: risknet.v1.HubQuestion
+	(*HubCall)(nil),               // 13: risknet.v1.HubCall
+	(*MembersAnswer)(nil),         // 14: risknet.v1.MembersAnswer
+	(*ListQuestionsRequest)(nil),  // 15: risknet.v1.ListQuestionsRequest
+	(*ListQuestionsResponse)(nil), // 16: risknet.v1.ListQuestionsResponse
+	(*AskedQuestion)(nil),         // 17: risknet.v1.AskedQuestion
+	(*CountRefusalsRequest)(nil),  // 18: risknet.v1.CountRefusalsRequest
+	(*RefusalsResult)(nil),        // 19: risknet.v1.RefusalsResult
+	(*Refusals)(nil),              // 20: risknet.v1.Refusals
+	(*SurveyHistoryRequest)(nil),  // 21: risknet.v1.SurveyHistoryRequest
+	(*HistorySurvey)(nil),         // 22: risknet.v1.HistorySurvey
+	(*HistoryGap)(nil),            // 23: risknet.v1.HistoryGap
+	(*ReadHistoryRequest)(nil),    // 24: risknet.v1.ReadHistoryRequest
+	(*HistoryPage)(nil),           // 25: risknet.v1.HistoryPage
+	(*HistoryRecord)(nil),         // 26: risknet.v1.HistoryRecord
 }
 var file_risknet_v1_trials_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.Tally.all:type_name -> risknet.v1.Count
@@ -2354,51 +2443,53 @@ var file_risknet_v1_trials_proto_depIdxs = []int32{
 	4,  // 15: risknet.v1.TrialResult.stopped:type_name -> risknet.v1.Change
 	4,  // 16: risknet.v1.TrialResult.released:type_name -> risknet.v1.Change
 	3,  // 17: risknet.v1.TrialResult.blind:type_name -> risknet.v1.Tally
-	8,  // 18: risknet.v1.TrialResult.examples:type_name -> risknet.v1.TrialExample
+	9,  // 18: risknet.v1.TrialResult.examples:type_name -> risknet.v1.TrialExample
 	2,  // 19: risknet.v1.TrialResult.unknown:type_name -> risknet.v1.Count
-	5,  // 20: risknet.v1.HitsResult.reach:type_name -> risknet.v1.Reach
-	10, // 21: risknet.v1.HitsResult.rules:type_name -> risknet.v1.RuleHits
-	3,  // 22: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
-	3,  // 23: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
-	3,  // 24: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
-	0,  // 25: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
-	1,  // 26: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
-	7,  // 27: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
-	9,  // 28: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
-	18, // 29: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
-	16, // 30: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
-	13, // 31: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
-	5,  // 32: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
-	19, // 33: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
-	18, // 34: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
-	2,  // 35: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
-	2,  // 36: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
-	2,  // 37: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
-	22, // 38: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
-	25, // 39: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
-	0,  // 40: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
-	1,  // 41: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
-	11, // 42: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
-	11, // 43: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
-	14, // 44: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
-	17, // 45: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
-	11, // 46: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
-	20, // 47: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
-	23, // 48: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
-	7,  // 49: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
-	9,  // 50: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
-	13, // 51: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
-	13, // 52: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
-	15, // 53: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
-	18, // 54: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
-	18, // 55: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
-	21, // 56: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
-	24, // 57: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
-	49, // [49:58] is the sub-list for method output_type
-	40, // [40:49] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	8,  // 20: risknet.v1.TrialResult.cold_starts:type_name -> risknet.v1.ColdStart
+	2,  // 21: risknet.v1.ColdStart.with_full_counters:type_name -> risknet.v1.Count
+	5,  // 22: risknet.v1.HitsResult.reach:type_name -> risknet.v1.Reach
+	11, // 23: risknet.v1.HitsResult.rules:type_name -> risknet.v1.RuleHits
+	3,  // 24: risknet.v1.RuleHits.live:type_name -> risknet.v1.Tally
+	3,  // 25: risknet.v1.RuleHits.by_advice:type_name -> risknet.v1.Tally
+	3,  // 26: risknet.v1.RuleHits.shadow:type_name -> risknet.v1.Tally
+	0,  // 27: risknet.v1.HubCall.try:type_name -> risknet.v1.TryRulesRequest
+	1,  // 28: risknet.v1.HubCall.hits:type_name -> risknet.v1.CountHitsRequest
+	7,  // 29: risknet.v1.MembersAnswer.trial:type_name -> risknet.v1.TrialResult
+	10, // 30: risknet.v1.MembersAnswer.hits:type_name -> risknet.v1.HitsResult
+	19, // 31: risknet.v1.MembersAnswer.refusals:type_name -> risknet.v1.RefusalsResult
+	17, // 32: risknet.v1.ListQuestionsResponse.questions:type_name -> risknet.v1.AskedQuestion
+	14, // 33: risknet.v1.AskedQuestion.answer:type_name -> risknet.v1.MembersAnswer
+	5,  // 34: risknet.v1.RefusalsResult.reach:type_name -> risknet.v1.Reach
+	20, // 35: risknet.v1.RefusalsResult.refusals:type_name -> risknet.v1.Refusals
+	19, // 36: risknet.v1.RefusalsResult.network:type_name -> risknet.v1.RefusalsResult
+	2,  // 37: risknet.v1.Refusals.payments:type_name -> risknet.v1.Count
+	2,  // 38: risknet.v1.Refusals.fraud:type_name -> risknet.v1.Count
+	2,  // 39: risknet.v1.Refusals.good:type_name -> risknet.v1.Count
+	23, // 40: risknet.v1.HistorySurvey.gaps:type_name -> risknet.v1.HistoryGap
+	26, // 41: risknet.v1.HistoryPage.records:type_name -> risknet.v1.HistoryRecord
+	0,  // 42: risknet.v1.Trials.TryRules:input_type -> risknet.v1.TryRulesRequest
+	1,  // 43: risknet.v1.Trials.CountHits:input_type -> risknet.v1.CountHitsRequest
+	12, // 44: risknet.v1.Trials.AskMembers:input_type -> risknet.v1.HubQuestion
+	12, // 45: risknet.v1.Trials.AnswerHub:input_type -> risknet.v1.HubQuestion
+	15, // 46: risknet.v1.Trials.ListQuestions:input_type -> risknet.v1.ListQuestionsRequest
+	18, // 47: risknet.v1.Trials.CountRefusals:input_type -> risknet.v1.CountRefusalsRequest
+	12, // 48: risknet.v1.Trials.AnswerHubDaily:input_type -> risknet.v1.HubQuestion
+	21, // 49: risknet.v1.Trials.SurveyHistory:input_type -> risknet.v1.SurveyHistoryRequest
+	24, // 50: risknet.v1.Trials.ReadHistory:input_type -> risknet.v1.ReadHistoryRequest
+	7,  // 51: risknet.v1.Trials.TryRules:output_type -> risknet.v1.TrialResult
+	10, // 52: risknet.v1.Trials.CountHits:output_type -> risknet.v1.HitsResult
+	14, // 53: risknet.v1.Trials.AskMembers:output_type -> risknet.v1.MembersAnswer
+	14, // 54: risknet.v1.Trials.AnswerHub:output_type -> risknet.v1.MembersAnswer
+	16, // 55: risknet.v1.Trials.ListQuestions:output_type -> risknet.v1.ListQuestionsResponse
+	19, // 56: risknet.v1.Trials.CountRefusals:output_type -> risknet.v1.RefusalsResult
+	19, // 57: risknet.v1.Trials.AnswerHubDaily:output_type -> risknet.v1.RefusalsResult
+	22, // 58: risknet.v1.Trials.SurveyHistory:output_type -> risknet.v1.HistorySurvey
+	25, // 59: risknet.v1.Trials.ReadHistory:output_type -> risknet.v1.HistoryPage
+	51, // [51:60] is the sub-list for method output_type
+	42, // [42:51] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_trials_proto_init() }
@@ -2412,7 +2503,7 @@ func file_risknet_v1_trials_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_trials_proto_rawDesc), len(file_risknet_v1_trials_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -87,6 +87,7 @@ type ownComparison struct {
 	stored     []risk.Fact
 	read       rules.OwnFacts
 	recounter  *recounter // nil unless counters are being rebuilt
+	coldStart  *coldStart // likewise
 }
 
 func (t *Trial) recounter() *recounter {

@@ -137,6 +137,7 @@ func (r *rebuild) hasTimeLeft(percent time.Duration) bool {
 }
 
 func (r *rebuild) replayChecks(ctx context.Context) {
+	r.trial.own.coldStart = r.newColdStart()
 	counters := r.newRecounter()
 	r.trial.own.recounter = counters
 	defer func() { r.trial.own.recounter = nil }() // free the counters before the payments are grouped
@@ -200,5 +201,6 @@ func (r *rebuild) result() *apiv1.TrialResult {
 		reach.WithoutBrake = 1
 	}
 	r.trial.changes.markMissingDecisions(result)
+	result.ColdStarts = r.trial.coldStartResults(result.Stopped)
 	return result
 }

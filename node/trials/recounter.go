@@ -17,6 +17,7 @@ type recounter struct {
 	replay  *decisions.Replay
 	needed  *rules.NeededFacts
 	gaps    *counterGaps
+	cold    *coldStart
 	now     int64 // the time of the current record
 	paidAt  int64 // the time at which the last check counts
 	checks  int
@@ -26,7 +27,7 @@ type recounter struct {
 }
 
 func (r *rebuild) newRecounter() *recounter {
-	c := &recounter{needed: r.trial.changes.neededFacts()}
+	c := &recounter{needed: r.trial.changes.neededFacts(), cold: r.trial.own.coldStart}
 	c.gaps = newCounterGaps(r.nodes, r.plan.countFrom, c.needed)
 	c.checker = r.checker.NewRecounter(r.plan.checks, func() time.Time { return time.UnixMilli(c.now) }, r.trial.changes.programs()...)
 	c.replay = decisions.NewReplay(r.Institution(), r.plan.countFrom, c.needed, func(a *decisions.Archive) { r.Counters.Connect(a, c.checker) })
@@ -49,6 +50,7 @@ func (c *recounter) count(d *apiv1.Decision, facts *rules.Facts) {
 	if q.IsPast && q.Payment.Time > 0 {
 		c.paidAt = min(d.AtMs, q.Payment.Time)
 	}
+	c.cold.noteCheck(d, q.Subjects)
 	c.gaps.advance(d.AtMs)
 	c.gaps.noteTokenKeys(q, c.needed.Parties)
 	isComplete := c.checker.Recount(q, v, facts)

@@ -176,6 +176,7 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 	if warning := explain.WithheldWarning(r.TrialResult); warning.String() != "" {
 		view.Caveats = append(view.Caveats, pc.Format(warning))
 	}
+	view.Caveats = append(view.Caveats, pc.WarningLines(usecase.ColdStartWarnings(cmp.Or(r.shadow.result, r.TrialResult)))...)
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}

@@ -115,6 +115,9 @@ func (o *ownCommand) switchRule() error {
 	if err != nil {
 		return err
 	}
+	if request.Mode == rules.On && plan.NoEffect == nil {
+		plan.AddTrial(o.tryOnLastDay(plan.Source))
+	}
 	if err := o.putInForce(plan, cli.Tr("Publish your own rule set again with this change?")); err != nil {
 		return err
 	}
