@@ -26,7 +26,7 @@ func explainOwnRules(e *apiv1.InboxEntry) []Text {
 	return []Text{
 		i18n.Textf("your nodes rolled back these rules in own rule set %s: %s", e.OwnRules, ruleIDsAsCommaList(e.Rules)),
 		i18n.Textf("payments that they would stop now pass, but during a fraud attack the rules may be right; review the stopped payments"),
-		i18n.Textf("if the rules are wrong, fix them; if they are right, run risknet rules brake off --here, or republish the set with brake: off in these rules or with a higher --may-stop"),
+		i18n.Textf("if the rules are wrong, fix them; if they are right, add them again with risknet rules add --here --no-brake (brake: off in a file), run risknet rules brake off --here, or republish the set with a higher --may-stop"),
 	}
 }
 

@@ -172,7 +172,7 @@ func (p *OwnRulesPlan) AddTrial(trial *client.DraftTrial) {
 	text := i18n.Textf("warning: in the trial, the set stopped an extra %s of all payments, and the brake rolls back rules above %s",
 		FormatTrialShare(*trial.Stopped), explain.FormatMillionths(limit))
 	p.Warnings.addWithRemedy(OwnRulesAboveStopLimit, text, problem.Remedy(
-		"if this is intended, raise the limit with --may-stop, or set brake: off in those rules",
+		"if this is intended, raise the limit with --may-stop, or exempt those rules with --no-brake (brake: off in a file)",
 		"if this is intended, raise the limit in the form, or set brake: off in those rules"))
 }
 

@@ -539,6 +539,9 @@ func describeEntry(l web.Locale, e *apiv1.InboxEntry) string {
 	if e.Group != "" && n > 1 {
 		return l.WithCount(lookupEntryKind(e.What).plural, n)
 	}
+	if len(e.Rules) > 0 {
+		return l.Translate("%s: %s", l.WithCount(lookupEntryKind(e.What).singular, n), strings.Join(e.Rules, ", "))
+	}
 	return l.WithCount(lookupEntryKind(e.What).singular, n)
 }
 

@@ -34,6 +34,7 @@ var newRuleForm = []web.Field{
 
 type newRuleView struct {
 	IsOwn       bool
+	IsBrakeOff  bool
 	Comparisons []comparison
 	Groups      []factGroup
 	Operators   []web.Option
@@ -49,6 +50,7 @@ type newRuleView struct {
 func (h *Handlers) readNewRule(pc *web.Page) (*newRuleView, error) {
 	isOwn := h.Role != web.RoleHub || pc.Input().Get("own") == "yes"
 	page := &newRuleView{IsOwn: isOwn, Operators: operators(pc.Locale), Form: pc.Filled(newRuleForm...)}
+	page.IsBrakeOff = isOwn && pc.Input().Get("no_brake") == "yes"
 	for number := 1; number <= maxComparisons; number++ {
 		cell := func(name string) string { return strings.TrimSpace(pc.Input().Get(name + strconv.Itoa(number))) }
 		page.Comparisons = append(page.Comparisons, comparison{number, cell("fact"), cell("is"), cell("value")})
@@ -96,6 +98,7 @@ type ruleText struct {
 	Phase  []string `yaml:"phase,flow"`
 	When   string   `yaml:"when"`
 	Advice string   `yaml:"advice"`
+	Brake  string   `yaml:"brake,omitempty"`
 	Reason struct {
 		English string `yaml:"en"`
 		Chinese string `yaml:"zh"`
@@ -114,6 +117,9 @@ func (page *newRuleView) build(pc *web.Page) (*trialInput, error) {
 	}
 	rule := ruleText{Phase: []string{"pre", "in"}, When: page.Condition, Advice: field("advice")}
 	rule.ID = strings.Join(strings.Fields(strings.ToLower(field("id"))), "-")
+	if page.IsBrakeOff {
+		rule.Brake = "off"
+	}
 	rule.Reason.English = cmp.Or(field("reason_en"), field("reason_zh"))
 	rule.Reason.Chinese = cmp.Or(field("reason_zh"), field("reason_en"))
 	if rule.ID == "" || rule.Reason.English == "" {

@@ -25,7 +25,7 @@ var commonFlags = map[string]string{
 	"list undo":        "since dry-run note reporter yes",
 	"list export":      "format kind code state reporter changed-since",
 	"hold ask":         "partner amount-decimal currency code note file merchant since dry-run",
-	"rules add":        "here id when advice reason shadow dry-run activate yes",
+	"rules add":        "here id when advice reason shadow no-brake dry-run activate yes",
 	"replay":           "column outcomes currency amounts zone own-rules rules delay code answers",
 	"replay generate":  "seed days customers terminals large-merchants long-tail bursts-per-day cheating-merchants",
 	"audit replay":     "at until check column institution",

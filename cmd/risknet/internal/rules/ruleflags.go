@@ -24,13 +24,14 @@ func addOwnRuleFlags(cmd *cobra.Command) {
 	flags.String("advice", "", "with --here: the rule's `advice`, such as observe, step_up or deny")
 	flags.String("reason", "", "with --here: the `text` that decisions show, in English or Chinese")
 	flags.Bool("shadow", false, "with --here: add the rule in shadow mode, so that it stops no payments")
+	flags.Bool("no-brake", false, "with --here: never roll the rule back, however many payments it stops; check its amounts first")
 	limit := cli.Percentage(risk.DefaultStopLimit)
 	flags.Var(&limit, "may-stop", "with --here: extra share of all payments that the rules may stop before the brake rolls them back")
 }
 
 // validateAddArguments requires either a file, or --here and a rule in flags.
 func validateAddArguments(cmd *cobra.Command, args []string) error {
-	for _, name := range slices.Concat(requiredRuleFlags, []string{"shadow", "may-stop"}) {
+	for _, name := range slices.Concat(requiredRuleFlags, []string{"shadow", "no-brake", "may-stop"}) {
 		switch {
 		case !cmd.Flags().Changed(name):
 		case !isHere(cmd):
@@ -72,6 +73,7 @@ func ruleFromFlags(cmd *cobra.Command) ([]byte, error) {
 		Advice string `yaml:"advice"`
 		Reason string `yaml:"reason"`
 		Mode   string `yaml:"mode,omitempty"`
+		Brake  string `yaml:"brake,omitempty"`
 	}{
 		ID:     strings.TrimPrefix(flagText(cmd, "id"), rules.OwnPrefix),
 		When:   flagText(cmd, "when"),
@@ -80,6 +82,9 @@ func ruleFromFlags(cmd *cobra.Command) ([]byte, error) {
 	}
 	if isSet(cmd, "shadow") {
 		rule.Mode = rules.Shadow.String()
+	}
+	if isSet(cmd, "no-brake") {
+		rule.Brake = "off"
 	}
 	return yaml.Marshal(rule)
 }
