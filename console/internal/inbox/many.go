@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/trail"
 	"github.com/risknet/risknet/internal/sys/loop"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,6 +22,7 @@ type manyResult struct {
 	changed       int
 	takenByOthers int
 	needAnswer    int
+	warnings      usecase.Warnings
 	err           error // of the entry at which the work has stopped
 }
 
@@ -113,6 +115,9 @@ func (h *Handlers) handleOneOfMany(
 	switch _, err := change.Apply(ctx, h.Session); {
 	case err == nil:
 		result.changed++
+		if client.IsSharedEntry(e) {
+			result.warnings = usecase.ConfirmationWarnings(request.Result)
+		}
 	case isChangedByColleague(err):
 		result.takenByOthers++
 	default:
@@ -131,6 +136,9 @@ func (h *Handlers) manyResultPage(pc *web.Page) error {
 	}
 	if result.needAnswer > 0 {
 		page.Confirmation = pc.JoinSentences(page.Confirmation, pc.Translate("Still open until you respond on each task's page: %d.", result.needAnswer))
+	}
+	for _, line := range pc.WarningLines(result.warnings) {
+		page.Confirmation = pc.JoinSentences(page.Confirmation, line)
 	}
 	return h.Show(pc, web.StatusOf(result.err), page)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -412,6 +413,8 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 	return cli.WithNode(cmd, func(c *client.Client) error {
 		entries := []inboxJSON{}
 		errs := []error{}
+		var warnings usecase.Warnings
+		defer func() { shared.NoteWarnings(cmd, warnings) }()
 		showProgress, stop := cli.StartProgress(cmd, cli.Tr("{progress}entries"), len(ids))
 		defer stop()
 		for i, idArg := range ids {
@@ -422,6 +425,9 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 			switch {
 			case err == nil:
 				entries = append(entries, newInboxJSON(e, nil))
+				if client.IsSharedEntry(e) {
+					warnings = usecase.ConfirmationWarnings(req.Result)
+				}
 			case len(ids) == 1:
 				return err
 			default:

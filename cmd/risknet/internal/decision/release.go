@@ -15,10 +15,11 @@ import (
 	"github.com/risknet/risknet/internal/usecase"
 )
 
-// releaseSteps collects the commands that release a false positive, and their explanations.
+// releaseSteps collects the commands that release a false positive, and their explanations. These are printed
+// first, as comments, so that the steps can be pasted into a shell.
 type releaseSteps struct {
-	cmd   *cobra.Command
-	lines []string
+	cmd                *cobra.Command
+	comments, commands []string
 }
 
 // printReleaseSteps prints the equivalent of the console's "Release a false positive".
@@ -37,17 +38,17 @@ func printReleaseSteps(w io.Writer, cmd *cobra.Command, c *client.Client, d *api
 		steps.addOutcome(d)
 		steps.addObstacles(plan.Obstacles)
 	default:
-		steps.addRelease(plan)
+		steps.addRelease(c, plan)
 	}
 	steps.addOtherReasons(release.OtherReasons())
-	if len(steps.lines) > 0 {
-		fmt.Fprintf(w, "%s\n  %s\n", cli.Tr("if this is a false positive:"), strings.Join(steps.lines, "\n  "))
+	if lines := slices.Concat(steps.comments, steps.commands); len(lines) > 0 {
+		fmt.Fprintf(w, "%s\n  %s\n", cli.Tr("if this is a false positive:"), strings.Join(lines, "\n  "))
 	}
 }
 
-func (s *releaseSteps) add(line string) {
-	if !slices.Contains(s.lines, line) {
-		s.lines = append(s.lines, line)
+func (s *releaseSteps) add(comment string) {
+	if line := "# " + cli.OneLine(comment); !slices.Contains(s.comments, line) {
+		s.comments = append(s.comments, line)
 	}
 }
 
@@ -61,7 +62,9 @@ func (s *releaseSteps) addCommand(words ...string) {
 	for i, word := range words {
 		words[i] = problem.ShellQuote(word)
 	}
-	s.add("risknet " + strings.Join(words, " "))
+	if line := "risknet " + strings.Join(words, " "); !slices.Contains(s.commands, line) {
+		s.commands = append(s.commands, line)
+	}
 }
 
 func (s *releaseSteps) addOutcome(d *apiv1.Decision) {
@@ -70,7 +73,7 @@ func (s *releaseSteps) addOutcome(d *apiv1.Decision) {
 	}
 }
 
-func (s *releaseSteps) addRelease(plan *usecase.ReleasePlan) {
+func (s *releaseSteps) addRelease(c *client.Client, plan *usecase.ReleasePlan) {
 	var hidden, added []string
 	for _, l := range plan.Listings() {
 		hidden = append(hidden, l.Id)
@@ -92,14 +95,28 @@ func (s *releaseSteps) addRelease(plan *usecase.ReleasePlan) {
 		for _, id := range ids {
 			words = append(words, "--listing", id.String())
 		}
+		if !s.canFileThroughHub(c) {
+			s.add(cli.Tr("the hub has no sealing key, so --own files the complaint under your own reporting id"))
+			words = append(words, "--own")
+		}
 		s.addCommand(append(words, "--ground", "wrong_facts")...)
 	}
 	s.addCommand("override", "put", "--decision", plan.Decision.Id, "--advice", "allow", "--comment", cli.Tr("{comment}false positive"))
 }
 
+// canFileThroughHub returns true if it cannot tell, because the other route reveals who has complained.
+func (s *releaseSteps) canFileThroughHub(c *client.Client) bool {
+	network, err := c.Network(s.cmd.Context())
+	if err != nil || network.Hub == c.Profile().Reporter {
+		return true
+	}
+	keys, _, err := c.SealingKeys(s.cmd.Context())
+	return err != nil || keys[network.Hub] != nil
+}
+
 func (s *releaseSteps) addObstacles(obstacles []usecase.ReleaseObstacle) {
 	for _, obstacle := range obstacles {
-		s.add(cli.OneLine(cli.Tr("%s", obstacle.Text)))
+		s.add(cli.Tr("%s", obstacle.Text))
 		if obstacle.Kind == usecase.ReleaseOwnListing {
 			s.addCommand("list", "lift", obstacle.Listing.Id, "--reason", "error")
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -104,6 +105,7 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 			out.Listings = append(out.Listings, id.String())
 			out.Statuses = append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
 		}
+		defer shared.NoteWarnings(cmd, usecase.ConfirmationWarnings(o.result))
 		return cli.Emit(cmd, out, out.print)
 	})
 }

@@ -23,7 +23,7 @@ func newClusterWaitCommand() *cobra.Command {
 --node, only the named nodes have to respond and have the same ledger. With --voters, also wait
 until the network has at least that many voting nodes.
 
-If the timeout passes first, the command prints the conditions that are not met, and exits with
+After five seconds, the command says what it is waiting for. If the timeout passes, it exits with
 status 1.`,
 		Example: "  risknet cluster wait --voters 3\n  risknet cluster wait --node n1 --node n2 --timeout 30s", Args: cobra.NoArgs}
 	names := cmd.Flags().StringArray("node", nil, "wait only for the node with this name; may be repeated")
@@ -33,7 +33,7 @@ status 1.`,
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
 			defer cancel()
-			list, err := waitForNodes(ctx, c, *names, *voters)
+			list, err := waitForNodes(ctx, cmd, c, *names, *voters)
 			if err != nil {
 				return err
 			}
@@ -43,8 +43,12 @@ status 1.`,
 	return cmd
 }
 
-func waitForNodes(ctx context.Context, c *client.Client, names []string, voters int) ([]*apiv1.StatusRow, error) {
+// waitNoteInterval is how often the command says what it is waiting for, if that has changed.
+const waitNoteInterval = 5 * time.Second
+
+func waitForNodes(ctx context.Context, cmd *cobra.Command, c *client.Client, names []string, voters int) ([]*apiv1.StatusRow, error) {
 	unmet := i18n.List{i18n.Textf("no node has answered")}
+	noteTimes, lastNote := time.Tick(waitNoteInterval), ""
 	for {
 		list, err := c.Status(ctx)
 		if err == nil {
@@ -59,6 +63,11 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 		case <-ctx.Done():
 			return nil, problem.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes",
 				i18n.Textf("%s", unmet))
+		case <-noteTimes:
+			if note := cli.OneLine(cli.Tr("still waiting: %s", unmet)); note != lastNote {
+				cli.Note(cmd, "%s", note)
+				lastNote = note
+			}
 		case <-time.After(cli.WaitPollInterval):
 		}
 	}
