@@ -198,7 +198,7 @@ New listings then use the first code in the institution's entry. A check looks u
 	}
 	page.WriteString(`
 - **A bank's branches** need no entry. In China's payment system CNAPS, a branch has a 12-digit number, whose first three digits identify the bank. In an 11-character BIC, the first 8 characters identify the bank. Some prefixes are shared by many banks, such as 313 for all city commercial banks. Add such a bank by its BIC, its name and its full branch numbers.
-- **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` are equivalent. Common wallets are recognized by their English and Chinese names, and need no entry.
+- **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` are equivalent. Common wallets are recognized by their English and Chinese names, and need no entry. A rarer spelling such as ` + "`WeChat港币钱包`" + ` works in checks, but a report must use the name that its warning gives.
 - **An unknown code** is looked up unchanged. The response then includes a note about the code, as a reason with the id ` + "`input`" + `. Imports warn about the code. ` + "`risknet institution code close`" + ` declares the directory complete. From then on, imports reject a record with an unknown code, and suggest the closest known code.
 - **A retired name** (` + "`risknet institution code retire`" + `) is still looked up for five years, because listings can last that long. Imports warn about it. Retiring the first code retires the whole institution. If the directory was declared complete, imports then reject the institution's identifiers.
 - The directory does not reveal the pseudonyms (reporter ids) under which institutions report.
