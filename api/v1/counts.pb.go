@@ -130,7 +130,7 @@ func (x *CountPaymentsResponse) GetSinceMs() int64 {
 	return 0
 }
 
-// PaymentHour has the numbers of payments by the advice of their answers.
+// PaymentHour counts the checks of one hour by the network's advice, before the institution's own rules.
 type PaymentHour struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the hour began.
@@ -142,8 +142,11 @@ type PaymentHour struct {
 	DelaySettlement uint64 `protobuf:"varint,6,opt,name=delay_settlement,json=delaySettlement,proto3" json:"delay_settlement,omitempty"`
 	HoldFunds       uint64 `protobuf:"varint,7,opt,name=hold_funds,json=holdFunds,proto3" json:"hold_funds,omitempty"`
 	Deny            uint64 `protobuf:"varint,8,opt,name=deny,proto3" json:"deny,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The same checks by the advice that the caller received, after the institution's own rules. It is
+	// absent if a node of an earlier release counted some of them.
+	Final         *PaymentHour `protobuf:"bytes,9,opt,name=final,proto3" json:"final,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PaymentHour) Reset() {
@@ -232,6 +235,13 @@ func (x *PaymentHour) GetDeny() uint64 {
 	return 0
 }
 
+func (x *PaymentHour) GetFinal() *PaymentHour {
+	if x != nil {
+		return x.Final
+	}
+	return nil
+}
+
 var File_risknet_v1_counts_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_counts_proto_rawDesc = "" +
@@ -243,7 +253,7 @@ const file_risknet_v1_counts_proto_rawDesc = "" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\"a\n" +
 	"\x15CountPaymentsResponse\x12-\n" +
 	"\x05hours\x18\x01 \x03(\v2\x17.risknet.v1.PaymentHourR\x05hours\x12\x19\n" +
-	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\xdf\x01\n" +
+	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\x8e\x02\n" +
 	"\vPaymentHour\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x14\n" +
 	"\x05allow\x18\x02 \x01(\x04R\x05allow\x12\x18\n" +
@@ -253,7 +263,8 @@ const file_risknet_v1_counts_proto_rawDesc = "" +
 	"\x10delay_settlement\x18\x06 \x01(\x04R\x0fdelaySettlement\x12\x1d\n" +
 	"\n" +
 	"hold_funds\x18\a \x01(\x04R\tholdFunds\x12\x12\n" +
-	"\x04deny\x18\b \x01(\x04R\x04deny2^\n" +
+	"\x04deny\x18\b \x01(\x04R\x04deny\x12-\n" +
+	"\x05final\x18\t \x01(\v2\x17.risknet.v1.PaymentHourR\x05final2^\n" +
 	"\x06Counts\x12T\n" +
 	"\rCountPayments\x12 .risknet.v1.CountPaymentsRequest\x1a!.risknet.v1.CountPaymentsResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
@@ -277,13 +288,14 @@ var file_risknet_v1_counts_proto_goTypes = []any{
 }
 var file_risknet_v1_counts_proto_depIdxs = []int32{
 	2, // 0: risknet.v1.CountPaymentsResponse.hours:type_name -> risknet.v1.PaymentHour
-	0, // 1: risknet.v1.Counts.CountPayments:input_type -> risknet.v1.CountPaymentsRequest
-	1, // 2: risknet.v1.Counts.CountPayments:output_type -> risknet.v1.CountPaymentsResponse
-	2, // [2:3] is the sub-list for method output_type
-	1, // [1:2] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2, // 1: risknet.v1.PaymentHour.final:type_name -> risknet.v1.PaymentHour
+	0, // 2: risknet.v1.Counts.CountPayments:input_type -> risknet.v1.CountPaymentsRequest
+	1, // 3: risknet.v1.Counts.CountPayments:output_type -> risknet.v1.CountPaymentsResponse
+	3, // [3:4] is the sub-list for method output_type
+	2, // [2:3] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_counts_proto_init() }

@@ -899,7 +899,8 @@ func (x *DataLoss) GetLacksControls() bool {
 type OwnEnding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// own_list: one import with --only-here. here: the imports of one day with --here. exceptions: the strict exceptions
-	// that were made on one day. named_list: one import with --only-here list:NAME.
+	// that were made on one day. named_list: one import with --only-here list:NAME. The entries that were added one by
+	// one on the same day count as one import.
 	Control string `protobuf:"bytes,1,opt,name=control,proto3" json:"control,omitempty"`
 	// The last end that the entry is about.
 	LastEndMs int64 `protobuf:"varint,2,opt,name=last_end_ms,json=lastEndMs,proto3" json:"last_end_ms,omitempty"`

@@ -332,7 +332,9 @@ func (x *UndoOwnListRequest) GetId() string {
 }
 
 type ListOwnListsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// If set, imports with none of these tokens may be left out. Each token has 16 bytes.
+	Tokens        [][]byte `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -365,6 +367,13 @@ func (x *ListOwnListsRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ListOwnListsRequest.ProtoReflect.Descriptor instead.
 func (*ListOwnListsRequest) Descriptor() ([]byte, []int) {
 	return file_risknet_v1_ownlists_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ListOwnListsRequest) GetTokens() [][]byte {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
 }
 
 type ListOwnListEntriesRequest struct {
@@ -502,8 +511,9 @@ const file_risknet_v1_ownlists_proto_rawDesc = "" +
 	"\x06tokens\x18\x04 \x01(\fR\x06tokens\x12\x19\n" +
 	"\bsince_ms\x18\x05 \x01(\x03R\asinceMs\"$\n" +
 	"\x12UndoOwnListRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x15\n" +
-	"\x13ListOwnListsRequest\"+\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"-\n" +
+	"\x13ListOwnListsRequest\x12\x16\n" +
+	"\x06tokens\x18\x01 \x03(\fR\x06tokens\"+\n" +
 	"\x19ListOwnListEntriesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x91\x01\n" +
 	"\x10OwnListsResponse\x12)\n" +

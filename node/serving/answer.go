@@ -93,7 +93,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 	}
 	isAboutPayment := !decoded.isLookUp && !decoded.payment.IsRefund
 	if isAboutPayment {
-		s.countPayment(scratch)
+		s.countPayment(scratch, final.Advice)
 	}
 	response.fill(final, scratch.query.Foreign != nil)
 	response.message.Unenforced = scratch.isAdvisoryOnly && !final.IsOwnAlone

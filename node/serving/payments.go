@@ -20,20 +20,34 @@ type PaymentCounter interface {
 	RecordStoppedPayment(q *check.Query, v *risk.Verdict)
 }
 
+// finalCounter is a PaymentCounter that also counts the final advice. It is a separate interface,
+// because PaymentCounter is released.
+type finalCounter interface {
+	// CountChanged takes the place of Count for an answer whose final advice is not the network's.
+	CountChanged(institution string, network, final risk.Advice, isUncertain bool)
+}
+
 // countPayment counts an answer. flushPayments later passes the counts to the PaymentCounter.
-func (s *Service) countPayment(scratch *checkScratch) {
+func (s *Service) countPayment(scratch *checkScratch, final risk.Advice) {
 	q, v := &scratch.query, &scratch.verdict
 	if s.config.Payments == nil || !scratch.isServedCaller || q.Payment.Purpose != risk.PurposeScreening || !v.Advice.Valid() {
 		return
 	}
-	if v.Stale || payment.Stops(v.Advice) && !hasCertainCause(v) {
-		scratch.uncertainCounts[v.Advice]++
-		return
-	}
-	if payment.Stops(v.Advice) {
+	isUncertain := v.Stale || payment.Stops(v.Advice) && !hasCertainCause(v)
+	if payment.Stops(v.Advice) && !isUncertain {
 		s.config.Payments.RecordStoppedPayment(q, v)
 	}
-	scratch.certainCounts[v.Advice]++
+	if final != v.Advice {
+		if counter, ok := s.config.Payments.(finalCounter); ok {
+			counter.CountChanged(scratch.caller.Institution, v.Advice, final, isUncertain)
+			return
+		}
+	}
+	if isUncertain {
+		scratch.uncertainCounts[v.Advice]++
+	} else {
+		scratch.certainCounts[v.Advice]++
+	}
 }
 
 // hasCertainCause reports whether the advice comes from a listing, a rule or the institution's

@@ -37,7 +37,7 @@ func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 	}
 	count := func(purpose risk.Purpose, v *risk.Verdict) {
 		scratch.query.Payment.Purpose, scratch.verdict = purpose, *v
-		s.countPayment(scratch)
+		s.countPayment(scratch, v.Advice)
 	}
 	for _, rule := range []string{"", "velocity", risk.ReasonOverride, risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput} {
 		count(risk.PurposeScreening, newVerdict(rule, risk.Deny))

@@ -9,17 +9,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// answerCounts holds payment counts, indexed by advice.
+// answerCounts holds payment counts in three sections, each indexed by advice.
 //
-// The second half of the array counts uncertain answers. An answer is uncertain if it is strict
-// only because the node's data was stale or damaged, or because a field was unreadable. Such
-// answers are shown to users, but they say nothing about listings and rules, so they are ignored
-// when looking for an unusual share of stopped payments.
+// The first two sections count the network's advice for certain and for uncertain answers. An answer
+// is uncertain if it is strict only because the node's data was stale or damaged, or because a field
+// was unreadable. Such answers are shown to users, but they say nothing about listings and rules, so
+// they are ignored when looking for an unusual share of stopped payments.
 //
-// Nodes of older releases use only the first half of the array.
-type answerCounts [2 * uncertainOffset]uint64
+// The third section counts the same answers again, by their final advice. It reveals the
+// institution's own rules, so nothing that reaches the hub may read it.
+//
+// Earlier releases ignore the sections that they do not know, and drop them when they rewrite a record.
+type answerCounts [3 * uncertainOffset]uint64
 
-const uncertainOffset = risk.Deny + 1
+const (
+	uncertainOffset = risk.Deny + 1
+	finalOffset     = 2 * uncertainOffset
+)
 
 // stopped returns the number of answers stricter than "observe", excluding uncertain answers.
 func (a *answerCounts) stopped() (n uint64) {
@@ -37,15 +43,27 @@ func (a *answerCounts) certainTotal() (n uint64) {
 	return n
 }
 
-// withAdvice returns the number of answers, certain or uncertain, with the given advice.
-func (a *answerCounts) withAdvice(advice risk.Advice) uint64 {
-	return a[advice] + a[uncertainOffset+advice]
+// add counts n answers. index is the position of the network's advice in the first two sections.
+func (a *answerCounts) add(index, final risk.Advice, n uint64) {
+	a[index] += n
+	a[finalOffset+final] += n
 }
 
 // counter counts the payments of one institution. Checks update it without locking.
 type counter struct {
-	answers [2 * uncertainOffset]atomic.Uint64
+	// answers is indexed by the first two arguments of [answerCounts.add]. Each answer changes only one
+	// number, so its two counts cannot end up in different hours.
+	answers [finalOffset][uncertainOffset]atomic.Uint64
 	sample  atomic.Pointer[sample]
+}
+
+// addTo adds the counter's values to a. read returns a value, and may reset it.
+func (c *counter) addTo(a *answerCounts, read func(*atomic.Uint64) uint64) {
+	for index := range finalOffset {
+		for final := range uncertainOffset {
+			a.add(index, final, read(&c.answers[index][final]))
+		}
+	}
 }
 
 // stoppedPayment records why a payment was stopped.
@@ -70,9 +88,7 @@ type sample struct {
 
 // takeCounts returns the counts and the sampled stopped payments, and resets both.
 func (c *counter) takeCounts() (a answerCounts, stops []stoppedPayment) {
-	for i := range c.answers {
-		a[i] = c.answers[i].Swap(0)
-	}
+	c.addTo(&a, func(n *atomic.Uint64) uint64 { return n.Swap(0) })
 	if c.sample.Load().next.Load() == 0 {
 		return a, nil
 	}
@@ -146,12 +162,26 @@ func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]ui
 	}
 	for advice := range uncertainOffset {
 		if n := certain[advice]; n > 0 {
-			c.answers[advice].Add(uint64(n))
+			c.answers[advice][advice].Add(uint64(n))
 		}
 		if n := uncertain[advice]; n > 0 {
-			c.answers[uncertainOffset+advice].Add(uint64(n))
+			c.answers[uncertainOffset+advice][advice].Add(uint64(n))
 		}
 	}
+}
+
+// CountChanged counts one answer whose final advice differs from the network's. Such an answer must
+// not also be passed to Count.
+func (k *Keeper) CountChanged(institution string, network, final risk.Advice, isUncertain bool) {
+	c := k.lookupCounter(institution)
+	if c == nil {
+		return
+	}
+	index := network
+	if isUncertain {
+		index += uncertainOffset
+	}
+	c.answers[index][final].Add(1)
 }
 
 // RecordStoppedPayment adds a stopped payment to the sample. If unusually many payments are stopped,

@@ -43,7 +43,10 @@ func TestCountingDoesNotAllocate(t *testing.T) {
 	}
 	group.Wait()
 	total.add(c.takeCounts())
-	if total.answers != (answerCounts{risk.Allow: 2 * goroutines * runs, risk.Deny: goroutines * runs}) {
+	var want answerCounts
+	want.add(risk.Allow, risk.Allow, 2*goroutines*runs)
+	want.add(risk.Deny, risk.Deny, goroutines*runs)
+	if total.answers != want {
 		t.Errorf("got counts %v, want every payment counted once", total.answers)
 	}
 	if len(total.stops) == 0 {

@@ -30,8 +30,10 @@ func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHo
 		if days[day] == nil {
 			days[day] = &dayHours{}
 		}
-		days[day][(start-day)/hourSeconds] = answerCounts{risk.Allow: h.Allow, risk.Observe: h.Observe, risk.StepUp: h.StepUp, risk.Limit: h.Limit,
+		hour := answerCounts{risk.Allow: h.Allow, risk.Observe: h.Observe, risk.StepUp: h.StepUp, risk.Limit: h.Limit,
 			risk.DelaySettlement: h.DelaySettlement, risk.HoldFunds: h.HoldFunds, risk.Deny: h.Deny}
+		copy(hour[finalOffset:], hour[:uncertainOffset]) // no own rule has changed a synthetic answer
+		days[day][(start-day)/hourSeconds] = hour
 	}
 	var records []shared.Record
 	for day, hours := range days {

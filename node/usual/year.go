@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -19,7 +20,7 @@ import (
 
 // The counts of the last week are stored as one record per hour, because they change every few
 // seconds. Once an hour, each node copies its counts into long-term records, one per day and
-// institution. A year of these takes about 370 kB per node and institution.
+// institution. A year of these takes about 550 kB per node and institution.
 
 // yearSeconds is the retention of day records. The extra day allows comparing today with the same
 // day last year.
@@ -109,9 +110,7 @@ type nodeHour struct {
 func (k *Keeper) unsavedCounts(institution string) *answerCounts {
 	sum := k.unsaved[institution]
 	if c := k.counters[institution]; c != nil {
-		for advice := range sum {
-			sum[advice] += c.answers[advice].Load()
-		}
+		c.addTo(&sum, (*atomic.Uint64).Load)
 	}
 	return &sum
 }
@@ -195,9 +194,25 @@ func (k *Keeper) CountPayments(ctx context.Context, req *apiv1.CountPaymentsRequ
 			resp.SinceMs = ms
 		}
 		if ms >= req.FromMs && (req.ToMs == 0 || ms < req.ToMs) {
-			resp.Hours = append(resp.Hours, &apiv1.PaymentHour{AtMs: ms, Allow: hourCounts.withAdvice(risk.Allow), Observe: hourCounts.withAdvice(risk.Observe), StepUp: hourCounts.withAdvice(risk.StepUp), Limit: hourCounts.withAdvice(risk.Limit),
-				DelaySettlement: hourCounts.withAdvice(risk.DelaySettlement), HoldFunds: hourCounts.withAdvice(risk.HoldFunds), Deny: hourCounts.withAdvice(risk.Deny)})
+			resp.Hours = append(resp.Hours, hourCounts.toHour(ms))
 		}
 	}
 	return resp, nil
+}
+
+// toHour includes the final counts only if they cover every answer. They lack the answers that an
+// earlier release has counted, at a sibling or before an upgrade.
+func (a *answerCounts) toHour(atMs int64) *apiv1.PaymentHour {
+	newHour := func(count func(risk.Advice) uint64) *apiv1.PaymentHour {
+		return &apiv1.PaymentHour{
+			AtMs: atMs, Allow: count(risk.Allow), Observe: count(risk.Observe), StepUp: count(risk.StepUp), Limit: count(risk.Limit),
+			DelaySettlement: count(risk.DelaySettlement), HoldFunds: count(risk.HoldFunds), Deny: count(risk.Deny),
+		}
+	}
+	hour := newHour(func(advice risk.Advice) uint64 { return a[advice] + a[uncertainOffset+advice] })
+	final := newHour(func(advice risk.Advice) uint64 { return a[finalOffset+advice] })
+	if final.Payments() == hour.Payments() {
+		hour.Final = final
+	}
+	return hour
 }

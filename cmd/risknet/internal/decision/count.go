@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 )
 
@@ -29,6 +30,18 @@ type hourlyPaymentCountJSON struct {
 	DelaySettlement uint64 `json:"delay_settlement"`
 	HoldFunds       uint64 `json:"hold_funds"`
 	Deny            uint64 `json:"deny"`
+
+	Final *hourlyPaymentCountJSON `json:"final,omitempty"`
+}
+
+func newHourJSON(h *apiv1.PaymentHour) *hourlyPaymentCountJSON {
+	if h == nil {
+		return nil
+	}
+	return &hourlyPaymentCountJSON{
+		cli.TimeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement,
+		h.HoldFunds, h.Deny, newHourJSON(h.Final),
+	}
 }
 
 func newDecisionCountCommand() *cobra.Command {
@@ -38,11 +51,13 @@ func newDecisionCountCommand() *cobra.Command {
 		Long: `Shows how many checks your nodes handled in each hour, and how many got each advice. Hours without
 checks are omitted. Nodes keep these counts for a year.
 
-These counts use the advice before your own rules are applied, and a payment counts each time it is
-checked. For the final advice, with each payment counted once, see "risknet decision compare".
+The table shows the final advice, which includes your own rules. A payment counts each time it is
+checked; to count it once, see "risknet decision compare".
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
-"hold_funds","deny"}],"kept_from"}. "payments" is the number of checks.
+"hold_funds","deny","final"}],"kept_from"}. "payments" is the number of checks. "final" has the same
+fields for the final advice, and is absent if an earlier version counted the hour. The other counts
+use the advice before your own rules.
 With -o ndjson, each hour is printed on its own line.`,
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json",
 		Args:    cobra.NoArgs,
@@ -59,20 +74,10 @@ With -o ndjson, each hour is printed on its own line.`,
 			if err != nil {
 				return err
 			}
-			defer noteOwnRules(cmd, c)
 			return emitCounts(cmd, counts)
 		})
 	}
 	return cmd
-}
-
-// noteOwnRules says that the counts lack own rules, if the institution has ever had any. A node
-// keeps own rules out of every count that may reach the hub.
-func noteOwnRules(cmd *cobra.Command, c *client.Client) {
-	status, err := c.OwnRules(cmd.Context(), "")
-	if err == nil && len(status.History) > 0 {
-		cli.Note(cmd, "these counts exclude your own rules; for the final advice, run: risknet decision compare")
-	}
 }
 
 func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
@@ -80,20 +85,25 @@ func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
 	total := uint64(0)
 	for _, h := range counts.Hours {
 		total += h.Payments()
-		out.Hours = append(out.Hours, hourlyPaymentCountJSON{
-			cli.TimeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement,
-			h.HoldFunds, h.Deny,
-		})
+		out.Hours = append(out.Hours, *newHourJSON(h))
+	}
+	final := activity.FinalCounts(counts)
+	if final.IncompleteUntilMs != 0 {
+		defer cli.Note(cmd, "%s", final.Caveat(cli.LocalTime))
 	}
 	if format, _ := cli.FormatOf(cmd); format == "ndjson" {
 		return cli.Emit(cmd, out.Hours, nil)
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
-		for i, h := range out.Hours {
+		for i, h := range final.Hours {
+			hour := cli.LocalTime(h.AtMs)
+			if counts.Hours[i].Final == nil {
+				hour = cli.Tr("%s (without own rules)", hour)
+			}
 			rows = append(rows, table.Row{
-				cli.LocalTime(counts.Hours[i].AtMs),
-				cli.FormatCount(h.Payments),
+				hour,
+				cli.FormatCount(h.Payments()),
 				cli.FormatCount(h.Allow),
 				cli.FormatCount(h.Observe),
 				cli.FormatCount(h.StepUp),
