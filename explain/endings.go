@@ -4,6 +4,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -37,6 +38,10 @@ func describeControl(e *apiv1.InboxEntry) (control, renewal Text) {
 	count, day := int(e.Count), time.UnixMilli(e.Ending.MadeAtMs).UTC().Format(time.DateOnly)
 	switch e.Ending.Control {
 	case "own_list", "named_list":
+		if listname.IsSingle(e.Ending.Name) {
+			return i18n.Textf("%[1]s that you added with list add --only-here on %[2]s", i18n.Count(count, "identifier"), day),
+				i18n.Textf("to renew, add each identifier again")
+		}
 		return i18n.Textf("%[1]s on your own list %[2]q", i18n.Count(count, "identifier"), e.Ending.Name),
 			i18n.Textf("to renew, rerun risknet list import with the same file name and flags, and add --sync")
 	case "here":

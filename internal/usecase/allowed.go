@@ -45,29 +45,14 @@ func keysInForce(groups []*apiv1.OwnListGroup) iter.Seq[kindAndToken] {
 }
 
 // privateListsOf returns the imports that give advice about a subject, even if an exception hides them.
-// It downloads their tokens, because the node has no lookup that ignores exceptions.
 func privateListsOf(ctx context.Context, node *client.Client, subject *apiv1.Subject) (found []*apiv1.OwnList, err error) {
-	lists, err := node.OwnLists(ctx)
-	if err != nil {
-		return nil, err
-	}
-	keys := keysOfSubject(subject)
-	for _, list := range lists {
-		if listname.InAdvice(list.Advice) != "" {
-			continue
-		}
-		groups, err := readGroups(ctx, node, list.Id)
-		if err != nil {
-			return nil, err
-		}
-		for key := range keysInForce(groups) {
-			if slices.Contains(keys, key) {
-				found = append(found, list)
-				break
-			}
+	entries, err := findListEntries(ctx, node, subject)
+	for _, entry := range entries {
+		if listname.InAdvice(entry.List.Advice) == "" {
+			found = append(found, entry.List)
 		}
 	}
-	return found, nil
+	return found, err
 }
 
 type allowExceptions map[kindAndToken]*apiv1.Override

@@ -260,7 +260,7 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 		CorrectsExpiry:   !r.NamesOwnPayees,
 	}
 	if r.Here != nil {
-		p.victims.includesStolenCards = r.Input.Open == nil && !r.OnlyHere
+		p.victims.includesStolenCards = r.Input.Open == nil
 		importer.Own = &client.OwnExceptions{Advice: *r.Here, IncludesVictim: p.victims.includes}
 	}
 	if r.NamedList != "" {

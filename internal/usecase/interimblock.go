@@ -10,7 +10,6 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/sys/loop"
-	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -67,11 +66,8 @@ func (b *interimBlock) put(ctx context.Context) (_ *OwnListResult, isNew bool, e
 	return &OwnListResult{response.Changed, response.LaggingNodes}, true, nil
 }
 
-// isEquivalent tolerates a tenth of the lifetime, because an expiry such as "30d" moves with each retry.
 func (b *interimBlock) isEquivalent(old *apiv1.OwnList) bool {
-	tolerance := (b.item.Expiry - wallclock.Now().UnixMilli()) / 10
-	difference := max(b.item.Expiry-old.ExpiresAtMs, old.ExpiresAtMs-b.item.Expiry)
-	return old.Advice == b.advice.String() && difference <= tolerance
+	return isEquivalentEntry(old, b.advice.String(), b.item.Expiry)
 }
 
 // isOverridden reports whether a check gives milder advice in spite of the block.

@@ -118,7 +118,7 @@ func (r Lift) selectListings(ctx context.Context, node liftNode, plan *LiftPlan)
 		err = r.selectRemoved(ctx, node, plan)
 	case r.Kind != 0:
 		if plan.Listings, err = findOwnListings(ctx, node, r.Kind, r.Identifier); err == nil && len(plan.Listings) == 0 {
-			err = problem.Errorf("%s: your institution has no listing in force for this identifier; see list get", r.Kind)
+			err = problem.Errorf("%s: your institution has no shared listing of this identifier to lift", r.Kind)
 		}
 	default:
 		plan.IDs = r.IDs

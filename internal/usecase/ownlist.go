@@ -44,6 +44,9 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	if read.Rejected > 0 && read.Rejected == read.Read {
 		return result, nil
 	}
+	if p.request.Input.Open == nil {
+		return p.addSingleEntry(ctx, list, &read)
+	}
 	if result.HeldBack = p.guardOwnListSize(list, &read); result.HeldBack != nil {
 		result.Accepted, result.Unchanged, result.Own = 0, 0, 0
 		return result, nil

@@ -13,11 +13,31 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/node/inbox"
 )
 
 // The id of an entry is one of these prefixes and the id of its control.
 const endingPrefix, endedPrefix = "ending-", "ended-"
+
+// singlesPrefix starts the id of a control that groups one day's single entries, and the ids of its inbox entries.
+// v0.7.0 does not group them, and would keep closing an inbox entry whose id has the usual form.
+const singlesPrefix = "singles_"
+
+func entryID(prefix, controlID string) string {
+	if group, isSingles := strings.CutPrefix(controlID, singlesPrefix); isSingles {
+		return singlesPrefix + prefix + group
+	}
+	return prefix + controlID
+}
+
+// groupID returns the control that a part belongs to. Single entries are grouped by their day and named list.
+func groupID(part *Part) string {
+	if !listname.IsSingle(part.Name) {
+		return part.ControlID
+	}
+	return singlesPrefix + time.UnixMilli(part.MadeAt).UTC().Format(time.DateOnly) + listname.InSource(part.Name)
+}
 
 // maxSkewMillis is how far the clock of a sibling may be ahead before its entries count as wrong.
 const maxSkewMillis = int64(time.Hour / time.Millisecond)
@@ -42,7 +62,7 @@ func newRound(k *Keeper, view *check.View, since, now int64, parts []Part) *roun
 		return cmp.Or(cmp.Compare(a.EndsAt, b.EndsAt), bytes.Compare(a.Example.Token[:], b.Example.Token[:]))
 	})
 	for _, part := range parts {
-		switch c := r.control(part.ControlID); {
+		switch c := r.control(groupID(&part)); {
 		case part.EndsAt <= now:
 			c.ended = append(c.ended, part)
 		case part.EndsAt-part.MadeAt > weekMillis:
@@ -62,8 +82,12 @@ func (r *round) control(id string) *control {
 // addEntries adds the controls that have an entry, which may have to be closed.
 func (r *round) addEntries(entries []*apiv1.InboxEntry) {
 	for _, e := range entries {
-		if e.Ending != nil && !e.Ending.IsObsolete {
-			_, id, _ := strings.Cut(e.Id, "-")
+		switch _, id, _ := strings.Cut(e.Id, "-"); {
+		case e.Ending == nil || e.Ending.IsObsolete:
+		case strings.HasPrefix(e.Id, singlesPrefix):
+			r.control(singlesPrefix + id)
+		case listname.IsSingle(e.Ending.Name): // a sibling with v0.7.0 made it, and would open it again
+		default:
 			r.control(id)
 		}
 	}
@@ -78,12 +102,12 @@ func (r *round) save() error {
 }
 
 func (r *round) saveControl(id string, c *control) error {
-	announced := r.box.Get(endingPrefix + id)
-	err := r.box.Put(endedPrefix+id, func(e *apiv1.InboxEntry) bool { return r.updateEnded(e, c.ended, announced) })
+	announced := r.box.Get(entryID(endingPrefix, id))
+	err := r.box.Put(entryID(endedPrefix, id), func(e *apiv1.InboxEntry) bool { return r.updateEnded(e, c.ended, announced) })
 	if err != nil {
 		return err // the announcement stays open
 	}
-	return r.box.Put(endingPrefix+id, func(e *apiv1.InboxEntry) bool { return r.updateEnding(e, c.ending) })
+	return r.box.Put(entryID(endingPrefix, id), func(e *apiv1.InboxEntry) bool { return r.updateEnding(e, c.ending) })
 }
 
 // updateEnding updates the announcement, and reports whether it needs a person.
@@ -119,9 +143,10 @@ func (r *round) updateEnded(e *apiv1.InboxEntry, parts []Part, announced *apiv1.
 }
 
 // isWhollyRenewed reports whether all that has ended was renewed. An entry keeps one example, which can stand
-// for an import, but not for other exceptions that were made by hand.
+// for an import, but not for other exceptions or single entries.
 func (r *round) isWhollyRenewed(e *apiv1.InboxEntry) bool {
-	if e.Ending.Control == exceptions && e.Count > 1 {
+	isMadeByHand := e.Ending.Control == exceptions || listname.IsSingle(e.Ending.Name)
+	if isMadeByHand && e.Count > 1 {
 		return false
 	}
 	return r.isRenewed(r.view, e.Ending)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -23,9 +24,28 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func (k *Keeper) ListOwnLists(ctx context.Context, _ *apiv1.ListOwnListsRequest) (*apiv1.OwnListsResponse, error) {
+func (k *Keeper) ListOwnLists(ctx context.Context, req *apiv1.ListOwnListsRequest) (*apiv1.OwnListsResponse, error) {
+	if len(req.GetTokens()) > maxLookupTokens {
+		return nil, rpcerror.Errorf(problem.Invalid, "tokens: the request has %d items; the limit is %d", len(req.Tokens), maxLookupTokens)
+	}
 	k.records.Refresh(ctx)
-	return &apiv1.OwnListsResponse{Lists: k.inForce()}, nil
+	lists := k.inForce()
+	if len(req.GetTokens()) > 0 {
+		s := k.read()
+		lists = slices.DeleteFunc(lists, func(l *apiv1.OwnList) bool { return !s.mayContain(l, req.Tokens) })
+	}
+	return &apiv1.OwnListsResponse{Lists: lists}, nil
+}
+
+// maxLookupTokens leaves room for the tokens of a check and for those of other spellings.
+const maxLookupTokens = 2 * risk.MaxTokenLookups
+
+// mayContain searches the encoded parts, so it also finds expired entries. The checker's view cannot tell,
+// because it keeps only one import for each token and advice.
+func (s stored) mayContain(list *apiv1.OwnList, tokens [][]byte) bool {
+	return slices.ContainsFunc(s.parts[list.Id], func(part string) bool {
+		return slices.ContainsFunc(tokens, func(token []byte) bool { return strings.Contains(part, string(token)) })
+	})
 }
 
 func (k *Keeper) ListOwnListEntries(req *apiv1.ListOwnListEntriesRequest, stream grpc.ServerStreamingServer[apiv1.OwnListPart]) error {

@@ -38,6 +38,7 @@ Its JSON has "unconfirmed": true, and the id of the block in "undo".
 JSON: the same as for "risknet list import".`,
 		Example: "  risknet list add --kind merchant 0102/4711 --code 12\n" +
 			"  risknet list add --kind card 4111111111111111 --code 1004 --here deny\n" +
+			"  risknet list add --kind phone 13800138000 --only-here deny\n" +
 			"  risknet list add --kind ip 203.0.113.9 --expires 7d --here deny",
 		Args: cobra.ExactArgs(1),
 	}
@@ -82,7 +83,7 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		}})
 		shared.NoteWarnings(cmd, result.Warnings)
 		cli.NoteAmbiguousTypes(cmd, "-", result.ImportResult)
-		if result.OwnList != nil {
+		if result.OwnList != nil && !o.request.OnlyHere {
 			return errors.Join(err, emitUnconfirmed(cmd, []string{value}, &result, &shared.RejectsFile{}, time.Since(start)))
 		}
 		if err != nil {
@@ -95,7 +96,11 @@ func runAdd(cmd *cobra.Command, o *importOptions, value string) error {
 		if err := o.emit(cmd, plan, &result, &shared.RejectsFile{}, time.Since(start)); err != nil {
 			return err
 		}
-		if !o.request.DryRun {
+		switch {
+		case o.request.DryRun:
+		case o.request.OnlyHere:
+			noteOwnEntries(cmd, c, o.request.Template.Kind, value, result.OwnList.Id)
+		default:
 			printAddEffect(cmd, c, &o.request, result.Size)
 		}
 		return nil

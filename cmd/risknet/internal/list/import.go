@@ -82,7 +82,6 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	flags.BoolVar(&o.request.IsConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if an unusually large number of its identifiers appeared in your recent payments")
 	flags.BoolVar(&o.request.Sync, "sync", false,
 		"also lift your earlier listings from this source (see --source) if their identifiers are no longer in the file")
-	flags.StringVar(&o.onlyHere, "only-here", "", "apply this minimum `advice` at your own nodes only, without reporting anything; with list:NAME, fill a list for your own rules instead; needs no signing key, and works at every onboarding stage")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		flags.String(f.Name, f.Value, f.Usage)
@@ -98,6 +97,7 @@ Your nodes then deny them until the listing expires or is lifted.`,
 func (o *importOptions) addCommonFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&o.here, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
+	flags.StringVar(&o.onlyHere, "only-here", "", "apply this minimum `advice` at your own nodes only, without reporting anything; with list:NAME, fill a list for your own rules instead; needs no signing key, and works at every onboarding stage")
 	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
 	flags.BoolVar(&o.request.Exact, "exact", false,
 		"accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+

@@ -111,6 +111,9 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		if request.Identifier != "" {
+			defer noteOwnEntries(cmd, c, request.Kind, request.Identifier, "")
+		}
 		plan, err := request.Plan(cmd.Context(), c)
 		if err != nil {
 			return err

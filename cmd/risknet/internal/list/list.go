@@ -49,13 +49,14 @@ type listGetOutputJSON struct {
 	Listings []shared.ListingJSON `json:"listings"`
 	Around   []shared.ListingJSON `json:"around,omitempty"` // listings of IP ranges and domains that contain the identifier
 	Reach    *reachJSON           `json:"reach,omitempty"`  // set for a search by identifier
+	Own      []ownEntryJSON       `json:"own,omitempty"`    // they do not count for Listed
 }
 
 func newListGetCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "get --kind KIND VALUE | get LISTING",
 		Aliases: []string{"show"},
-		Short:   "Show all listings of one identifier, including ended ones, or one listing by its id",
+		Short:   "Show an identifier's listings, private lists and exceptions, or one listing by its id",
 		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0",
 		Args:    cobra.ExactArgs(1),
 	}
@@ -93,6 +94,9 @@ func newListGetCommand() *cobra.Command {
 			out.mergeCases()
 			names.AddLabels(cmd, c, out.Listings, out.Around)
 			if out.Reach, err = readReach(cmd.Context(), c); err != nil {
+				return err
+			}
+			if out.Own, err = findOwnEntries(cmd, c, kind, args[0]); err != nil {
 				return err
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
@@ -139,7 +143,12 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 }
 
 func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJSON) {
-	if len(out.Listings) == 0 {
+	for _, entry := range out.Own {
+		entry.print(w)
+	}
+	if len(out.Listings) == 0 && len(out.Own) > 0 {
+		fmt.Fprintln(w, cli.Tr("it has no shared listing"))
+	} else if len(out.Listings) == 0 {
 		fmt.Fprintln(w, cli.Tr("not listed"))
 	}
 	lines := listingRows(out.Listings, cli.Tr("{matched by}itself"))

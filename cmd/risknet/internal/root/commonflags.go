@@ -18,7 +18,7 @@ var commonFlags = map[string]string{
 	"attest add":       "identity inspection subject transaction-id file note",
 	"report close":     "file column currency amounts dry-run correct",
 	"report earlier":   "file launched until column currency dry-run",
-	"list add":         "kind code level expires note here dry-run",
+	"list add":         "kind code level expires note here only-here dry-run",
 	"list import":      "kind code level expires note column here sync dry-run yes",
 	"list find":        "kind code state reporter changed-since limit",
 	"list lift":        "kind file reason note alone yes",
