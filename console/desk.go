@@ -34,7 +34,7 @@ var deskPages = map[web.Access][]string{
 		"GET /ask", "GET /ask/{number}", "GET /ask/{number}/appeal",
 		"GET /decisions/{id}", "GET /decisions/{id}/appeal", "GET /decisions/{id}/release", "GET /alerts", "GET /alerts/{listing}",
 		"GET /comparison", "GET /comparison/{number}", "GET /merchants",
-		"GET /listings/{id}", "GET /found/{number}", "GET /exceptions",
+		"GET /listings/{id}", "GET /found/{number}", "GET /exceptions", "GET /private-lists",
 		"GET /holds/{id}", "GET /holds/{id}/notice", "GET /holds/partners", "GET /warnings/{id}", "GET /escrows", "GET /escrows/{id}",
 		"GET /complaints/{id}", "GET /complaints/listing/{task}",
 		"GET /rules", "GET /rules/compare", "GET /rules/hits/{number}", "GET /own-rules",

@@ -25,6 +25,7 @@ type fakeRiskData struct {
 	days            []*apiv1.ClosedDay
 	counts          *apiv1.CountPaymentsResponse
 	inbox           []*apiv1.InboxEntry
+	ownLists        []*apiv1.OwnList
 	reportedActions []string
 	handledEntries  []*apiv1.HandleEntryRequest
 	claimedBy       string // if set, every inbox entry is claimed by this person

@@ -44,7 +44,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
 	}
-	waitForTextsInOrder("today", "The last 24 hours were normal; ", "all nodes are responding now</a>, ", "/rules", "the rules changed 1 time</a>.")
+	waitForTextsInOrder("today", "The network had no unusual events in the last 24 hours; ", "all nodes are responding now</a>, ", "/rules", "the rules changed 1 time</a>.")
 	waitForTextsInOrder("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")

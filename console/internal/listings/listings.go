@@ -38,7 +38,7 @@ type listingsView struct {
 	CurrentCount   string // such as "All current listings: 12"; shown if no listing ends soon
 	AllURL         string // URL of the view of all current listings
 	FullSearchURL  string // URL of the full background search
-	IsHub          bool   // the listings are the hub's own
+	IsHub          bool   // the listings are the hub's own, and there are members
 	OtherName      string // name of the other institution whose listings are shown, if any
 	OtherID        string // that institution's reporter id
 
@@ -320,7 +320,7 @@ func showListings(pc *web.Page, page *listingsView, err error) error {
 	page.Error = pc.ExplainError(err)
 	page.SubjectOptions = web.AllSubjectOptions
 	page.Views = listingViews(pc, page.View)
-	page.IsHub = pc.Session.Role == web.RoleHub && page.OtherName == ""
+	page.IsHub = pc.Session.Role == web.RoleHub && page.OtherName == "" && !pc.Session.IsAlone(pc.Context())
 	return pc.Render(web.StatusOf(err), "listings.html", listingsTitle(pc, page.OtherName), web.URL("listings", pc.URL.Query()), page)
 }
 

@@ -87,7 +87,7 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 		},
 		{Name: "source", Label: "Name of the authority or list"},
 		{Name: "advice", Label: "Advice to all institutions", Terms: web.AdviceNames()},
-		{Name: "here", Label: "Advice at your own nodes only", Terms: web.AdviceNames()[1:]},
+		{Name: "here", Label: "Stricter advice at your nodes (the report is still shared)", Terms: web.AdviceNames()[1:]},
 		{Name: "role", Label: "Role in the case", Value: "suspect", Terms: []string{"suspect", "victim", "linked"}},
 		{Name: "category", Label: "Category"},
 		{Name: "channel", Label: "Source channel", Options: channelOptions(l)},

@@ -61,6 +61,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /listings/{id}/extend": h.extendPage,
 			"GET /listings/{id}/lift":   h.withdrawPage,
 
+			"GET /private-lists": h.privateListsPage,
+
 			"GET /exceptions":        h.exceptionsPage,
 			"GET /exceptions.csv":    h.exceptionsCSV,
 			"GET /exceptions/extend": h.extendExceptionPage,

@@ -29,6 +29,7 @@ type decisionsView struct {
 	Error          *web.ErrorView
 	Caveats        []string   // reasons why the list may be incomplete
 	Totals         []web.Stat // overall totals; empty if the list is filtered
+	TotalsCaveat   string     // shown if some hours have no final counts
 }
 
 // FilterCount returns the number of active filters, which is shown on the collapsed form.
@@ -123,7 +124,7 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 	request, form, err := parseDecisionFilter(query)
 	page := &decisionsView{Form: form, Subject: web.SubjectRow{Kind: risk.KindAccount.String()}}
 	if pc.URL.RawQuery == stoppedQuery {
-		page.Totals = h.stoppedTotals(pc)
+		page.Totals, page.TotalsCaveat = h.stoppedTotals(pc)
 	}
 	if err == nil {
 		if request.Subject != nil {
@@ -338,18 +339,22 @@ func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []web.F
 
 // stoppedTotals returns the number of checks stopped yesterday, this month and last month. It
 // returns nil if the node does not count payments.
-func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
+func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat, caveat string) {
 	node, ok := h.Node.(CountingNode)
 	if !ok {
-		return nil
+		return nil, ""
 	}
 	now := pc.Now()
 	today := web.StartOfDay(now)
 	month := today.AddDate(0, 0, 1-today.Day())
 	lastMonth := month.AddDate(0, -1, 0)
-	counts, err := node.CountPayments(pc.Context(), lastMonth)
-	if err != nil || counts.GetSinceMs() == 0 { // the page works without totals
-		return nil
+	response, err := node.CountPayments(pc.Context(), lastMonth)
+	if err != nil || response.GetSinceMs() == 0 { // the page works without totals
+		return nil, ""
+	}
+	counts := activity.FinalCounts(response)
+	if counts.IncompleteUntilMs != 0 {
+		caveat = pc.Format(counts.Caveat(web.FormatTime))
 	}
 	monthName := func(t time.Time) string { return t.Format(pc.Translate("January")) }
 	for _, period := range []struct {
@@ -369,7 +374,7 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 			})
 			continue
 		}
-		stopped, refused, checked := sumCountsBetween(counts, period.from, period.to)
+		stopped, refused, checked := sumCountsBetween(counts.CountPaymentsResponse, period.from, period.to)
 		total := web.Stat{
 			Label:  period.label,
 			Number: explain.FormatNumber(stopped),
@@ -386,7 +391,7 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 		}))
 		totals = append(totals, total)
 	}
-	return totals
+	return totals, caveat
 }
 
 // sumCountsBetween sums the hourly counts in [from, to).

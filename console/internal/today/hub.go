@@ -60,7 +60,9 @@ type todayView struct {
 	nodes              []network.NodeView
 	isLoading          bool // some background data is still loading
 
-	IsHub                bool // show the hub's buttons
+	IsHub                bool          // show the hub's buttons
+	IsAlone              bool          // hide what concerns other institutions
+	Payments             *paymentsView // nil unless the hub checks payments
 	Tasks, Notices       []web.Todo
 	InboxLinkText        string
 	Subtitle             string // the date and period
@@ -79,7 +81,7 @@ func (t *todayView) IsReading() bool { return t.isPartial() && t.Error == nil }
 
 // ReloadSeconds returns the page's reload interval in seconds.
 func (t *todayView) ReloadSeconds() int {
-	if t.isLoading || t.IsReading() || t.Merchants.IsLoading {
+	if t.isLoading || t.IsReading() || t.Merchants.IsLoading || t.Payments != nil && t.Payments.IsLoading {
 		return 1
 	}
 	return 60
@@ -290,6 +292,11 @@ func (h *Handlers) todayPage(pc *web.Page) error {
 		h.inbox.AddPendingDrafts(pc, &todos)
 		return nil
 	})
+	var counts checkCounts
+	group.Go(func() error {
+		counts = h.readCheckCounts(ctx, now)
+		return nil
+	})
 	page, err := h.readToday(pc, todayTableRows, inbox.StartPageMaxWait)
 	if groupErr := group.Wait(); err == nil {
 		err = groupErr
@@ -297,7 +304,10 @@ func (h *Handlers) todayPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	page.IsHub = isHub
+	page.IsHub, page.IsAlone = isHub, h.IsAlone(pc.Context())
+	if isHub && (page.IsAlone || len(counts.GetHours()) > 0) {
+		page.Payments = h.newPaymentsView(pc, counts, entries)
+	}
 	todos.DownNodes = network.DownNodes(page.nodes)
 	tasks, notices := h.inbox.SplitNotices(entries)
 	page.Tasks = inbox.MostUrgentRows(append(h.inbox.TodoRows(pc, tasks, now), inbox.HubTodoRows(pc, &todos)...))
@@ -438,7 +448,7 @@ func hubFigures(pc *web.Page, page *todayView, yesterday *dayTotals) []web.Stat 
 			stats[i+1].Note = pc.Translate("reading the ledger")
 		}
 	}
-	if yesterday != nil && yesterday.readFailed {
+	if page.IsAlone || yesterday != nil && yesterday.readFailed {
 		return stats[1:]
 	}
 	return stats

@@ -120,6 +120,9 @@ func (h *Handlers) hubHeadline(
 					yesterdaysMonthURL(now))...)
 		}
 	}
-	return pc.NewHeadline(pc.Translate("The last 24 hours were normal"),
-		pc.Translate("Unusual events in the last 24 hours"), unusualParts, usualParts)
+	usual := pc.Translate("The last 24 hours were normal")
+	if page.Payments != nil { // the payments have a headline of their own
+		usual = pc.Translate("The network had no unusual events in the last 24 hours")
+	}
+	return pc.NewHeadline(usual, pc.Translate("Unusual events in the last 24 hours"), unusualParts, usualParts)
 }

@@ -1,6 +1,7 @@
 package today
 
 import (
+	"context"
 	"fmt"
 	"html/template"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"github.com/risknet/risknet/console/internal/payments"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -41,10 +43,15 @@ type startView struct {
 	GivenCount    int // tasks that colleagues have given to the user
 	Benefit       *benefitView
 	Merchants     merchantsPanel
+	Payments      *paymentsView
+}
 
+// paymentsView shows the institution's own payments of the last 24 hours, on either start page.
+type paymentsView struct {
 	DaySummary  *daySummary // nil if the node does not count payments
 	Figures     []web.Stat  // at most four
 	MoreFigures []web.Stat  // folded away, so none of them may call for action
+	CountCaveat string      // shown if some hours have no final counts
 
 	StoppedChart, TotalChart template.HTML // checks per hour
 	Reasons                  []web.Bar
@@ -75,18 +82,14 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	now := pc.Now()
 	waitForRankings := h.startRanking()
 	var entries []*apiv1.InboxEntry
-	var counts *apiv1.CountPaymentsResponse
+	var counts checkCounts
 	group, ctx := errgroup.WithContext(pc.Context())
 	group.Go(func() (err error) {
 		entries, err = h.InboxEntries(ctx, false)
 		return err
 	})
-	var countErr error // not fatal, because older nodes cannot count payments
 	group.Go(func() error {
-		countErr = errCountingUnsupported
-		if node, ok := h.Node.(payments.CountingNode); ok {
-			counts, countErr = node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
-		}
+		counts = h.readCheckCounts(ctx, now)
 		return nil
 	})
 	if err := group.Wait(); err != nil {
@@ -104,8 +107,37 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	if n := inbox.CountExpiringHoldRequests(entries, now); n > 0 {
 		page.TitleBadge = fmt.Sprintf("(%s) ", web.FormatBadgeCount(n))
 	}
-	hours := newHourlyPaymentCounts(counts, now)
+	page.Payments = h.newPaymentsView(pc, counts, entries)
+	page.Benefit = newBenefitView(pc, h.loadBenefit())
+	page.Merchants = newMerchantsPanel(pc, waitForRankings)
+	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
+}
+
+// checkCounts holds the hourly counts of the displayed hours and their baseline.
+type checkCounts struct {
+	*apiv1.CountPaymentsResponse
+	err error // not fatal, because older nodes cannot count payments
+}
+
+func (h *Handlers) readCheckCounts(ctx context.Context, now time.Time) checkCounts {
+	node, ok := h.Node.(payments.CountingNode)
+	if !ok {
+		return checkCounts{err: errCountingUnsupported}
+	}
+	counts, err := node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
+	return checkCounts{counts, err}
+}
+
+func (h *Handlers) newPaymentsView(pc *web.Page, counts checkCounts, entries []*apiv1.InboxEntry) *paymentsView {
+	now, page := pc.Now(), &paymentsView{}
+	final := activity.FinalCounts(counts.CountPaymentsResponse)
+	hours := newHourlyPaymentCounts(final.CountPaymentsResponse, now)
 	unusualHours := hours.unusualHours()
+	if final.IncompleteUntilMs != 0 {
+		// Against a baseline without own rules, every hour with them would look unusual.
+		unusualHours = newHourlyPaymentCounts(counts.CountPaymentsResponse, now).unusualHours()
+		page.CountCaveat = pc.Format(final.Caveat(web.FormatTime))
+	}
 	var worstHour unusualHour
 	if len(unusualHours) > 0 && !unusualHours[0].isLowTraffic {
 		worstHour = unusualHours[0]
@@ -116,16 +148,13 @@ func (h *Handlers) startPage(pc *web.Page) error {
 		page.IsLoading = true
 	}
 	page.Error = pc.ExplainError(summary.err)
-	if countErr != nil {
-		page.Error = pc.ExplainError(countErr)
+	if counts.err != nil {
+		page.Error = pc.ExplainError(counts.err)
 	} else {
 		page.DaySummary = newDaySummary(pc, hours, unusualHours, summary)
 	}
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.Locale)
-		if summary.hasOwnRules {
-			page.Figures[stoppedTile].Label = pc.Translate("Checks stopped by the network, excluding your own rules")
-		}
 		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
 		page.StoppedChart = stoppedChart.SVG()
 		page.TotalChart = allChart.SVG()
@@ -141,22 +170,20 @@ func (h *Handlers) startPage(pc *web.Page) error {
 		}
 	}
 	addStoppedPayments(pc, page, summary, now)
-	page.Benefit = newBenefitView(pc, h.loadBenefit())
-	page.Merchants = newMerchantsPanel(pc, waitForRankings)
-	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
+	return page
 }
 
 // stoppedTile is the position of the stopped checks among the figures of the hourly counts.
 const stoppedTile = 1
 
 // addPaymentFigures adds the figures that come from stored decisions.
-func (p *startView) addPaymentFigures(l web.Locale, summary *stoppedSummary, counted *apiv1.PaymentHour, missingReason string) {
+func (p *paymentsView) addPaymentFigures(l web.Locale, summary *stoppedSummary, counted *apiv1.PaymentHour, missingReason string) {
 	stopped, denied, falsePositives := summary.figures(l, counted, missingReason)
 	if hasHourlyCounts := p.StoppedChart != ""; !hasHourlyCounts {
 		p.Figures = append(p.Figures, stopped, denied, falsePositives)
 		return
 	}
-	if summary.hasOwnRules { // the hourly counts would hide an own rule that stops too much
+	if summary.hasOwnRules && p.CountCaveat != "" { // the hourly counts could hide an own rule that stops too much
 		p.Figures[stoppedTile], stopped = stopped, p.Figures[stoppedTile]
 	}
 	p.Figures = append(p.Figures, falsePositives)
@@ -209,12 +236,12 @@ func (h *Handlers) allowedBeforeListingStat(pc *web.Page, entries []*apiv1.Inbox
 }
 
 // addStoppedPayments fills in the top reasons for stopped payments and the newest refusals.
-func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, now time.Time) {
+func addStoppedPayments(pc *web.Page, page *paymentsView, summary *stoppedSummary, now time.Time) {
 	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
 	page.AllRefusalsURL = pc.AbsoluteURL(decisionsURL(sinceMs, 0, risk.Deny))
 	for _, r := range summary.reasons[:min(len(summary.reasons), maxReasonRows)] {
 		reasonBar := web.Bar{
-			Text:   reasonText(pc.Locale, r.Reason),
+			Text:   groupText(pc.Locale, r.Reason),
 			Number: explain.FormatNumber(r.count),
 			Class:  "main",
 			Width:  columnchart.FormatPercent(100 * float64(r.count) / float64(summary.reasons[0].count)),
@@ -246,7 +273,7 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 
 // ReloadSeconds returns the page's reload interval in seconds.
 func (p *startView) ReloadSeconds() string {
-	if p.IsLoading || p.Benefit.IsLoading || p.Merchants.IsLoading {
+	if p.Payments.IsLoading || p.Benefit.IsLoading || p.Merchants.IsLoading {
 		return "1"
 	}
 	return strconv.Itoa(int(time.Minute / time.Second))

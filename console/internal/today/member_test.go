@@ -13,7 +13,7 @@ func TestPaymentsThatOwnRulesStopAreNotFoldedAway(t *testing.T) {
 		false: {"checks", "stopped checks", "look-back", "False positives", "fold", "Stopped payments", "Amount denied"},
 		true:  {"checks", "Stopped payments", "look-back", "False positives", "fold", "stopped checks", "Amount denied"},
 	} {
-		page := &startView{StoppedChart: "chart", Figures: []web.Stat{{Label: "checks"}, {Label: "stopped checks"}, {Label: "look-back"}}}
+		page := &paymentsView{StoppedChart: "chart", CountCaveat: "no final counts", Figures: []web.Stat{{Label: "checks"}, {Label: "stopped checks"}, {Label: "look-back"}}}
 		page.addPaymentFigures(web.Locale{}, &stoppedSummary{hasOwnRules: hasOwnRules}, &apiv1.PaymentHour{}, "")
 		var got []string
 		for _, figure := range slices.Concat(page.Figures, []web.Stat{{Label: "fold"}}, page.MoreFigures) {

@@ -41,7 +41,7 @@ type stoppedSummary struct {
 	isComplete           bool  // all stopped payments were read
 	mayLackRetries       bool  // the later checks of some payments were not read
 	oldestMs             int64 // time of the oldest payment read
-	hasOwnRules          bool  // own rules have changed an advice, which the hourly counts do not show
+	hasOwnRules          bool  // own rules have changed an advice
 	stopped, wentThrough payments.Total
 	refused              payments.Total
 	reasons              []stopReason // the most frequent first
@@ -262,9 +262,17 @@ func (s *stoppedSummary) describeDominantCause(l web.Locale, hourStartMs int64) 
 	case s.dominantPayeeKind != "":
 		return l.Translate("%s to the same %s", quantifier, l.SubjectLabel("", s.dominantPayeeKind))
 	case s.dominantReason != nil:
-		return l.Translate("%s for one reason: %s", quantifier, reasonText(l, s.dominantReason))
+		return l.Translate("%s for one reason: %s", quantifier, groupText(l, s.dominantReason))
 	}
 	return ""
+}
+
+// groupText is like reasonText, for all reasons with the same key.
+func groupText(l web.Locale, r *apiv1.Reason) string {
+	if r.Rule == risk.ReasonOverride {
+		return l.Translate("Your private lists and exceptions")
+	}
+	return reasonText(l, r)
 }
 
 // reasonText explains why a payment was stopped, using the rule's text or the listing's risk type.

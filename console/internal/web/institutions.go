@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"net/url"
 	"regexp"
 	"slices"
@@ -31,6 +32,15 @@ func (s *Session) LoadNames(pc *Page) (NamesByReporter, error) {
 		}
 	}
 	return pc.buildNames(institutions, openings, s.Node.Profile()), nil
+}
+
+// IsAlone reports whether the user is the hub of a network without members. If in doubt, it returns false.
+func (s *Session) IsAlone(ctx context.Context) bool {
+	if s.Node.Profile().Role() != RoleHub {
+		return false
+	}
+	institutions, err := s.Node.Institutions(ctx)
+	return err == nil && !slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool { return i.Role == RoleMember })
 }
 
 func (l Locale) buildNames(

@@ -30,6 +30,7 @@ var Sections = []Section{
 	{"escrows", "Escrows"},
 	{"complaints", "Complaints"},
 	{"listings", "Our listings"},
+	{"private-lists", "Private lists"},
 	{"report", "Report"},
 	{"inspections", "Merchant inspections"},
 	{"exceptions", "Exceptions"},
@@ -84,7 +85,7 @@ func (e MenuEntry) withTab(tab Section) MenuEntry {
 // The hub checks payments and keeps lists as a member does.
 const (
 	paymentsTabs = "decisions ask alerts merchants comparison month/close"
-	listsTabs    = "listings report inspections exceptions"
+	listsTabs    = "listings private-lists report inspections exceptions"
 )
 
 // menus holds the menu of each role. The first tab of the first entry is the start page.
@@ -114,6 +115,9 @@ var menus = map[string][]MenuEntry{
 		newMenuEntry("{menu}Nodes", "network", "network"),
 	},
 }
+
+// needsPartners reports whether a page is only about requests between institutions.
+func needsPartners(tab Section) bool { return tab.Path == "holds" || tab.Path == "warnings" }
 
 // FindMenuEntry returns the menu entry and the tab that contain a page, or zero values if the
 // role's menu has none.

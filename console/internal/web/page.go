@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -161,6 +162,9 @@ func (pc *Page) Render(status int, name, title, sharedURL string, page any) erro
 		query:        pc.URL.Query(),
 	}
 	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.FindMenuEntry(pageFrame.path)
+	if tabs := pageFrame.ActiveEntry.Tabs; slices.ContainsFunc(tabs, needsPartners) && c.IsAlone(pc.Context()) {
+		pageFrame.ActiveEntry.Tabs = slices.DeleteFunc(slices.Clone(tabs), needsPartners)
+	}
 	pageFrame.RelatedEntry = c.inbox.FindRelatedEntry(pc, pageFrame.path)
 	// A progress page reloads itself, so a warning on it would vanish.
 	if name != "progress.html" && c.writes.Wait(pc.Context()) {
