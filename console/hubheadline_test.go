@@ -28,6 +28,7 @@ func encodeLeaf(t *testing.T, params risk.Params, refusal risk.Refusal) []byte {
 func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	node := withRole(t, &fakeNode{}, "hub")
 	node.sets = &apiv1.RuleSetsResponse{}
+	node.institutions = []*apiv1.Institution{{Reporter: otherReporter, Role: "member", Stage: "live"}}
 	setStatus := func(role string) {
 		node.status = &apiv1.StatusResponse{Rows: []*apiv1.StatusRow{{Name: "n1", Institution: "hub", Role: "leader"}, {Name: "n2", Institution: "bank", Role: role}}}
 	}
@@ -44,7 +45,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
 	}
-	waitForTextsInOrder("today", "The network had no unusual events in the last 24 hours; ", "all nodes are responding now</a>, ", "/rules", "the rules changed 1 time</a>.")
+	waitForTextsInOrder("today", "The last 24 hours were normal; ", "all nodes are responding now</a>, ", "/rules", "the rules changed 1 time</a>.")
 	waitForTextsInOrder("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")

@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/format/listname"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -47,7 +48,7 @@ func findOwnEntries(cmd *cobra.Command, c *client.Client, kind risk.Kind, value 
 func (e *ownEntryJSON) describeException(exception *apiv1.Override, until string) {
 	e.Advice, e.Comment = exception.Advice, exception.Comment
 	e.description = cli.Tr("%s has your exception %q: %s until %s", e.Matched, e.Comment, cli.AdviceText(e.Advice), until)
-	e.removal = cli.Tr("to remove it: %s", "risknet override remove --kind "+exception.Kind+" "+cli.ShellQuote(e.Matched))
+	e.removal = cli.Tr("to remove it: %s", "risknet override remove --kind "+exception.Kind+" "+problem.ShellQuote(e.Matched))
 }
 
 func (e *ownEntryJSON) describeList(list *apiv1.OwnList, until string) {
@@ -77,7 +78,7 @@ func syncCommand(list *apiv1.OwnList) string {
 		_, name, _ = strings.Cut(name, "/")
 	}
 	if name != "" {
-		words = append(words, "--source", cli.ShellQuote(name))
+		words = append(words, "--source", problem.ShellQuote(name))
 	}
 	words = append(words, "--expires", time.UnixMilli(list.ExpiresAtMs-1).Format(time.DateOnly), "--sync")
 	if list.Entries == 1 {
