@@ -46,3 +46,11 @@ func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {
 		}
 	}
 }
+
+func TestHubsWarningNamesTheRule(t *testing.T) {
+	node := withRole(t, &fakeNode{}, "hub")
+	node.inbox = []*apiv1.InboxEntry{
+		{Id: "a", What: "rule_refuses_good_customers", State: "new", Rules: []string{"night-owl"}, AtMs: time.Now().UnixMilli()},
+	}
+	wantTexts(t, openConsole(t, node, "inbox").get(200, "inbox?all=no"), "legitimate customers: night-owl</a>")
+}
