@@ -23,7 +23,7 @@ func (s *Subject) recordWalletAlias(raw string) {
 	if raw != s.Value && strings.ContainsAny(raw, "(（") { // the normal form may have lost a note, as in 微信(港币钱包)
 		name, _, _ = strings.Cut(norm.NFKC.String(raw), ":")
 		name = strings.Trim(name, "0123456789+-/ ")
-	} else if !walletname.IsSpelling(name) {
+	} else if !walletname.IsAlias(name) {
 		return
 	}
 	if known := walletname.Operator(name); known != "" && known != operator {
@@ -40,6 +40,5 @@ func (s *Subject) walletAtKnownOperator() string {
 
 // walletAliasNote names the spelling to use instead of an unknown code. The codes of other kinds are in upper case.
 func walletAliasNote(code string) (note i18n.Text, isAlias bool) {
-	known := walletname.Operator(code)
-	return i18n.Textf("%q is another spelling of a wallet operator; use %s", code, known), walletname.IsSpelling(code) && known != code
+	return i18n.Textf("%q is another spelling of a wallet operator; use %s", code, walletname.Operator(code)), walletname.IsAlias(code)
 }

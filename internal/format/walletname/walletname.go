@@ -51,9 +51,12 @@ func Operator(text string) string {
 	return cmp.Or(operators[fold(text)], operators[fold(brand)])
 }
 
-// IsSpelling reports whether [Operator] knows a name that consists of lower-case letters and digits. It is fast
-// enough for every check.
-func IsSpelling(folded string) bool { return operators[folded] != "" }
+// IsAlias reports whether a name that consists of lower-case letters and digits spells an operator with another name.
+// It is fast enough for every check.
+func IsAlias(folded string) bool {
+	operator, isKnown := operators[folded]
+	return isKnown && operator != folded
+}
 
 func fold(text string) string {
 	return strings.Map(func(c rune) rune {
