@@ -97,7 +97,8 @@ func (d *Demo) writePlan(dir string) (err error) {
 
 func (d *Demo) runSteps(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
-		d.start, d.simulatePast, d.importList, d.checkEverywhere, d.addSecondReport, d.publishRule, d.killLeader, d.compareRoots, d.showBenefit,
+		d.start, d.simulatePast, d.importList, d.checkEverywhere, d.addSecondReport, d.terminateMerchant,
+		d.publishRule, d.killLeader, d.compareRoots, d.showBenefit,
 	} {
 		err := step(ctx)
 		if ctx.Err() != nil {
@@ -235,7 +236,12 @@ func (d *Demo) importDomains(ctx context.Context, institution string, domains []
 }
 
 // importValues reports identifiers of one kind. All other fields come from the template.
-func (d *Demo) importValues(ctx context.Context, institution string, template client.Report, values []string) (emptyResult client.ImportResult, err error) {
+func (d *Demo) importValues(ctx context.Context, institution string, template client.Report, values []string) (client.ImportResult, error) {
+	return d.importText(ctx, institution, template, strings.Join(values, "\n"), client.RowOptions{Format: client.FormatValues})
+}
+
+// importText reports the rows of a file that has this text.
+func (d *Demo) importText(ctx context.Context, institution string, template client.Report, text string, options client.RowOptions) (emptyResult client.ImportResult, err error) {
 	c, err := d.net.Client(institution, "")
 	if err != nil {
 		return emptyResult, err
@@ -245,7 +251,7 @@ func (d *Demo) importValues(ctx context.Context, institution string, template cl
 	if err != nil {
 		return emptyResult, err
 	}
-	return r.report(ctx, template, values...)
+	return r.report(ctx, template, text, options)
 }
 
 // awaitSize waits until the ledger of every running node has at least size entries.

@@ -46,6 +46,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 	}
 	refused := sim.story.newestRefused
 	sim.printLine("fake shops have defrauded customers of %s and %s, which reported the shops; the shops' acquirer is %s", sim.nameOf(wallet), sim.nameOf(bank), sim.nameOf(acquirer))
+	sim.printLine("the acquirer's Today page ranks the shops by their disputes; search for %s to see the terminated one", demostory.TerminatedShop().Name(sim.Chinese))
 	sim.printLine("try these in the search field: order %s, merchant %s, complaint receipt %s", refused.Order, refused.Merchant.Name(sim.Chinese), sim.receipt)
 	return nil
 }

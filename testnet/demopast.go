@@ -124,18 +124,18 @@ func (r *reporter) Do(ctx context.Context, params risk.Params, items []risk.Item
 	}
 }
 
-// report submits identifiers of one kind. All other fields come from the template.
-func (r *reporter) report(ctx context.Context, template client.Report, values ...string) (result client.ImportResult, err error) {
+// report submits the rows of a file that has this text. Fields without a column come from the template.
+func (r *reporter) report(ctx context.Context, template client.Report, text string, options client.RowOptions) (result client.ImportResult, err error) {
 	if r.keys == nil {
 		if r.keys, err = r.Keyring(ctx); err != nil {
 			return result, err
 		}
 	}
-	rows, err := template.OpenRows(strings.NewReader(strings.Join(values, "\n")), time.Time{}, client.RowOptions{Format: client.FormatValues, Identity: template.Kind.String()})
+	rows, err := template.OpenRows(strings.NewReader(text), time.Time{}, options)
 	if err != nil {
 		return result, err
 	}
-	importer := &client.Importer{Template: template, Keys: r.keys, To: r,
+	importer := &client.Importer{Template: template, Keys: r.keys, To: r, Cases: true,
 		Reject: func(r client.Reject) error { return fmt.Errorf("line %d: %s", r.Line, r.Reason) }}
 	return importer.Run(ctx, rows)
 }
@@ -220,7 +220,7 @@ func (p *pastSimulation) simulateDay(ctx context.Context, daysAgo int) error {
 			merchants[i] = fmt.Sprintf("0103/%06d", p.random.IntN(1_000_000))
 		}
 		reports.Go(func() (err error) {
-			results[i], err = p.reporters[name].report(groupCtx, template, merchants...)
+			results[i], err = p.reporters[name].report(groupCtx, template, strings.Join(merchants, "\n"), client.RowOptions{Format: client.FormatValues})
 			return err
 		})
 	}

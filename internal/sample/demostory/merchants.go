@@ -48,6 +48,12 @@ func falseShop(day int) Merchant {
 	return Merchant(honestMerchants + (day%falseShops+falseShops)%falseShops)
 }
 
+// TerminatedShop returns the false shop that the acquirer terminates. It has closed by the end of the story.
+func TerminatedShop() Merchant { return falseShop(-1) }
+
+// The identifiers of the owner of [TerminatedShop]. The first two are the examples in their national standards.
+const OwnerCompany, OwnerID, OwnerAccount = "91350100M000100Y43", "CN-ID/11010519491231002X", "0900/20000001"
+
 // Merchants returns all merchants.
 func Merchants() []Merchant {
 	all := make([]Merchant, honestMerchants+falseShops)
