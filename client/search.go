@@ -324,7 +324,7 @@ func askedToken(lookup risk.TokenLookup) *apiv1.AskedToken {
 	return &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
 }
 
-// ReadIdentifiers is like [Client.ReadSubjectRows], but returns no tokens.
+// ReadIdentifiers is like [Client.ReadSubjectRows], but returns no tokens, and covers every open token key.
 func (c *Client) ReadIdentifiers(
 	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
 ) (IdentifiersByToken, error) {
@@ -333,9 +333,13 @@ func (c *Client) ReadIdentifiers(
 		return nil, err
 	}
 	identifiers := IdentifiersByToken{}
-	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, value string) {
-		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
-			identifiers[id] = value
+	col := subjectColumn(rows, kind)
+	err = keys.newCustomerRun(kind, exact).eachCustomer(rows, reject, func(subject token.Subject, row Row) {
+		value := strings.Clone(row.Cells[col])
+		for _, lookup := range keys.ring.ExactTokens(subject) {
+			if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
+				identifiers[id] = value
+			}
 		}
 	})
 	return identifiers, err

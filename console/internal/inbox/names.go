@@ -41,7 +41,7 @@ func (h *Handlers) loadNames(pc *web.Page) error {
 	}
 	var firstFault error
 	unreadable := 0
-	identifiers, _, err := node.ReadSubjectRows(pc.Context(), risk.KindMerchant, rows, false, func(line int, err error) {
+	identifiers, err := node.ReadIdentifiers(pc.Context(), risk.KindMerchant, rows, false, func(line int, err error) {
 		unreadable++
 		firstFault = cmp.Or(firstFault, web.Errorf("{console}line %d: %w", line, err))
 	})
