@@ -2,7 +2,6 @@ package console_test
 
 import (
 	"context"
-	"encoding/csv"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,15 +69,12 @@ func TestRankingKeepsHostileTextAsText(t *testing.T) {
 	page := web.waitForPage("merchants?view=flagged")
 	wantTexts(t, page, "=cmd()|&lt;script&gt;alert(1)&lt;/script&gt;")
 	wantNoControlChars(t, page)
-	for name, wantRows := range map[string]int{"merchants.csv": 7, "merchants.csv?view=flagged": 1} {
-		text := strings.TrimPrefix(web.get(200, name), "\ufeff")
-		wantNoControlChars(t, text)
-		rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
-		if err != nil || len(rows) != 1+wantRows {
-			t.Fatalf("%s: got %d lines (%v), want a header and %d rows", name, len(rows), err, wantRows)
-		}
-		if slices.ContainsFunc(rows[1], func(cell string) bool { return strings.HasPrefix(cell, "=") }) {
-			t.Errorf("%s: unescaped formula in %q", name, rows[1])
-		}
-	}
+}
+
+func TestHubThatChecksPaymentsSeesItsMerchantsOnToday(t *testing.T) {
+	node := newRankedNode()
+	withRole(t, node.fakeNode, "hub")
+	c := startConsole(t, node)
+	c.UseLeaves()
+	wantTexts(t, openLink(t, c, "today").getWhenLoaded("today"), merchantLink(1), merchantLink(8))
 }

@@ -26,9 +26,7 @@ func TestTodayNamesADisputedMerchantAndLinksToItsPage(t *testing.T) {
 	today.Find(`(?s)id="disputed".*?Lucky &lt;Star&gt; Trading.*?50\.00%.*?` + desktest.MarketName + `.*?1\.21%.*?(` + desktest.ShopName + `)`)
 	link := today.Find(`(?s)id="disputed".*?/(about\?subject=[^"]*)"`)
 	officer.Await(link, "4 of its 8 payments were confirmed as fraud or charged back").Want(200, desktest.ThirdName)
-	officer.Get("merchants.csv").Want(200, desktest.Third+","+desktest.ThirdName+",4,8,50.00%,4,")
 	viewer.Get("merchants").Want(200, desktest.ThirdName)
-	viewer.Get("merchants.csv").Want(403)
 	wantNotStored(site, desktest.Third, desktest.ThirdName)
 }
 
@@ -59,7 +57,7 @@ func cpuTime(site *desktest.Site) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// The log has the figures of docs/reference/investigations.md.
+// The log has the figures of docs/desk/merchants.md.
 func TestRankingOfManyDisputedMerchants(t *testing.T) {
 	site := desktest.New(t)
 	disputed := fillWithDisputes(site)

@@ -1,10 +1,8 @@
 package today
 
 import (
-	"cmp"
 	"context"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/risknet/risknet/console/internal/memo"
@@ -128,29 +126,20 @@ func newMerchantsPanel(pc *web.Page, wait func(time.Duration) (*rankings, int64)
 	return panel
 }
 
-// selectRanking returns the view that the URL names, or nil while the first ranking is being computed.
-func (h *Handlers) selectRanking(pc *web.Page, timeout time.Duration) (*ranking.Table, error) {
-	view := pc.URL.Query().Get("view")
-	if view != "" && view != "disputed" && view != "flagged" {
-		return nil, web.Errorf("view: must be disputed or flagged")
-	}
-	switch r, _ := h.startRanking()(timeout); {
-	case r == nil:
-		return nil, nil
-	case view == "flagged":
-		return r.flagged, r.err
-	default:
-		return r.disputed, r.err
-	}
-}
-
 func (h *Handlers) merchantsPage(pc *web.Page) error {
-	t, err := h.selectRanking(pc, web.BriefWait)
-	if err != nil {
-		return err
+	name := pc.URL.Query().Get("view")
+	if name != "" && name != "disputed" && name != "flagged" {
+		return web.Errorf("view: must be disputed or flagged")
 	}
-	var view *merchantTable
-	if t != nil {
+	var view *merchantTable // nil while the first ranking is being computed
+	if r, _ := h.startRanking()(web.BriefWait); r != nil {
+		if r.err != nil {
+			return r.err
+		}
+		t := r.disputed
+		if name == "flagged" {
+			t = r.flagged
+		}
 		rows := web.NewTable(pc, "merchants", t.Rows)
 		if err := rows.SelectPage(web.RowsPerPage); err != nil {
 			return err
@@ -158,29 +147,4 @@ func (h *Handlers) merchantsPage(pc *web.Page) error {
 		view = newMerchantTable(pc, t, rows)
 	}
 	return pc.Render(http.StatusOK, "merchants.html", "Merchant ranking", web.URL("merchants", pc.URL.Query()), view)
-}
-
-func (h *Handlers) merchantsCSV(pc *web.Page) error {
-	t, err := h.selectRanking(pc, csvWait)
-	if err != nil {
-		return err
-	}
-	if t == nil {
-		return web.Errorf("merchants: the ranking is still being computed; try again in a moment")
-	}
-	table := newMerchantTable(pc, t, web.NewTable(pc, "merchants", t.Rows))
-	table.AddColumn("Merchant", func(r merchantRow) string { return cmp.Or(r.Subject.Identifier, "#"+r.Subject.Tag) })
-	table.AddColumn("Merchant name", func(r merchantRow) string { return r.Subject.Name })
-	if table.IsFlagged {
-		table.AddColumn("Flagged payments", func(r merchantRow) string { return web.NumberCell(r.Count) })
-		table.AddColumn("Most common reason", func(r merchantRow) string { return r.Why })
-	} else {
-		table.AddColumn("Disputes", func(r merchantRow) string { return web.NumberCell(r.Count) })
-		table.AddColumn("Payments", merchantRow.PaymentsText)
-		table.AddColumn("Dispute rate", merchantRow.ShareText)
-	}
-	table.AddColumn("Payers", func(r merchantRow) string { return web.NumberCell(r.Payers) })
-	table.AddColumn("Amount", func(r merchantRow) string { return strings.Join(r.Sums, "; ") })
-	table.AddColumn("Latest order", func(r merchantRow) string { return r.TransactionID })
-	return table.SendCSV(web.CSVName("merchants", len(t.Unreachable) > 0 || t.ReadFromMs != 0))
 }

@@ -45,8 +45,7 @@ func (h *Handlers) Area() web.Area {
 			"GET /today":     h.todayPage,
 			"GET /today.csv": h.todayCSV,
 
-			"GET /merchants":     h.merchantsPage,
-			"GET /merchants.csv": h.merchantsCSV,
+			"GET /merchants": h.merchantsPage,
 		},
 		Labels: labels,
 	}
