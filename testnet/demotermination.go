@@ -2,14 +2,15 @@ package testnet
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/sample/demostory"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -41,14 +42,16 @@ func (d *Demo) terminateMerchant(ctx context.Context) error {
 	return nil
 }
 
-func (d *Demo) reportTermination(ctx context.Context, shop demostory.Merchant) (result client.ImportResult, err error) {
-	template := client.NewReport(risk.KindMerchant, d.now())
-	template.Item.Code = cheatingCode
-	if err := errors.Join(template.Set("purposes", "onboarding"), template.Set("advice", "step_up"), template.Set("expires", "1825d")); err != nil {
-		return result, err
+// reportTermination imports the row that the console's form would write.
+func (d *Demo) reportTermination(ctx context.Context, shop demostory.Merchant) (client.ImportResult, error) {
+	termination := usecase.Termination{Code: cheatingCode, Reference: "T-17", LastDay: d.now().AddDate(4, 0, 0).Format(time.DateOnly)}
+	termination.Identifiers = map[risk.Kind]string{
+		risk.KindMerchant: shop.Number(), risk.KindCompany: demostory.OwnerCompany,
+		risk.KindPerson: demostory.OwnerID, risk.KindAccount: demostory.OwnerAccount,
 	}
-	row := strings.Join([]string{shop.Number(), demostory.OwnerCompany, demostory.OwnerID, demostory.OwnerAccount}, ",")
-	return d.importText(ctx, acquirer, template, "merchant,company,person,account\n"+row, client.RowOptions{Format: client.FormatCSV})
+	table := termination.Table()
+	text := strings.Join(table[0], ",") + "\n" + strings.Join(table[1], ",")
+	return d.importText(ctx, acquirer, client.NewReport(risk.KindMerchant, d.now()), text, client.RowOptions{Format: client.FormatCSV})
 }
 
 // checkOwner checks the owner's identity number at the bank. It returns an error if the advice is not the wanted one.
