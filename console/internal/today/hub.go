@@ -315,7 +315,7 @@ func (h *Handlers) todayPage(pc *web.Page) error {
 	page.Notices = inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now))
 	if role == web.RoleHub {
 		h.inbox.CountTasks(entries, todos.Count())
-		page.Merchants = newMerchantsPanel(pc, h.startRanking())
+		page.Merchants = h.loadMerchantsPanel(pc)
 	}
 	page.Subtitle = pc.FormatDayAndTime(now) + " · " + pc.Translate("Since %s", pc.FormatDay(time.UnixMilli(page.SinceMS), now))
 	yesterday, _ := waitForPaymentTotals(0)

@@ -80,7 +80,6 @@ var errCountingUnsupported = problem.Errorf("node: this node does not count paym
 // startPage shows a member institution's start page. The hub uses todayPage instead.
 func (h *Handlers) startPage(pc *web.Page) error {
 	now := pc.Now()
-	waitForRankings := h.startRanking()
 	var entries []*apiv1.InboxEntry
 	var counts checkCounts
 	group, ctx := errgroup.WithContext(pc.Context())
@@ -109,7 +108,7 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	}
 	page.Payments = h.newPaymentsView(pc, counts, entries)
 	page.Benefit = newBenefitView(pc, h.loadBenefit())
-	page.Merchants = newMerchantsPanel(pc, waitForRankings)
+	page.Merchants = h.loadMerchantsPanel(pc)
 	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
 }
 

@@ -30,9 +30,8 @@ type rankings struct {
 // rankingsKey is the key of the cache that the sessions of a desk share.
 type rankingsKey struct{}
 
-// startRanking refreshes the rankings in the background. The returned function waits, and returns nil before the
-// first result.
-func (h *Handlers) startRanking() func(time.Duration) (*rankings, int64) {
+// loadRankings refreshes the rankings in the background. It returns the last result, or nil before the first.
+func (h *Handlers) loadRankings(wait time.Duration) *rankings {
 	cache := &h.rankingsCache
 	if h.Desk != nil {
 		shared, _ := h.Desk.Shared.LoadOrStore(rankingsKey{}, cache)
@@ -42,11 +41,12 @@ func (h *Handlers) startRanking() func(time.Duration) (*rankings, int64) {
 	if last := cache.Value(); last != nil {
 		maxAge = max(maxAge, last.maxAge)
 	}
-	return cache.Refresh(maxAge, h.Tasks.Running.Go, func() (*rankings, error) {
+	result, _ := cache.Refresh(maxAge, h.Tasks.Running.Go, func() (*rankings, error) {
 		ctx, cancel := context.WithTimeout(h.Tasks.Context, benefitTimeout)
 		defer cancel()
 		return rankMerchants(ctx, h.Node), nil
-	})
+	})(wait)
+	return result
 }
 
 func rankMerchants(ctx context.Context, node web.Node) *rankings {
@@ -105,9 +105,10 @@ type merchantsPanel struct {
 	Error     *web.ErrorView
 }
 
-// newMerchantsPanel never waits for the nodes.
-func newMerchantsPanel(pc *web.Page, wait func(time.Duration) (*rankings, int64)) (panel merchantsPanel) {
-	r, _ := wait(0)
+// loadMerchantsPanel never waits for the nodes. Call it after the page's other searches, because a node runs only a
+// few searches at a time, and a refresh would delay them.
+func (h *Handlers) loadMerchantsPanel(pc *web.Page) (panel merchantsPanel) {
+	r := h.loadRankings(0)
 	switch {
 	case r == nil:
 		return merchantsPanel{IsLoading: true}
@@ -132,7 +133,7 @@ func (h *Handlers) merchantsPage(pc *web.Page) error {
 		return web.Errorf("view: must be disputed or flagged")
 	}
 	var view *merchantTable // nil while the first ranking is being computed
-	if r, _ := h.startRanking()(web.BriefWait); r != nil {
+	if r := h.loadRankings(web.BriefWait); r != nil {
 		if r.err != nil {
 			return r.err
 		}
