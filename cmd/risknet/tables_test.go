@@ -47,7 +47,7 @@ var tableReaders = func() map[string]tableReader {
 	return map[string]tableReader{
 		"risknet check": check, "risknet audit replay": check, "risknet inbox watch": watch, "risknet inbox tail": watch,
 		"risknet decision report": {decision.OpenPaymentRows, false, check.table},
-		"risknet link list":       watch, "risknet decision tokens": watch,
+		"risknet link list":       watch, "risknet decision tokens": watch, "risknet decision merchants": watch,
 		"risknet replay": past, "risknet rules suggest": past,
 		"risknet list import": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 			template := client.NewReport(0, time.Now())
