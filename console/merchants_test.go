@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/testkit/await"
 )
 
 // rankedNode has a token index, and merchants whose tokens repeat their number.
@@ -76,5 +77,7 @@ func TestHubThatChecksPaymentsSeesItsMerchantsOnToday(t *testing.T) {
 	withRole(t, node.fakeNode, "hub")
 	c := startConsole(t, node)
 	c.UseLeaves()
-	wantTexts(t, openLink(t, c, "today").getWhenLoaded("today"), merchantLink(1), merchantLink(8))
+	web := openLink(t, c, "today")
+	await.Condition(t, "the ranking on the hub's Today", func() bool { return strings.Contains(web.get(200, "today"), `id="disputed"`) })
+	wantTexts(t, web.get(200, "today"), merchantLink(1), merchantLink(8))
 }
