@@ -42,7 +42,8 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 				!o.isUnitOrZone(key)
 		})
 		for _, field := range o.Fields {
-			if !slices.ContainsFunc(titles, mapsTo(field)) {
+			selectsRows := o.OnlyRemoved && field == "delisted" // an empty column would select none
+			if !selectsRows && !slices.ContainsFunc(titles, mapsTo(field)) {
 				titles = append(titles, field)
 			}
 		}

@@ -53,6 +53,11 @@ var tableReaders = func() map[string]tableReader {
 			template := client.NewReport(0, time.Now())
 			return template.OpenRows(in, time.Time{}, o)
 		}, true, merchants},
+		"risknet list lift": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
+			template := client.NewReport(risk.KindMerchant, time.Now())
+			o.OnlyRemoved = true
+			return template.OpenRows(in, time.Time{}, o)
+		}, true, merchants},
 		"risknet decision outcome": {(&decision.OutcomeOptions{}).OpenRows, false, []string{"订单号,处理结果,备注,经办人员", "K-101,approved,x1,王", "K-102,declined,x2,李"}},
 		"risknet report close": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 			return client.NewRowReader(in, client.SettlementRowOptions(o))
@@ -146,7 +151,7 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 // If a spreadsheet is filtered, the user may have meant only the visible rows, so some commands
 // refuse the file. The other commands read the hidden rows too, and print a note.
 func TestHiddenRowsAreReported(t *testing.T) {
-	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet escrow add", "risknet decision outcome"}
+	refusingCommands := []string{"risknet list import", "risknet list lift", "risknet attest add", "risknet hold ask", "risknet escrow add", "risknet decision outcome"}
 	for path, command := range tableReaders {
 		rows, notes, err := command.read(tables.FilteredWorkbook(t, command.table), cli.TableFlags{})
 		switch {

@@ -143,7 +143,7 @@ func (p *ImportPlan) readAhead(ctx context.Context) (err error) {
 		}
 	}
 	if p.mayBeNotice() {
-		if p.removals, err = readRemovals(*in, p.Template); err != nil {
+		if p.removals, _, err = readRemovals(*in, p.Template); err != nil {
 			return err
 		}
 	}

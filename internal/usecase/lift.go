@@ -58,6 +58,8 @@ type LiftPlan struct {
 	Afterwards Warnings
 	// Skipped has the records of the file whose listings are not lifted.
 	Skipped []SkippedRemoval
+	// Rows says how the file was read. It is nil without a file.
+	Rows *client.RowReader
 
 	note string
 }

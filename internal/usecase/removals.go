@@ -34,20 +34,19 @@ type SkippedRemoval struct {
 }
 
 // readRemovals returns the removed rows of a table, or all records if the file has no column that marks them.
-func readRemovals(in Input, template client.Report) (removals []removal, err error) {
+func readRemovals(in Input, template client.Report) (removals []removal, rows *client.RowReader, err error) {
 	in.Options.OnlyRemoved = true
-	rows, err := in.rows(&template)
-	if err != nil {
-		return nil, err
+	if rows, err = in.rows(&template); err != nil {
+		return nil, nil, err
 	}
 	rows.Peek() // finds the order of day and month
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
-			return removals, nil
+			return removals, rows, nil
 		}
 		if err != nil {
-			return nil, problem.Errorf("read line %d: %w", rows.LineOf(row), err)
+			return nil, nil, problem.Errorf("read line %d: %w", rows.LineOf(row), err)
 		}
 		removals = append(removals, parseRemoval(template, rows.Columns, row))
 	}
@@ -81,13 +80,14 @@ func parseRemoval(report client.Report, columns []client.Column, row client.Row)
 
 // selectRemoved adds the listings of a file's subjects to the plan. It skips a subject if a person should decide.
 func (r Lift) selectRemoved(ctx context.Context, node listingFinder, plan *LiftPlan) error {
-	removals, err := readRemovals(*r.File, client.NewReport(r.Kind, wallclock.Now()))
+	removals, rows, err := readRemovals(*r.File, client.NewReport(r.Kind, wallclock.Now()))
 	if err != nil {
 		return err
 	}
 	if len(removals) == 0 {
 		return problem.Errorf("file: it has no identifiers, or no row that is marked as removed; to lift every row, leave out the status or date column with --column NAME=-")
 	}
+	plan.Rows = rows
 	isSelected := map[string]bool{}
 	for _, removed := range removals {
 		value := removed.values[r.Kind]

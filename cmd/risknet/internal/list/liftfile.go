@@ -43,6 +43,7 @@ func (o *liftOptions) readRemovalFile(cmd *cobra.Command) (*usecase.Input, error
 // confirmRemovals names the skipped records, and previews the others by origin and risk type. Unlike other lifts,
 // a script needs --yes, because the file may have been meant for another command.
 func (o *liftOptions) confirmRemovals(cmd *cobra.Command, plan *usecase.LiftPlan) error {
+	cli.NoteTable(cmd, plan.Rows) // an unused column may say which rows are removed
 	for _, skipped := range plan.Skipped {
 		reason := skipped.Reason
 		if len(skipped.Listings) > 0 {
