@@ -215,7 +215,9 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 			w.collectMatchingListings(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, firstInForce)
 		}
 		isOverridden = isOverridden && w.isStillOverridden(s, firstInForce)
-		w.weighListings(s, firstInForce, isOverridden)
+		if len(w.matching) > 0 { // saves a call for nearly every subject
+			w.weighListings(s, firstInForce, isOverridden)
+		}
 		if w.view.ownLists != nil && !isOverridden {
 			w.addOwnLists(q, i)
 		}
