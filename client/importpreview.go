@@ -48,7 +48,7 @@ type ImportForecast struct {
 }
 
 var (
-	errHubHasNoPayments = problem.Errorf("the hub's nodes do not check payments")
+	errHubCannotCompare = problem.Errorf("this comparison is only available to members, not to the hub")
 	errCannotCompare    = problem.Errorf("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
 	errNoPaymentHistory = problem.Errorf("your nodes have recorded no payments yet")
 )
@@ -60,7 +60,7 @@ func (c *Client) ForecastImport(
 	ctx context.Context, im *Importer, open func() (*RowReader, error),
 ) (*ImportForecast, error) {
 	if c.profile.Role() == identity.RoleHub {
-		return nil, errHubHasNoPayments
+		return nil, errHubCannotCompare
 	}
 	s := newForecastSearch(im, func(ctx context.Context, req *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error) {
 		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.FindPaidResponse, error) {

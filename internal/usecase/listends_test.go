@@ -76,11 +76,16 @@ func (l *lister) undo(result usecase.ImportResult) {
 	must(l.t, err)
 }
 
-func (l *lister) current(merchant string) []*apiv1.Listing {
+func (l *lister) all(merchant string) []*apiv1.Listing {
 	l.t.Helper()
 	listings, err := l.c.Listings(l.t.Context(), risk.KindMerchant, merchant, 0)
 	must(l.t, err)
-	return slices.DeleteFunc(listings, func(listing *apiv1.Listing) bool { return decided.HasEnded(listing, time.Now()) })
+	return listings
+}
+
+func (l *lister) current(merchant string) []*apiv1.Listing {
+	l.t.Helper()
+	return slices.DeleteFunc(l.all(merchant), func(listing *apiv1.Listing) bool { return decided.HasEnded(listing, time.Now()) })
 }
 
 // want verifies in how many days each of a merchant's current listings ends.
@@ -191,13 +196,14 @@ func (m listModel) keysOf(merchant string) []modelKey {
 
 func TestListEndsAgreeWithTheModel(t *testing.T) {
 	t.Parallel()
-	// The games are short, because the network keeps only eight parallel listings of a subject, ended ones included.
-	for seed := range uint64(12) {
+	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			l := newLister(t, startNetwork(t, 1), "hub")
 			random, model := rand.New(rand.NewPCG(seed, 0)), listModel{}
 			merchants := []string{"0102/A", "0102/B", "0102/C", "0102/D"} // too few for the guard against another list
-			for range 25 {
+			// The network takes no further listing of a subject that has eight, ended ones included.
+			isFull := func(merchant string) bool { return len(l.all(merchant)) > risk.MaxParallelListings }
+			for step := 0; step < 80 && !slices.ContainsFunc(merchants, isFull); step++ {
 				if merchant := merchants[random.IntN(len(merchants))]; random.IntN(8) == 0 {
 					t.Log("lift", merchant)
 					l.lift(merchant)
