@@ -88,7 +88,7 @@ func showTerminationForm(pc *web.Page, values url.Values, formErr error) error {
 }
 
 // readTermination validates the form. It returns the merchant's tokens too.
-func (h *Handlers) readTermination(pc *web.Page) (t usecase.Termination, merchant *apiv1.Subject, err error) {
+func (h *Handlers) readTermination(pc *web.Page) (t onboarding.Termination, merchant *apiv1.Subject, err error) {
 	for _, field := range terminationForm(pc.Locale) {
 		value := strings.TrimSpace(pc.PostForm.Get(field.Name))
 		if value == "" && field.Name != risk.KindPhone.String() {
@@ -99,7 +99,7 @@ func (h *Handlers) readTermination(pc *web.Page) (t usecase.Termination, merchan
 	if merchant, err = typedMerchant(pc); err != nil {
 		return t, nil, err
 	}
-	t = usecase.Termination{Reference: pc.PostForm.Get("reference"), LastDay: pc.PostForm.Get("expires")}
+	t = onboarding.Termination{Reference: pc.PostForm.Get("reference"), LastDay: pc.PostForm.Get("expires")}
 	t.Identifiers = map[risk.Kind]string{risk.KindMerchant: pc.PostForm.Get("merchant")}
 	for _, kind := range onboarding.OwnerKinds {
 		if t.Identifiers[kind], err = typedOwner(pc, kind); err != nil {
