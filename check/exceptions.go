@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -78,7 +79,8 @@ func (e *Exception) isAheadOf(head risk.Head) bool { return 0 < head.Size && hea
 func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool {
 	return slices.ContainsFunc(list, func(detail risk.ListingDetail) bool {
 		l := &detail.Listing
-		return l.Reporter == e.Reporter && isCurrent(l, now) && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
+		return l.Reporter == e.Reporter && isCurrent(l, now) && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt) &&
+			!onboarding.IsUnrelatedTo(&detail, e.Leaf, e.Expires)
 	})
 }
 

@@ -52,6 +52,9 @@ func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	now := e.keeper.stateTime()
 	note.Told = e.told
 	alerts := e.compare(note, now)
+	if note.Purpose == risk.PurposeOnboarding {
+		alerts = slices.DeleteFunc(alerts, e.keeper.concernsOnlyOnboarding)
+	}
 	for i := range alerts {
 		e.keeper.completeAlert(&alerts[i], now)
 	}
@@ -119,6 +122,13 @@ func (e *noteExaminer) newAlert(note *store.PaymentNote, change store.Change, li
 		Transaction: note.Transaction, CheckedAt: note.At, Amount: note.Amount, Currency: note.Currency,
 		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size,
 		WasDenied: note.Advice == risk.Deny && !note.Unenforced && note.Phase != risk.PhasePost}
+}
+
+// concernsOnlyOnboarding reports whether an alert's listing can stop no payment. The alert would be counted as a
+// payment that has passed. Acquirers learn of such listings by watching their merchants.
+func (k *Keeper) concernsOnlyOnboarding(a store.Alert) bool {
+	listing, err := k.state.Reader().ByID(k.checker.Load().Version, a.Listing)
+	return err == nil && listing != nil && listing.Body.Purposes == risk.PurposeOnboarding
 }
 
 // completeAlert adds the listing's token and, for a lifted listing, the cause. The alert is useful

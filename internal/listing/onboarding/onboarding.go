@@ -24,3 +24,11 @@ func Note(kind string) i18n.Text {
 	}
 	return i18n.Textf("the listing concerns only onboarding, and stops no payment")
 }
+
+// IsUnrelatedTo reports whether a listing concerns only onboarding, and was not reported together with an exception
+// that has this leaf and expiry. Such a listing lasts for years, so it must not keep the exception of a later listing
+// in force after that listing has ended.
+func IsUnrelatedTo(detail *risk.ListingDetail, leaf uint64, expires int64) bool {
+	l := &detail.Listing
+	return detail.Body.Purposes == risk.PurposeOnboarding && leaf != 0 && l.ID.Leaf != leaf && l.Item.Expiry != expires
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/payment/duty"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -55,7 +56,8 @@ func (k *Keeper) hasEffect(ctx context.Context, view *check.View, e *check.Excep
 	return slices.ContainsFunc(listings, func(detail risk.ListingDetail) bool {
 		l := &detail.Listing
 		wasEnded := l.EndedAt != 0 && l.StateAt(now) != risk.Expired
-		return !wasEnded && l.Reporter == e.Reporter && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt)
+		return !wasEnded && l.Reporter == e.Reporter && e.MayBelongToListing(l.ID.Leaf, l.ReportedAt) &&
+			!onboarding.IsUnrelatedTo(&detail, e.Leaf, e.Expires)
 	}), err
 }
 

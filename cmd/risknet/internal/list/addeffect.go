@@ -13,6 +13,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
@@ -64,7 +65,8 @@ func lookupAddEffect(ctx context.Context, c *client.Client, request *usecase.Imp
 	effect := &addEffect{request: request}
 	for _, l := range listings {
 		item := &request.Template.Item
-		isSameReport := l.Reporter == c.Profile().Reporter && l.Code == uint32(item.Code) && l.List == item.List.String()
+		isSameReport := l.Reporter == c.Profile().Reporter && l.Code == uint32(item.Code) && l.List == item.List.String() &&
+			onboarding.IsOnly(l.Purposes) == (request.Template.Body.Purposes == risk.PurposeOnboarding)
 		if isSameReport && !decided.HasEnded(l, wallclock.Now()) && l.ExpiresAtMs > effect.listing.GetExpiresAtMs() {
 			effect.listing = l
 		}
