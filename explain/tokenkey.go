@@ -2,6 +2,7 @@ package explain
 
 import (
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -18,6 +19,10 @@ func explainTokenKey(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, i18n.Textf("the hub has opened epoch %d; before it closes the old one, reimport the lists that you report, and rerun risknet inbox watch", left.Epoch))
 	}
 	for _, list := range left.OwnLists {
+		if listname.IsSingle(list.Source) {
+			texts = append(texts, i18n.Textf("add a single entry again with risknet list add --only-here %s, and then remove the old one with risknet list undo %s", list.Advice, list.Id))
+			continue
+		}
 		texts = append(texts, i18n.Textf("reimport your own list %q (%s) with risknet list import --only-here %s --sync", list.Source, list.Id, list.Advice))
 	}
 	if left.Exceptions > 0 {

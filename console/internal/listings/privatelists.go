@@ -23,6 +23,7 @@ type privateListRow struct {
 	*apiv1.OwnList
 	Name, Kinds, Size string
 	NamedList         string // empty if the import gives advice
+	HasRetiredKey     bool
 }
 
 // privateListsPage shows the largest lists first, so that single entries cannot bury them.
@@ -33,9 +34,15 @@ func (h *Handlers) privateListsPage(pc *web.Page) (err error) {
 			return err
 		}
 	}
+	network, err := h.Node.Network(pc.Context())
+	if err != nil {
+		return err
+	}
 	var rows []privateListRow
 	for _, list := range lists {
-		rows = append(rows, newPrivateListRow(pc, list))
+		row := newPrivateListRow(pc, list)
+		row.HasRetiredKey = !slices.Contains(network.Epochs, list.Epoch)
+		rows = append(rows, row)
 	}
 	slices.SortFunc(rows, func(a, b privateListRow) int {
 		return cmp.Or(cmp.Compare(b.Entries, a.Entries), cmp.Compare(b.AtMs, a.AtMs))
