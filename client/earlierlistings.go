@@ -152,7 +152,7 @@ type earlierMatch struct {
 	*earlierListing
 	part  int // the identifier's index in the record
 	under risk.TokenLookup
-	isOld bool // under is not the newest token
+	isOld bool // under is not the newest token, or the case must move to get its list's name
 }
 
 // findEarlierListings returns our listings of a record's identifiers with the same list and risk code, or nil
@@ -173,7 +173,9 @@ func (run *importRun) matchListings(index *earlierListings, parts []casePart, to
 			for _, t := range run.storedForms(lookup.Token, item.Origin) {
 				listings := index.byKey[listingKey{kind: item.Kind, token: t, list: item.List, code: item.Code}]
 				for j := range listings {
-					matches = append(matches, earlierMatch{earlierListing: &listings[j], part: i, under: lookup, isOld: n > 0})
+					isUnnamedCase := listings[j].size > 1 && listings[j].origin == unnamedOrigin
+					isOld := n > 0 || isUnnamedCase && run.replacesUnnamedCases()
+					matches = append(matches, earlierMatch{earlierListing: &listings[j], part: i, under: lookup, isOld: isOld})
 				}
 			}
 		}

@@ -32,6 +32,9 @@ func (run *importRun) chooseTokens(parts []casePart) error {
 			tokens[i] = replaced
 		}
 	}
+	if tokens == nil && len(parts) > 1 && run.replacesUnnamedCases() {
+		tokens = make([][]risk.TokenLookup, len(parts))
+	}
 	if tokens == nil {
 		return run.fitExpiry(parts, nil)
 	}

@@ -18,7 +18,7 @@ var (
 		"是 真 生效 生效中 已生效 有效 有效期内 正常 在列 列入 已列入 在册 启用 已启用 未解除 未移除 未移出 未失效 未过期 未撤销 未删除 黑 黑名单 灰 灰名单 关注 关注名单 观察名单")
 	unlistedStatuses = wordSet("0 n no false f off inactive invalid lifted removed revoked expired deleted withdrawn ended cleared released delisted unlisted obsolete archived white whitelist whitelisted allowlist allow_list false_positive " +
 		"remove delete del drop not_fraud 不属实 查否 未查实 查无实据 排除 已排除 排除嫌疑 非欺诈 误判 " +
-		"否 假 未生效 失效 已失效 无效 解除 已解除 解除名单 撤销 已撤销 撤回 已撤回 撤出 已撤出 移除 已移除 移出 已移出 删除 已删除 作废 已作废 过期 已过期 到期 已到期 终止 已终止 已结束 不在列 未列入 " +
+		"否 假 未生效 失效 已失效 无效 解除 已解除 解除名单 同意解除 同意移出 同意移除 撤销 已撤销 撤回 已撤回 撤出 已撤出 移除 已移除 移出 已移出 删除 已删除 作废 已作废 过期 已过期 到期 已到期 终止 已终止 已结束 不在列 未列入 " +
 		"白 白名单 误报 申诉成立 申诉成功 申诉通过")
 )
 

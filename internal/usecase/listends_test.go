@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -338,6 +339,21 @@ func TestShortening(t *testing.T) {
 		l.want("0102/GONE")
 	})
 
+	run("a suspended case without a list name gets no twin", func(t *testing.T, l *lister) {
+		lines := []string{"merchant,device,code", "0102/STOPPED,stopped,17"}
+		l.apply(l.file("", lines...))
+		id, err := risk.ParseItemID(l.current("0102/STOPPED")[0].Id)
+		must(t, err)
+		note := risk.NewBody(nil)
+		suspension := risk.Item{Op: risk.ItemSuspend, Target: id, Commitment: note.Commit()}
+		_, err = l.author.Do(t.Context(), &risk.Listings{}, []risk.Item{suspension}, []risk.Body{note})
+		must(t, err)
+		result := l.apply(l.file("20270104.csv", lines...))
+		if got := l.current("0102/STOPPED"); result.Suspended != 1 || len(got) != 1 || got[0].State != risk.Suspended.String() {
+			t.Errorf("got %+v and %v", result.ImportResult, got)
+		}
+	})
+
 	run("a numbered file moves a case without a list name, with its exception", func(t *testing.T, l *lister) {
 		pipe := l.file("", "merchant,device,code,expires", "0102/MOVES,moves,16,300d")
 		pipe.Here = new(risk.HoldFunds)
@@ -399,4 +415,27 @@ func TestNoticeOfRemoval(t *testing.T) {
 	l.want("0102/ONE")
 	l.want("0102/BOTH", defaultDays, defaultDays)
 	l.want("0102/STAYS", defaultDays)
+}
+
+func TestNoticeLiftsOnlyItsRemovals(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	l.apply(l.file("fraud.txt", "0102/GOES", "0102/STAYS"))
+	for _, notice := range [][]string{
+		{"商户号,处理结果", "0102/GOES,解除", "0102/STAYS,维持"},
+		{"商户号,解除状态", "0102/GOES,已解除", "0102/STAYS,未解除"},
+		{"商户号,审核结论", "0102/GOES,同意移出", "0102/STAYS,不同意"},
+		{"merchant,date removed", "0102/GOES," + l.inDays(-1), "0102/STAYS,"},
+	} {
+		input := l.file("notice.csv", notice...).Input
+		plan, err := usecase.Lift{Kind: risk.KindMerchant, File: &input, Reason: risk.LiftWithdrawn}.Plan(t.Context(), l.c)
+		if err == nil && len(plan.IDs) != 1 || err != nil && problem.FieldOf(err) != "column" {
+			t.Errorf("%q: got %+v, %v", notice, plan, err)
+		}
+	}
+	l.lift("merchant,delisted", "0102/GOES,"+l.inDays(-1), "0102/STAYS,"+l.inDays(-9), "0102/STAYS,")
+	l.want("0102/GOES")
+	l.want("0102/STAYS", defaultDays)
+	l.lift("商户号,商户名称,解除原因", "0102/STAYS,某某便利店,已整改", "0102/OTHER,某某超市,误报")
+	l.want("0102/STAYS")
 }

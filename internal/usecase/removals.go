@@ -6,7 +6,10 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -15,6 +18,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // removal is a record in a notice of removal.
@@ -87,11 +91,18 @@ func (r Lift) selectRemoved(ctx context.Context, node listingFinder, plan *LiftP
 	if len(removals) == 0 {
 		return problem.Errorf("file: it has no identifiers, or no row that is marked as removed; to lift every row, leave out the status or date column with --column NAME=-")
 	}
+	if err := r.refuseAmbiguousFile(rows, len(removals)); err != nil {
+		return err
+	}
 	plan.Rows = rows
+	stillListed := r.subjectsOfOtherRows(removals)
 	isSelected := map[string]bool{}
 	for _, removed := range removals {
 		value := removed.values[r.Kind]
 		var listings []*apiv1.Listing
+		if subject, _ := token.Normalise(r.Kind, value); stillListed[subject.Value] {
+			removed.err = problem.Errorf("another row of the file still lists it")
+		}
 		if removed.err == nil {
 			listings, removed.err = findOwnListings(ctx, node, r.Kind, value)
 		}
@@ -116,6 +127,51 @@ func (r Lift) selectRemoved(ctx context.Context, node listingFinder, plan *LiftP
 	return nil
 }
 
+// reasonTitle matches a column that says why a subject is removed. Some reasons, such as 误报, are statuses too.
+var reasonTitle = regexp.MustCompile(`(?i)reason|原因|理由`)
+
+// refuseAmbiguousFile returns an error if the removed rows may be on another sheet, or if a column with an unknown
+// title selects only some of the rows.
+func (r Lift) refuseAmbiguousFile(rows *client.RowReader, count int) error {
+	if sheets := rows.UnreadTables(); len(sheets) > 0 && r.File.Options.Sheet == "" {
+		return problem.Errorf("sheet: the sheets %s have tables too; choose the one with the removals with --sheet", strings.Join(sheets, ", "))
+	}
+	isUnreadable := func(removed removal) bool { return removed.err != nil }
+	for _, title := range slices.DeleteFunc(slices.Clone(rows.Unused), reasonTitle.MatchString) {
+		for _, field := range []string{"state", "delisted"} {
+			in := *r.File
+			in.Options.Columns = append(slices.Clone(in.Options.Columns), client.Column{Name: title, Field: field})
+			marked, _, err := readRemovals(in, client.NewReport(r.Kind, wallclock.Now()))
+			if err == nil && 0 < len(marked) && len(marked) < count && !slices.ContainsFunc(marked, isUnreadable) {
+				return problem.Errorf("column: %q seems to mark only some rows as removed; add --column %s to lift those, or --column %s to lift every row",
+					title, problem.Mapping{Title: title, Field: field}, problem.Mapping{Title: title, Field: "-"})
+			}
+		}
+	}
+	return nil
+}
+
+// subjectsOfOtherRows returns the normalized identifiers of the rows that are not removals. A list's history can
+// remove a subject and add it again.
+func (r Lift) subjectsOfOtherRows(removals []removal) map[string]bool {
+	isRemoval, subjects := map[int]bool{}, map[string]bool{}
+	for _, removed := range removals {
+		isRemoval[removed.line] = true
+	}
+	template := client.NewReport(r.Kind, wallclock.Now())
+	rows, err := r.File.rows(&template)
+	for err == nil { // an import would stop at the same error
+		var row client.Row
+		if row, err = rows.Next(); err != nil || isRemoval[row.Line] {
+			continue
+		}
+		if subject, err := token.Normalise(r.Kind, parseRemoval(template, rows.Columns, row).values[r.Kind]); err == nil {
+			subjects[subject.Value] = true
+		}
+	}
+	return subjects
+}
+
 func whyNotLifted(listings []*apiv1.Listing, err error) error {
 	isDisputed := func(l *apiv1.Listing) bool { return l.VerifiesFromMs != 0 } // even if it is suspended
 	isOnOtherList := func(l *apiv1.Listing) bool {
@@ -125,7 +181,7 @@ func whyNotLifted(listings []*apiv1.Listing, err error) error {
 	case err != nil:
 		return err
 	case len(listings) == 0:
-		return problem.Errorf("you do not list it")
+		return problem.Errorf("you have not reported it; to find it on your private lists, use risknet list get")
 	case slices.ContainsFunc(listings, isDisputed):
 		return problem.Errorf("a complaint about it is open, and a lift would concede the complaint")
 	case slices.ContainsFunc(listings, isOnOtherList):
@@ -178,6 +234,9 @@ func (in *Input) liftCommand(kind risk.Kind) string {
 	addFlag("file", cmp.Or(in.Name, "-"))
 	addFlag("sheet", in.Options.Sheet)
 	addFlag("institution-code", in.Options.InstitutionCode)
+	if zone := in.Options.Zone; zone != nil && zone != time.Local {
+		addFlag("zone", zone.String())
+	}
 	for _, column := range in.Options.Columns {
 		addFlag("column", column.Name+"="+column.Field)
 	}

@@ -113,7 +113,8 @@ func (o *importOptions) readFlags(cmd *cobra.Command) (err error) {
 		return err
 	}
 	r.Template.Anybody = o.acceptsBroadValues
-	r.HasChosenExpiry = cmd.Flags().Changed("expires")
+	expires, _ := cmd.Flags().GetString("expires")
+	r.HasChosenExpiry = cmd.Flags().Changed("expires") && expires != "" // an unset variable must not shorten a listing
 	r.HasChosenList = cmd.Flags().Changed("list")
 	if cmd.Flags().Changed("only-here") {
 		return o.readOnlyHere(cmd)

@@ -101,7 +101,7 @@ func commandMap() []commandGroup {
 					hub:            "activate stage",
 				},
 			},
-			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count compare outcome tokens report rest"}},
+			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count compare merchants outcome tokens report rest"}},
 			{console.NewConsoleCommand, nil},
 		}},
 		{"Payments", []commandEntry{
