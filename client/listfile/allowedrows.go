@@ -34,7 +34,7 @@ func (r *RowReader) findUnreviewedColumns(titles []string, o *RowOptions) (colum
 }
 
 func (r *RowReader) refuseAllowedRecord(rec *record) error {
-	if !r.isBlacklist {
+	if !r.isBlacklist || r.onlyRemoved {
 		return nil
 	}
 	for _, col := range r.unreviewedColumns {
