@@ -92,7 +92,7 @@ func TestLift(t *testing.T) {
 		{name: "any id by the hub", byHub: true, request: usecase.Lift{IDs: idsOf(own.Id, foreign.Id), Reason: withdrawn}},
 		{name: "another's id", request: usecase.Lift{IDs: idsOf(own.Id, foreign.Id), Reason: withdrawn}, fault: "belongs to another institution"},
 		{name: "another's listing", request: usecase.Lift{Listing: foreign, Reason: withdrawn}, fault: "belongs to another institution"},
-		{name: "another's identifier", request: usecase.Lift{Kind: merchant, Identifier: "0102/HUB", Reason: withdrawn}, fault: "has no listing in force"},
+		{name: "another's identifier", request: usecase.Lift{Kind: merchant, Identifier: "0102/HUB", Reason: withdrawn}, fault: "has no shared listing"},
 		{name: "no listing", request: usecase.Lift{Reason: withdrawn}, fault: "no listing was specified"},
 		{name: "no reason", request: usecase.Lift{Listing: own}, fault: "reason: required"},
 		{name: "a mistake alone", request: usecase.Lift{Listing: own, Reason: mistake, Alone: true}, fault: "applies to the whole case"},
