@@ -15,13 +15,15 @@ func TestPrivateListsAreShownLargestFirst(t *testing.T) {
 	now := time.Now()
 	node := busyNode(now)
 	end := now.AddDate(0, 0, 30).UnixMilli()
+	node.network = &apiv1.NetworkResponse{Epochs: []uint32{2}}
 	node.ownLists = []*apiv1.OwnList{
-		{Id: "here-1", Source: "single/0123456789abcdef: phone", Advice: "step_up", Entries: 1, ExpiresAtMs: end},
-		{Id: "here-2", Source: "list:vip: merchant", Advice: "list:vip", Entries: 20, ExpiresAtMs: end},
-		{Id: "here-3", Source: hostileText + ": merchant", By: hostileText, Advice: "deny", Entries: 12_345, ExpiresAtMs: end},
+		{Id: "here-0", Source: "old: phone", Advice: "hold_funds", Entries: 5, ExpiresAtMs: end, Epoch: 1},
+		{Id: "here-1", Source: "single/0123456789abcdef: phone", Advice: "step_up", Entries: 1, ExpiresAtMs: end, Epoch: 2},
+		{Id: "here-2", Source: "list:vip: merchant", Advice: "list:vip", Entries: 20, ExpiresAtMs: end, Epoch: 2},
+		{Id: "here-3", Source: hostileText + ": merchant", By: hostileText, Advice: "deny", Entries: 12_345, ExpiresAtMs: end, Epoch: 2},
 	}
 	page := openConsole(t, node, "").get(200, "private-lists")
-	wantInOrder(t, page, "&lt;script&gt;", "12,345", `class="advice deny"`, "“vip”", "Single entry", `class="advice step_up"`)
+	wantInOrder(t, page, "&lt;script&gt;", "12,345", `class="advice deny"`, "“vip”", "here-0", "No longer applies", "Single entry", `class="advice step_up"`)
 	wantNoControlChars(t, page)
 	if strings.Contains(page, "<script>") {
 		t.Error("the page has unescaped markup from the data")
