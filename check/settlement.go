@@ -52,6 +52,12 @@ func (w *workspace) recordDelayingListings(s *Subject, list []risk.ListingDetail
 	}
 }
 
+// mayWarnPayer spares most listed payees the separate weighing below.
+func mayWarnPayer(detail *risk.ListingDetail) bool {
+	code := detail.Listing.Item.Code
+	return risk.EndangersPrepayments(code) || duty.IsScam(code)
+}
+
 // credibleListings returns the subject's listings of some risk types that justify at least step_up, and the weight of
 // those types. They are weighed separately, because a report about something else does not confirm them. The caller
 // must clear the result.

@@ -42,7 +42,7 @@ func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden boo
 		w.verdict.Listed = true
 		if slices.ContainsFunc(found, func(f subjectListing) bool { return f.Body.Part != risk.CaseRoleVictim }) {
 			w.verdict.Weights = append(w.verdict.Weights, risk.SubjectWeight{Subject: found[0].subject, Weight: standing.weight})
-			if standing.isPayee && standing.protection == nil && !standing.isOverridden {
+			if standing.isPayee && standing.protection == nil && !standing.isOverridden && slices.ContainsFunc(standing.listings, mayWarnPayer) {
 				w.weighPrepayments(standing)
 				w.warnOfScam(standing)
 			}
