@@ -10,6 +10,9 @@ import (
 // The present rate is the mean of the last rateSamples intervals of gapInterval, which is five minutes.
 const rateSamples = 30
 
+// minLoadBytes is about a hundred checks. Fewer, right after a start or an idle time, are not yet a load.
+const minLoadBytes = 64 << 10
+
 // sample has the bytes that were written to the logs Allowed and Advised until a time.
 type sample struct {
 	at      time.Time
@@ -61,6 +64,9 @@ func (r *Recorder) Recording(now time.Time, freeBytes int64) *apiv1.Recording {
 	allBytes := advisedBytes + allowed.Written - first.written[0]
 	if !hasSample || elapsed <= 0 || allBytes == 0 {
 		return recording
+	}
+	if allBytes < minLoadBytes {
+		elapsed = max(elapsed, rateSamples*gapInterval)
 	}
 	// The Allowed log has borrowed the space that the Advised log does not use yet.
 	space := min(allowed.FullBytes, allowed.Bytes+max(0, freeBytes)) + advised.Bytes

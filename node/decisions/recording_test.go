@@ -42,3 +42,35 @@ func TestRecordingSaysHowLongTheDiskHoldsAndWhatItMissed(t *testing.T) {
 		t.Errorf("%d checks are counted as not recorded, want 1", got)
 	}
 }
+
+func TestFewChecksAfterAStartDoNotPredictAFullDisk(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	logs, err := Open(t.TempDir(), Options{
+		Logger: slog.New(slog.DiscardHandler), Keep: 180 * 24 * time.Hour, Bytes: 6 << 30,
+		Now: func() time.Time { return now },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer logs.Close()
+	r := NewRecorder(NodeIDPrefix{1}, logs, 1_000_000)
+	r.sampleRate(now)
+	now = now.Add(time.Second)
+	record := func(checks int) {
+		for range checks {
+			logs.Allowed.Append(now.UnixMilli(), [2]uint64{}, make([]byte, 600))
+		}
+		if err := logs.Allowed.Flush(); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	record(25)
+	if got := r.Recording(now, 1e12); got.HoldsMs < got.WantedMs {
+		t.Errorf("25 checks predict that the disk is too small: %v", got)
+	}
+	record(1000)
+	if got := r.Recording(now, 1e12); got.HoldsMs > (24 * time.Hour).Milliseconds() {
+		t.Errorf("1,000 checks in a second do not predict that the disk fills within a day: %v", got)
+	}
+}
