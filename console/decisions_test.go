@@ -112,3 +112,14 @@ func TestPayerVerificationIsRecorded(t *testing.T) {
 		t.Error("page of a payment without a device or a transaction id offers to record a verification")
 	}
 }
+
+func TestPaymentPageShowsALimitsAmountBesideAVerification(t *testing.T) {
+	page := pastDecisions("T-1")
+	page.Decisions[0].Answer = &apiv1.CheckResponse{Advice: "limit", Reasons: []*apiv1.Reason{
+		{Rule: "daily", Advice: "limit", LimitAmount: new(int64(7000)), Subject: -1},
+		{Rule: "night", Advice: "step_up", Subject: -1},
+		{Rule: "static", Advice: "limit", LimitAmount: new(int64(4321)), Subject: -1},
+	}}
+	web := openConsole(t, &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: page}}, "")
+	wantTexts(t, web.get(200, "decisions/"+decisionID), "verified, up to 43.21 CNY")
+}

@@ -72,6 +72,8 @@ type AnswerReason struct {
 	IsSatisfied bool `json:"satisfied,omitempty"`
 	// Witnesses is the number of institutions that testify for the listing's subject.
 	Witnesses uint32 `json:"witnesses,omitempty"`
+	// LimitAmount is the amount of a rule that advises limit, in minor units. It may be 0.
+	LimitAmount *int64 `json:"limit_amount,omitempty"`
 }
 
 // AdviceBeforeVerification returns the advice that the reason would give without an identity check.
@@ -174,7 +176,7 @@ func ReasonsOf(list []*Reason) []AnswerReason {
 			reason.Subject = &r.Subject
 		}
 		reason.CaseID, reason.IsOwn, reason.IsSatisfied = r.CaseId, r.Own, r.Satisfied
-		reason.Witnesses = r.Witnesses
+		reason.Witnesses, reason.LimitAmount = r.Witnesses, r.LimitAmount
 		reason.PublicText, reason.PublicTextZH = r.PublicText, r.PublicTextZh
 		for _, m := range r.Matched {
 			reason.Matched = append(reason.Matched, AnswerMatched{Kind: m.Kind, Role: m.Role, Subject: m.Subject, Listing: m.Listing})

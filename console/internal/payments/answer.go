@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -37,8 +38,8 @@ type AnswerView struct {
 // CanRecordIdentityCheck reports whether the page should let the user record that the payer passed
 // an identity check. That duty can also come with a limit.
 func (a *AnswerView) CanRecordIdentityCheck() bool {
-	isStepUp := func(r reasonView) bool { return r.Advice == risk.StepUp.String() }
-	isDue := a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() && slices.ContainsFunc(a.Reasons, isStepUp)
+	_, mustVerify := stored.AmountLimit(a.Answer)
+	isDue := a.Advice == risk.StepUp.String() || mustVerify
 	return isDue && (a.HasDevice || a.IsOnePayment)
 }
 
@@ -137,8 +138,12 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 
 // describeLimit sets LimitText. The answer does not have the currency of its payment.
 func (a *AnswerView) describeLimit(pc *web.Page, currency string) {
-	if a.LimitAmount != nil {
-		a.LimitText = pc.Translate("Up to %s may proceed.", pc.FormatMoney(*a.LimitAmount, currency))
+	switch amount, mustVerify := stored.AmountLimit(a.Answer); {
+	case amount == nil:
+	case mustVerify:
+		a.LimitText = pc.Translate("Once the payer is verified, up to %s may proceed.", pc.FormatMoney(*amount, currency))
+	default:
+		a.LimitText = pc.Translate("Up to %s may proceed.", pc.FormatMoney(*amount, currency))
 	}
 }
 

@@ -19,3 +19,19 @@ func FoldAnswer(answer *apiv1.CheckResponse, include func(*apiv1.Reason) bool) (
 	}
 	return fold
 }
+
+// AmountLimit returns the smallest amount that an answer with the advice limit names, or nil, and whether
+// the payer must be verified too. In that case, only the reasons have an amount.
+func AmountLimit(answer apiv1.Answer) (amount *int64, mustVerify bool) {
+	if answer.Advice != risk.Limit.String() {
+		return nil, false
+	}
+	amount = answer.LimitAmount
+	for _, r := range answer.Reasons {
+		mustVerify = mustVerify || r.Advice == risk.StepUp.String()
+		if r.Advice == risk.Limit.String() && r.LimitAmount != nil && (amount == nil || *r.LimitAmount < *amount) {
+			amount = r.LimitAmount
+		}
+	}
+	return amount, mustVerify
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/payment/stored"
 	"github.com/risknet/risknet/internal/ui/appealtext"
 	"github.com/risknet/risknet/risk"
 )
@@ -30,8 +31,12 @@ func printAdvice(w io.Writer, answer apiv1.Answer, currency string) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", cli.AdviceText(answer.Advice), reportersText(answer),
 		cli.Tr("rules"), answer.RulesVersion, cli.Tr("size"), answer.Size, cli.Tr("root"), answer.Root,
 		cli.Tr("age"), cli.AgeText(answer.AgeMS))
-	if answer.LimitAmount != nil {
-		cli.Printf(w, "maximum amount allowed: %s\n", strings.TrimSpace(client.AmountText(*answer.LimitAmount, currency)))
+	amount, mustVerify := stored.AmountLimit(answer)
+	if amount != nil {
+		cli.Printf(w, "maximum amount allowed: %s\n", strings.TrimSpace(client.AmountText(*amount, currency)))
+	}
+	if mustVerify {
+		fmt.Fprintln(w, cli.Tr("verify the payer first"))
 	}
 	printSettlement(w, answer.AnswerSettlement)
 	if answer.Enforced != nil { // the field is either absent or false
