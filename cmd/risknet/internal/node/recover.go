@@ -150,7 +150,7 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 		cli.Printf(w, "This node's listen addresses differ from those in the ledger, which is normal behind NAT. If other nodes can still reach it at the addresses in the ledger, change nothing. Otherwise they cannot join. In that case, start this node, and have the hub record addresses that they can reach:\n  %s\n", out.MoveCommand)
 	}
 	if m := out.ClaimedExtraData; m != nil {
-		cli.Printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n",
+		cli.Printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this. If the claim is true, recovering loses the newer entries, and that node stays stale until it rejoins. To keep them, first restore that institution's backup; see docs/operate/majority.md#no-voter-is-left\n",
 			m.Node, m.Institution, m.Size)
 	}
 	if m := out.ProvenExtraData; m != nil && done {
