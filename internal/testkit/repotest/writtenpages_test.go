@@ -7,7 +7,7 @@ import (
 )
 
 // maxManualWords limits the written English pages. Lower it when the manual shrinks.
-const maxManualWords = 103_800
+const maxManualWords = 100_000
 
 var generatedMark = regexp.MustCompile(`generated.*go generate`)
 
