@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -32,8 +33,14 @@ func withoutFields(t *testing.T, facts []Fact, idPrefix string, fields ...string
 }
 
 // withoutRecounts removes what a node estimates again when it starts: how many listings a member's
-// errors have made ineffective.
+// errors have made ineffective. Within a minute, a node also updates the advice in the look-back task
+// whose listing makeAlerts has lifted.
 func withoutRecounts(t *testing.T, facts []Fact) []Fact {
 	t.Helper()
+	for i, fact := range facts {
+		if strings.HasPrefix(fact.ID, factInbox+" payments-") && strings.Contains(string(fact.Value), strconv.Quote(alertedTransaction(0))) {
+			facts[i] = withoutFields(t, []Fact{fact}, fact.ID, "advice", "cursor")[0]
+		}
+	}
 	return withoutFields(t, facts, factInbox+" silenced-", "count", "share", "cursor")
 }
