@@ -23,7 +23,7 @@ func TestExceptionsKeepNewestChangePerKey(t *testing.T) {
 		for range 1 + rng.IntN(3) {
 			e := Exception{Kind: risk.Kind(1 + rng.IntN(2)), Advice: risk.Advice(rng.IntN(int(risk.Deny) + 1)), Changed: now - int64(rng.IntN(5)), By: rng.Uint64N(3),
 				Expires: now + int64(rng.IntN(90)), Comment: fmt.Sprint(rng.IntN(4))}
-			e.Keep = e.Expires + int64(rng.IntN(50)) // the exception stays stored until then
+			e.Keep = e.Expires + 5 + int64(rng.IntN(50)) // as on a node, a record outlasts the delay of any change
 			var tokens []risk.Token
 			for range rng.IntN(60) {
 				k := Key{e.Kind, keyNumber(rng.IntN(3000)).Token}
@@ -31,9 +31,7 @@ func TestExceptionsKeepNewestChangePerKey(t *testing.T) {
 				if old, known := model[k]; !known || e.isNewer(&old) {
 					stored := e
 					stored.Keep = max(e.Keep, old.Keep)
-					if stored.Keep > now {
-						model[k] = stored
-					}
+					model[k] = stored
 				}
 			}
 			changes = append(changes, ExceptionChange{e, tokens})
@@ -58,6 +56,10 @@ func TestExceptionsKeepNewestChangePerKey(t *testing.T) {
 	}
 	if len(model) > 0 {
 		t.Errorf("%d exceptions are missing", len(model))
+	}
+	ended := ExceptionChange{Exception{Kind: 1, Advice: risk.Deny, Changed: 400, Keep: 400}, []risk.Token{keyNumber(3000).Token}}
+	if _, applied := set.With(400, []ExceptionChange{ended}); len(applied) > 0 {
+		t.Errorf("a change whose record has ended was applied: %v", applied)
 	}
 }
 
