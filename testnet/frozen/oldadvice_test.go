@@ -213,6 +213,12 @@ func (c *combinations) decide(program, profile string, args ...string) (decision
 	if err := json.Unmarshal(output, &decisions); err != nil || len(decisions) != len(rows) {
 		c.t.Fatalf("got %d decisions for %d payments: %v: %s", len(decisions), len(rows), err, output)
 	}
+	for _, decision := range decisions {
+		reasons, _ := decision["reasons"].([]any)
+		for _, reason := range reasons {
+			delete(reason.(map[string]any), "limit_amount") // programs up to v0.7.0 do not print it
+		}
+	}
 	return decisions
 }
 
