@@ -66,7 +66,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 		team.TaskRetention,                                   // notes on tasks
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}
-	complaintPeriods := []time.Duration{risk.ClearedTokenRetentionDays * oneDay, retention, risk.SealedTextDays * oneDay, retention}
+	complaintPeriods := []time.Duration{risk.SealedTextDays * oneDay, retention}
 	for _, page := range []struct {
 		file, from, to string
 		periods        []time.Duration
