@@ -174,7 +174,6 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 			peers: newPeers(creds, Environment{}.withDefaults().Dial)}}
 	defer r.peers.closeAll()
 	compare := func(s *store.Store, _ *RecoverInfo) error {
-		info = RejoinInfo{}
 		r.store, r.peerDirectory.store = s, s
 		return info.compare(ctx, r, reporter)
 	}
@@ -197,11 +196,26 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 
 // compare fills in the missing commands. r.store is nil if the state cannot be read.
 func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.ID) error {
-	longest, err := r.longestLedger(ctx)
+	remotes, err := r.awaitReadyLedgers(ctx)
 	if err != nil {
 		return problem.Errorf("cannot compare the local data with the network: %w; start the other nodes first", err)
 	}
-	defer longest.Close()
+	longest := slices.MaxFunc(remotes, func(a, b *peerledger.KnownLedger) int { return cmp.Compare(a.Head.Size, b.Head.Size) })
+	// Any node may serve that ledger, because it is verified against its root. The node that reported it
+	// may still be fetching its older entries.
+	for _, remote := range remotes {
+		var found RejoinInfo
+		err = found.compareWith(ctx, r, remote.LedgerWithHead(longest.Head), reporter)
+		remote.Close()
+		if err == nil {
+			*info = found
+			return nil
+		}
+	}
+	return err
+}
+
+func (info *RejoinInfo) compareWith(ctx context.Context, r *recovery, longest *peerledger.KnownLedger, reporter risk.ID) error {
 	if anchored := readAnchoredPosition(&r.cfg); r.store == nil || r.store.Head().Size < anchored.Size {
 		isContained, err := containsAnchoredLedger(ctx, longest, &anchored)
 		if err != nil {
@@ -255,25 +269,15 @@ func (info *RejoinInfo) addOther(reporter string, at time.Time) {
 // peers need time to elect a new one.
 const maxLeaderWait = 20 * time.Second
 
-// longestLedger returns the longest ledger among the ready peers.
-func (r *recovery) longestLedger(ctx context.Context) (*peerledger.KnownLedger, error) {
+// awaitReadyLedgers returns the ledgers of the ready peers, once there is one.
+func (r *recovery) awaitReadyLedgers(ctx context.Context) ([]*peerledger.KnownLedger, error) {
 	ctx, cancel := context.WithTimeout(ctx, maxLeaderWait)
 	defer cancel()
 	ledgers, err := r.readyLedgers(ctx, r.peerDirectory.addresses())
 	for err != nil && env.Pause(ctx, 500*time.Millisecond) {
 		ledgers, err = r.readyLedgers(ctx, r.peerDirectory.addresses())
 	}
-	if err != nil {
-		return nil, err
-	}
-	longest := ledgers[0]
-	for _, other := range ledgers[1:] {
-		if other.Head.Size > longest.Head.Size {
-			longest, other = other, longest
-		}
-		other.Close()
-	}
-	return longest, nil
+	return ledgers, err
 }
 
 func writeMissingCommands(path string, commands []MissingCommand) error {

@@ -260,3 +260,33 @@ func TestRejoinWithUnreadableStateReportsLostCommands(t *testing.T) {
 	n.awaitVoters(3)
 	n.awaitEqualRoots()
 }
+
+// A ready node may be unable to serve its ledger, for example while it fetches the older entries after its own rejoin.
+func TestRejoinReadsTheLedgerFromAnyReadyNode(t *testing.T) {
+	t.Parallel()
+	for _, unreadable := range []string{"n1", "n2"} {
+		t.Run(unreadable, func(t *testing.T) {
+			t.Parallel()
+			n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: shortElections})
+			n.awaitEqualRoots()
+			n.killOnceAnchored(unreadable)
+			path := filepath.Join(n.dir(unreadable), "node.yaml")
+			config, err := os.ReadFile(path)
+			n.must(err)
+			address := n.loadConfig(unreadable).Listen.HTTP
+			n.must(os.WriteFile(path, []byte(strings.ReplaceAll(string(config), address, "127.0.0.1:0")), 0o600))
+			n.startAndAwaitReady(unreadable)
+			n.killOnceAnchored("n3")
+			last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 5)...)
+			n.awaitNodeSize("n1", last.Size)
+			n.awaitNodeSize("n2", last.Size)
+
+			info, err := node.Rejoin(n.ctx, n.loadConfig("n3"))
+			if err != nil || info.Commands != 0 || info.IsIncomplete {
+				t.Fatalf("got %+v, %v; want no lost command", info, err)
+			}
+			n.startAndAwaitReady("n3")
+			n.awaitNodeSize("n3", last.Size)
+		})
+	}
+}
