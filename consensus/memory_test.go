@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -105,6 +106,8 @@ func TestPeerCanSendOneLargeMessageAtATime(t *testing.T) {
 				sent += 1 << 20
 				memory.sample()
 			}
+			// Unread bytes could exceed the limit later, and closing this connection would make room for the next.
+			synctest.Wait()
 		}
 		if most := maxHeld + len(conns)<<20; sent > most {
 			t.Errorf("%d MiB are read, want no more than %d", sent>>20, most>>20)
