@@ -228,7 +228,10 @@ func (d *openedDesk) decideProposals() {
 	d.t.Helper()
 	approver, err := signIn(await.Context(d.t), d.dir, d.config.People.Listen, d.provider, "arno", "approvers")
 	d.must(err)
-	for _, name := range []string{releasedProposal, rejectedProposal, watchingProposal} {
+	for _, name := range []string{releasedProposal, rejectedProposal, watchingProposal, terminatingProposal} {
+		if name == terminatingProposal && d.Proposals[name] == "" {
+			continue // the release had no terminations
+		}
 		_, err := approver.get(d.Proposals[name])
 		d.must(err)
 		if answer, err := approver.post(d.Proposals[name]+"/reject", nil); answer.status != http.StatusBadRequest {

@@ -50,6 +50,8 @@ const (
 	endingProposal   = "waiting-end"   // ends the exception for exceptedMerchant
 	addingProposal   = "waiting-add"   // an exception for proposedMerchant
 	watchingProposal = "waiting-watch" // its identifiers were only in memory
+
+	terminatingProposal = "waiting-termination" // from v0.8.0 on; its file was only in memory
 )
 
 const (
@@ -89,7 +91,14 @@ func (s *fixtureBuilder) makeProposals(address string, provider *mockoidc.MockOI
 	if err := approver.release(paths[releasedProposal]); err != nil {
 		return nil, err
 	}
-	endPath := s.awaitEndLink(officer)
+	if s.firstProtocol >= terminationsProtocol {
+		s.run("member-1", "", "check", "--transaction-id", "DESK-1", "--amount", "1000", "--currency", "HKD", "--subject", "payee.merchant="+terminatedMerchant)
+		preview, err := s.previewTermination(officer, terminatedMerchant)
+		if err = errors.Join(err, propose(terminatingProposal, preview, nil)); err != nil {
+			return nil, err
+		}
+	}
+	endPath := s.awaitOnPage(officer, "exceptions", `(exceptions/end\?[^"]+)`) // of the only exception
 	if s.err != nil {
 		return nil, s.err
 	}
@@ -99,16 +108,4 @@ func (s *fixtureBuilder) makeProposals(address string, provider *mockoidc.MockOI
 func exceptionForm(merchant string) url.Values {
 	until := time.Now().AddDate(0, 0, 90).Format(time.DateOnly)
 	return url.Values{"kind": {"merchant"}, "value": {merchant}, "advice": {"deny"}, "until": {until}, "comment": {"fixture 示例"}}
-}
-
-// awaitEndLink waits for the only exception, and returns the path of the form that ends it.
-func (s *fixtureBuilder) awaitEndLink(officer *visitor) (path string) {
-	s.retryFunc(func() error {
-		exceptions, err := officer.get("exceptions")
-		if err == nil {
-			path, err = exceptions.find(`(exceptions/end\?[^"]+)`)
-		}
-		return err
-	})
-	return path
 }

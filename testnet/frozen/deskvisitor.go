@@ -68,6 +68,17 @@ func signIn(ctx context.Context, dir, address string, provider *mockoidc.MockOID
 	return browser, err
 }
 
+// openConsole returns a browser that has followed the link that a console printed.
+func openConsole(ctx context.Context, dir, link string) (*visitor, error) {
+	root, secret, _ := strings.Cut(link, "open/")
+	browser, err := newVisitor(ctx, dir, root)
+	if err != nil {
+		return nil, err
+	}
+	_, err = browser.get("open/" + secret)
+	return browser, err
+}
+
 // connectProgram returns the program that the desk's settings allow.
 func connectProgram(ctx context.Context, dir, address string) (*visitor, error) {
 	files := filepath.Join(dir, "profiles", deskProgram)

@@ -14,7 +14,7 @@
 //	release.json       the time of the recording, the last alert and reports, and an import to undo
 //	asked.ndjson       each identifier as it was typed, with the answers
 //	survey.ndjson.gz   the rest of the node's readable state
-//	network.tar.gz     keys, certificates, profiles and the node's configuration
+//	network.tar.gz     keys, certificates, profiles, the node's configuration and a termination's file
 //	stopped.tar.gz     the node's data directories after a clean shutdown
 //	killed.tar.gz      the same directories after a SIGKILL while clients were reporting
 //	*-state.tar.gz     the folder "state" of these two, from v0.4.0 on

@@ -32,9 +32,9 @@ var legacySpellings = []string{
 }
 
 // forEachUpgrade runs a test with the newest release, which may already have the current protocol, and
-// with the last release before protocol 11, which changed the advice.
+// with the last releases before protocols 11 and 12, which changed the advice.
 func forEachUpgrade(t *testing.T, test func(t *testing.T, from releases.Release)) {
-	for _, from := range []releases.Release{releases.Before(dutiesProtocol), releases.Newest()} {
+	for _, from := range []releases.Release{releases.Before(dutiesProtocol), releases.Before(terminationsProtocol), releases.Newest()} {
 		t.Run(from.Name, func(t *testing.T) {
 			t.Parallel()
 			test(t, from)

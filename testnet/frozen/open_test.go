@@ -56,6 +56,9 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol11Data() {
 				wantRecorded(t, r.facts, protocol11Facts)
 			}
+			if r.hasProtocol12Data() {
+				wantRecorded(t, r.facts, protocol12Facts)
+			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
@@ -78,6 +81,10 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol11Data() {
 				n.continueVerifiedPayments(t)
 				n.continueOutcomes(t)
+			}
+			if r.hasProtocol12Data() {
+				n.continueOnlinePayment(t)
+				n.importTermination(t)
 			}
 		})
 		if i < len(releases)-tier.Count(1, len(releases)) {
@@ -104,6 +111,10 @@ func TestOpenReleasedData(t *testing.T) {
 				n.continueVerifiedPayments(t)
 				n.continueOutcomes(t)
 			}
+			if r.hasProtocol12Data() {
+				n.continueOnlinePayment(t)
+				n.importTermination(t)
+			}
 		})
 		t.Run(entry.Name()+"/backup", func(t *testing.T) {
 			t.Parallel()
@@ -120,6 +131,10 @@ func TestOpenReleasedData(t *testing.T) {
 			if r.hasProtocol11Data() {
 				n.continueVerifiedPayments(t)
 				n.continueOutcomes(t)
+			}
+			if r.hasProtocol12Data() {
+				n.continueOnlinePayment(t)
+				n.importTermination(t)
 			}
 		})
 		if r.hasOwnData() {

@@ -98,6 +98,9 @@ func (s *fixtureBuilder) runAll() {
 	if s.firstProtocol >= dutiesProtocol {
 		s.useProtocol11()
 	}
+	if s.firstProtocol >= terminationsProtocol {
+		s.useProtocol12()
+	}
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()
 	s.run("auditor", "", "audit", "prove", "--leaf", "9", "--since", s.networkPath("profiles", savedCheckpoint), "--out", s.networkPath("profiles", savedProof))

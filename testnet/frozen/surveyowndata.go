@@ -39,6 +39,9 @@ func (s *surveyor) readOwnData(localClient *client.Client) {
 	if network.GetProtocol() >= dutiesProtocol {
 		s.readProtocol11(localClient)
 	}
+	if network.GetProtocol() >= terminationsProtocol {
+		s.readProtocol12(localClient)
+	}
 }
 
 // readOwnRules records each publication with its set, and the answer to a payment that a rule stops.

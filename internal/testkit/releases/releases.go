@@ -23,6 +23,7 @@ var All = []Release{
 	{"v0.5.0", "0658fde04", 10},
 	{"v0.6.0", "a38a22ed1", 10},
 	{"v0.7.0", "7f8967156", 11},
+	{"v0.8.0", "60857ec93", 12},
 }
 
 // Newest returns the last release.
