@@ -177,6 +177,6 @@ const (
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol version that this program supports. Protocol 11 was
-// released with v0.7.0, and must not change. A new command or record belongs to protocol 12.
+// ProtocolVersion is the newest protocol version that this program supports. Protocol 12 was
+// released with v0.8.0, and must not change. A new command or record belongs to protocol 13.
 const ProtocolVersion uint32 = 12
