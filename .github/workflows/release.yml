@@ -32,7 +32,7 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: .ci/build-release "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: risknet-${{ github.ref_name }}
           path: dist/${{ github.ref_name }}
