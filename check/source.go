@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/risk"
@@ -28,15 +29,9 @@ type Source interface {
 	Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error
 }
 
-// truncatingSource is a Source that may omit some listings of a token that has many. The listings that
-// are in force at time now come first.
-type truncatingSource interface {
-	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, ListingChecksum, error)
-}
-
 // readListings reads a token's listings. now is the time of the check, in Unix milliseconds.
 func readListings(s Source, version uint64, k Key, now int64) ([]risk.ListingDetail, ListingChecksum, error) {
-	if timed, ok := s.(truncatingSource); ok {
+	if timed, ok := s.(optional.TruncatingSource); ok {
 		return timed.StandingAt(version, k.Kind, k.Token, now)
 	}
 	return s.Standing(version, k.Kind, k.Token)

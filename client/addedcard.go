@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -68,13 +69,13 @@ func (run *importRun) addAccountCard(report *Report, parts []casePart) []casePar
 
 // canAddCards reports whether the destination accepts added cards. An own list does under any protocol.
 func (run *importRun) canAddCards() bool {
-	_, isOwnList := run.Standing.(stagingExporter)
+	_, isOwnList := run.Standing.(optional.StagingExporter)
 	return run.Cases && (isOwnList || run.Keys == nil || run.Keys.hasAddedCards)
 }
 
 // stageAccountCard lets an own list keep the added card of an account whose row is rejected.
 func (run *importRun) stageAccountCard(s token.Subject, lookup risk.TokenLookup) {
-	staging, isStaging := run.Standing.(stagingExporter)
+	staging, isStaging := run.Standing.(optional.StagingExporter)
 	if !isStaging {
 		return
 	}

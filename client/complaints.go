@@ -222,6 +222,8 @@ type refusalPredictor interface {
 	ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error)
 }
 
+var _ refusalPredictor = (*Client)(nil)
+
 // NewSealer fetches the sealing keys, and the reporters of the given listings.
 func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID) (*Sealer, error) {
 	keys, reporters, err := node.SealingKeys(ctx, listings...)
@@ -443,6 +445,8 @@ const MaxComplaintAuditors = MaxReaders - 3
 type institutionsNode interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 }
+
+var _ institutionsNode = (*Client)(nil)
 
 // complaintAuditors returns the IDs of the auditors that have gone live and have an encryption key.
 // If there are too many, those admitted first are chosen, so that the hub cannot displace an

@@ -129,6 +129,8 @@ type commitmentNode interface {
 	DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error)
 }
 
+var _ commitmentNode = (*Client)(nil)
+
 // DayCommitments returns the hashes of closed days in the ledger.
 func (c *Client) DayCommitments(ctx context.Context, from, to string) (map[risk.Hash]bool, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListCommitmentsResponse, error) {

@@ -159,11 +159,15 @@ func (m *monthCounter) lacksDecisions(ctx context.Context, hourMs int64, advice 
 	return count == 0, err
 }
 
+type paymentCounter interface {
+	CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error)
+}
+
+var _ paymentCounter = (*Client)(nil)
+
 // hours returns the hourly counts of checks from the month on, or nil for a node without them.
 func (m *monthCounter) hours(ctx context.Context) []*apiv1.PaymentHour {
-	node, hasCounts := m.node.(interface {
-		CountPayments(context.Context, time.Time) (*apiv1.CountPaymentsResponse, error)
-	})
+	node, hasCounts := m.node.(paymentCounter)
 	if !hasCounts {
 		return nil
 	}

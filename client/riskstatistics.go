@@ -37,6 +37,8 @@ type RiskNode interface {
 	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
 }
 
+var _ RiskNode = (*Client)(nil)
+
 // countTimeout limits the time spent on each count. If it expires, the count so far is reported as
 // a lower bound.
 const countTimeout = 5 * time.Second

@@ -18,12 +18,17 @@ type Exporter interface {
 	Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error
 }
 
+var _ Exporter = (*Client)(nil)
+
+type byReporter interface {
+	ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error
+}
+
+var _ byReporter = (*Client)(nil)
+
 // exportOwn exports only the reporter's own listings. It lets the exporter do the filtering if
 // possible, because in a large network most listings belong to other reporters.
 func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, each func(*apiv1.Listing) error) error {
-	type byReporter interface {
-		ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error
-	}
 	if exporter, ok := from.(byReporter); ok {
 		return exporter.ExportByReporter(ctx, run.Reporter, ended, each)
 	}

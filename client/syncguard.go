@@ -1,6 +1,7 @@
 package client
 
 import (
+	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -18,19 +19,9 @@ type heldRecords struct {
 	count    int
 }
 
-// stagingExporter is a destination that stages the reports, and discards them if the sync is held back. It
-// can export its entries only after it has seen the reports.
-type stagingExporter interface {
-	StagesReports()
-	// ReplaceToken says that a reported subject had another token under the same key, as before a merger.
-	ReplaceToken(former, current risk.Token)
-	// RecordAccountCard says that an account in the file has the number of this card.
-	RecordAccountCard(account, card risk.Token)
-}
-
 // stageFormerTokens lets a staging destination recognize its earlier entries of a record's subjects.
 func (run *importRun) stageFormerTokens(parts []casePart) {
-	staging, isStaging := run.Standing.(stagingExporter)
+	staging, isStaging := run.Standing.(optional.StagingExporter)
 	if !isStaging {
 		return
 	}
@@ -48,7 +39,7 @@ func (run *importRun) mustHoldRecords() bool {
 	if !run.Sync || run.Standing == nil || run.To == nil || run.hasPassedSizeGuard {
 		return false
 	}
-	_, isStaging := run.Standing.(stagingExporter)
+	_, isStaging := run.Standing.(optional.StagingExporter)
 	isForced := run.Anyway && run.Template.Item.Origin.Kind != risk.OriginOwn // see findShrinkage
 	return !isStaging && !isForced
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
@@ -16,6 +17,8 @@ type complaintFinder interface {
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
+
+var _ complaintFinder = (*client.Client)(nil)
 
 // explainComplaints explains commands that answer complaints, pause complaint deadlines, erase
 // texts, or undo changes to listings.

@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/access/identity"
+	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -47,7 +48,7 @@ func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer
 			}
 			return raftPeer{r, nodeIdentity, r.isDuplicateCaller(ctx, nodeIdentity, callerProcess, startMoment, secure)}, nil
 		}
-		inner, ok := conn.(interface{ NetConn() net.Conn })
+		inner, ok := conn.(socketwait.Wrapper)
 		if !ok {
 			return nil, errors.New("raft: the connection does not use TLS")
 		}

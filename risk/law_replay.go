@@ -54,7 +54,7 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 }
 
 // replayOnUnindexedTarget applies the recorded outcome if the index may not lead to the target
-// listing. That happens if the target has no body, or is a parallel listing (see [parallelFinder]).
+// listing. That happens if the target has no body, or is a parallel listing (see [ParallelFinder]).
 // It reports whether it applied the outcome. If the item supplies a new body, the listing is added
 // back to the index.
 func (s *stateMachine) replayOnUnindexedTarget(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {

@@ -309,15 +309,17 @@ func (s *stateMachine) loadRelatedListings(content *ListingBody, key *ListingKey
 	return related, nil
 }
 
-// subjectFinder is a [State] that can search across lists and risk codes. It is a separate interface so that
+// SubjectFinder is a [State] that can search across lists and risk codes. It is a separate interface so that
 // older implementations of State still compile.
-type subjectFinder interface {
+type SubjectFinder interface {
 	// FindAll returns the indexed listings with the key's kind, token and reporter, in any order.
 	FindAll(ListingKey) ([]ListingID, error)
 }
 
+var _ SubjectFinder = (*previewState)(nil)
+
 func findSubjectListings(st State, key ListingKey) ([]ListingID, error) {
-	if index, ok := st.(subjectFinder); ok {
+	if index, ok := st.(SubjectFinder); ok {
 		return index.FindAll(key)
 	}
 	id, isFound, err := st.Find(key)

@@ -84,6 +84,12 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 	return pooledLink, nil
 }
 
+// Without these methods, the state machine would fall back to another result, and compute another root.
+var (
+	_ risk.ParallelFinder = (*stateTxn)(nil)
+	_ risk.SubjectFinder  = (*stateTxn)(nil)
+)
+
 // Beside returns the ids of the additional listings that share key k, in ascending order; see
 // risk.Case. The result includes listings added by this transaction.
 func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {

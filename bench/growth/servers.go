@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/sys/socketwait"
 	"github.com/risknet/risknet/node"
 )
 
@@ -182,7 +183,7 @@ func identifyPeer(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 			}
 			return peerName(secure.ConnectionState().PeerCertificates[0].Subject.CommonName), nil
 		}
-		inner, ok := conn.(interface{ NetConn() net.Conn })
+		inner, ok := conn.(socketwait.Wrapper)
 		if !ok {
 			return nil, errors.New("the connection does not use TLS")
 		}

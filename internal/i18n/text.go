@@ -78,6 +78,9 @@ func (t Text) format(isChinese bool) string {
 	return KeyOf(t.english).English
 }
 
+// Translated is implemented by errors and format arguments that have a Chinese text.
+type Translated interface{ Chinese() string }
+
 func render(arg any, isChinese bool, translate func(string) string) any {
 	switch arg := arg.(type) {
 	case Text:
@@ -95,7 +98,7 @@ func render(arg any, isChinese bool, translate func(string) string) any {
 			return strings.Join(parts, "，")
 		}
 		return strings.Join(parts, ", ")
-	case interface{ Chinese() string }:
+	case Translated:
 		if isChinese && arg.Chinese() != "" {
 			return arg.Chinese()
 		}

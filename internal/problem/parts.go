@@ -107,7 +107,7 @@ func ForConsole(text string, err error) string {
 // ChineseAlone is like [Chinese], but replaces the English text instead of following it. Untranslated
 // parts stay in English, such as the name of a file that a wrapping error has put first.
 func ChineseAlone(err error) string {
-	if translated, hasChinese := err.(chineseText); hasChinese && translated.Chinese() != "" {
+	if translated, hasChinese := err.(i18n.Translated); hasChinese && translated.Chinese() != "" {
 		return translated.Chinese()
 	}
 	text := err.Error()

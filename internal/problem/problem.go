@@ -76,7 +76,7 @@ func (e *Error) Chinese() string {
 		switch arg := arg.(type) {
 		case error:
 			text = Chinese(arg)
-		case chineseText:
+		case i18n.Translated:
 			text = arg.Chinese()
 		}
 		if text != "" {
@@ -86,13 +86,10 @@ func (e *Error) Chinese() string {
 	return i18n.Format(e.key.Chinese(), args)
 }
 
-// chineseText is implemented by errors and format arguments that have a Chinese text.
-type chineseText interface{ Chinese() string }
-
 // Chinese returns the Chinese text of an error, or of the errors that it wraps. It returns "" if
 // there is none.
 func Chinese(err error) string {
-	if translated, hasChinese := err.(chineseText); hasChinese {
+	if translated, hasChinese := err.(i18n.Translated); hasChinese {
 		if text := translated.Chinese(); text != "" {
 			return text
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/rules"
 )
@@ -56,14 +57,11 @@ func rulesInSource(source []byte, isOwn bool) []*rules.Rule {
 }
 
 func activeSourceOrNil(ctx context.Context, node TrialNode, isOwn bool) (source []byte) {
-	type ownReader interface {
-		OwnRules(context.Context, string) (*apiv1.OwnRulesStatus, error)
-	}
 	if !isOwn {
 		if sets, _ := node.RuleSets(ctx); sets.GetActive() != 0 {
 			source, _ = node.RuleSource(ctx, sets.Active)
 		}
-	} else if reader, ok := node.(ownReader); ok {
+	} else if reader, ok := node.(explain.OwnRulesReader); ok {
 		status, _ := reader.OwnRules(ctx, "")
 		source = status.GetSource()
 	}

@@ -23,6 +23,8 @@ type listingStore interface {
 	Head() risk.Head
 }
 
+var _ listingStore = (*store.Store)(nil)
+
 func readListings(state listingStore, key check.Key) ([]risk.ListingDetail, error) {
 	details, _, err := state.Reader().Standing(state.Version(), key.Kind, key.Token)
 	if errors.Is(err, store.ErrVersionGone) {

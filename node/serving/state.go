@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -13,6 +14,11 @@ import (
 func Source(r *store.Reader) check.Source { return &source{r} }
 
 type source struct{ *store.Reader }
+
+var (
+	_ optional.HintSource       = (*source)(nil)
+	_ optional.TruncatingSource = (*source)(nil)
+)
 
 // Standing implements [check.Source]. It returns all of a token's listings, including ended ones,
 // and a checksum with which the checker detects changes.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/format/listname"
@@ -17,6 +18,8 @@ import (
 type privateListsNode interface {
 	OwnLists(ctx context.Context) ([]*apiv1.OwnList, error)
 }
+
+var _ privateListsNode = (*client.Client)(nil)
 
 // privateListRow is one import.
 type privateListRow struct {

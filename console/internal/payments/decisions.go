@@ -411,3 +411,5 @@ func sumCountsBetween(counts *apiv1.CountPaymentsResponse, from, to time.Time) (
 type CountingNode interface {
 	CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error)
 }
+
+var _ CountingNode = (*client.Client)(nil)

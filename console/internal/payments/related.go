@@ -8,6 +8,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/payment/activity"
@@ -15,11 +16,16 @@ import (
 	"github.com/risknet/risknet/internal/payment/stored"
 )
 
+// activityNode is optional, because web.Node is released.
+type activityNode interface {
+	Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
+}
+
+var _ activityNode = (*client.Client)(nil)
+
 // ReadActivity asks the node. The error wraps [errors.ErrUnsupported] if the node cannot add payments up.
 func ReadActivity(ctx context.Context, node web.Node, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
-	adding, canAdd := node.(interface { // optional, because web.Node is released
-		Activity(context.Context, *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error)
-	})
+	adding, canAdd := node.(activityNode)
 	if !canAdd {
 		return nil, errors.ErrUnsupported
 	}

@@ -202,10 +202,14 @@ func (pc *Page) sendPage(status int, page []byte) (err error) {
 	return nil
 }
 
+type endpointNode interface{ Endpoint() string }
+
+var _ endpointNode = (*client.Client)(nil)
+
 func nodeLabel(n Node) string {
 	profile := n.Profile()
 	endpoint := profile.Endpoint
-	if withEndpoint, ok := n.(interface{ Endpoint() string }); ok { // may differ from the profile's endpoint
+	if withEndpoint, ok := n.(endpointNode); ok { // may differ from the profile's endpoint
 		endpoint = withEndpoint.Endpoint()
 	}
 	return strings.TrimPrefix(profile.Institution+" "+endpoint, " ")

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/listing/optional"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -17,6 +18,8 @@ type listingCache struct {
 	wasListed map[check.Key]bool
 	byKey     map[check.Key][]risk.ListingDetail
 }
+
+var _ optional.TruncatingSource = (*listingCache)(nil)
 
 const maxCachedKeys = 1 << 16
 

@@ -76,6 +76,8 @@ type alarm struct {
 	kind Kind
 }
 
+var _ Raised = (*alarm)(nil)
+
 func (a *alarm) AlarmKind() Kind { return a.kind }
 
 func (a *alarm) Unwrap() error { return a.error }

@@ -56,6 +56,8 @@ func (e *statusError) GRPCStatus() *status.Status { return status.Convert(e.erro
 
 func (e *statusError) Unwrap() error { return e.cause }
 
+var _ problem.Fielded = (*statusError)(nil)
+
 func (e *statusError) ProblemField() string { return problem.FieldOf(e.cause) }
 
 const domain = "risknet"

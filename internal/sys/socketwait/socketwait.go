@@ -29,14 +29,18 @@ type timestamp struct{ atomic.Int64 }
 
 type contextKey struct{}
 
-// NewContext returns a context for the requests of a connection from [Listen]. The connection may be wrapped in others
-// that have a NetConn method, as that of package tls has.
+type timedConn interface{ lastArrival() *timestamp }
+
+// Wrapper is a connection around another one, such as that of package tls.
+type Wrapper interface{ NetConn() net.Conn }
+
+// NewContext returns a context for the requests of a connection from [Listen], which may be inside a [Wrapper].
 func NewContext(ctx context.Context, conn net.Conn) context.Context {
 	for {
 		switch c := conn.(type) {
-		case interface{ lastArrival() *timestamp }:
+		case timedConn:
 			return context.WithValue(ctx, contextKey{}, c.lastArrival())
-		case interface{ NetConn() net.Conn }:
+		case Wrapper:
 			conn = c.NetConn()
 		default:
 			return ctx

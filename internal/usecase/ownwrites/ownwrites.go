@@ -54,10 +54,17 @@ var writeMethods = []string{
 	apiv1.Warnings_SendWarning_FullMethodName,
 }
 
+type dryRunRequest interface{ GetDryRun() bool }
+
+var (
+	_ dryRunRequest = (*apiv1.AddEscrowOrdersRequest)(nil)
+	_ dryRunRequest = (*apiv1.HandleEntryRequest)(nil)
+)
+
 // isWrite reports whether a call changes own data.
 func isWrite(method string, req any) bool {
 	switch req := req.(type) {
-	case interface{ GetDryRun() bool }:
+	case dryRunRequest:
 		if req.GetDryRun() {
 			return false
 		}

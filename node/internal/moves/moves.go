@@ -26,6 +26,8 @@ type State interface {
 	Reader() *store.Reader
 }
 
+var _ State = (*store.Store)(nil)
+
 // Detector finds moved listings. It is not safe for concurrent use.
 type Detector struct {
 	state State

@@ -1,0 +1,6 @@
+package check
+
+import "github.com/risknet/risknet/internal/problem/alarmkind"
+
+// Callers find these methods by type assertion, so nothing else would notice a renamed one.
+var _ alarmkind.Raised = (*DamageError)(nil)

@@ -1,0 +1,9 @@
+package listfile
+
+import "github.com/risknet/risknet/internal/i18n"
+
+// Callers find these methods by type assertion, so nothing else would notice a renamed one.
+var (
+	_ i18n.Translated = *new(FieldName)
+	_ i18n.Translated = *new(declarationSite)
+)

@@ -1,0 +1,12 @@
+package problem
+
+import "github.com/risknet/risknet/internal/i18n"
+
+// Callers find these methods by type assertion, so nothing else would notice a renamed one.
+var (
+	_ i18n.Translated = *new(Advice)
+	_ i18n.Translated = (*Error)(nil)
+	_ Fielded         = (*inField)(nil)
+	_ Fielded         = (*renamed)(nil)
+	_ Fielded         = (*Error)(nil)
+)

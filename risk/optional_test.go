@@ -1,0 +1,11 @@
+package risk
+
+import "github.com/risknet/risknet/internal/i18n"
+
+// Callers find these methods by type assertion, so nothing else would notice a renamed one.
+var (
+	_ i18n.Translated = *new(Advice)
+	_ i18n.Translated = (*Weight)(nil)
+	_ i18n.Translated = (*Error)(nil)
+	_ i18n.Translated = *new(Kind)
+)

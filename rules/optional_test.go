@@ -1,0 +1,10 @@
+package rules
+
+import "github.com/risknet/risknet/internal/i18n"
+
+// Callers find these methods by type assertion, so nothing else would notice a renamed one.
+var (
+	_ i18n.Translated = (*Problem)(nil)
+	_ i18n.Translated = *new(Problems)
+	_ i18n.Translated = *new(Warning)
+)
