@@ -317,3 +317,24 @@ func (network *testNetwork) caseKey(l *Listing) string {
 	slices.Sort(keys)
 	return strings.Join(keys, "") + l.Item.Origin.Kind.String() + l.Item.Origin.Ref.String()
 }
+
+// A revision of one identifier leaves the old bodies of the others. A report that equals such a body still changes
+// the case.
+func TestReportRestoresTheContentThatOneIdentifierHasRevised(t *testing.T) {
+	network := newNetworkWithCases(t)
+	original := newCaseReports(network, func(r *report) { r.body.Note = "old" }, KindMerchant, KindPhone, KindDevice)
+	network.publish(acquirer, 1, original...)
+	device := original[2]
+	device.item.Op, device.body.Note = ItemPublish, "new"
+	network.publish(acquirer, 1, device)
+	if got := outcomeStatuses(network.publish(acquirer, 1, original[:2]...)); !slices.Equal(got, []Status{Revised, Revised}) {
+		t.Errorf("got the outcomes %v, want two revisions", got)
+	}
+	body, err := (&stateMachine{State: network.state}).effectiveBody(network.currentListings(KindMerchant, 1)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if content, err := DecodeListingBody(body.Data); err != nil || content.Note != "old" {
+		t.Errorf("the merchant's listing has the content %+v: %v", content, err)
+	}
+}

@@ -316,7 +316,7 @@ func (network *testNetwork) replay(t rapid.TB, useRecordedOutcomes bool, keepBod
 		if !useRecordedOutcomes {
 			outcomes = nil
 		}
-		res, err := Step(st, e, uint64(n), outcomes)
+		res, err := stepWithFaults(t, st, e, uint64(n), outcomes)
 		if err != nil || !res.Leaf || refusalKindOf(res) != l.Refusal || !reflect.DeepEqual(append([]Outcome{}, res.Outcomes...), l.Outcomes) {
 			t.Fatalf("leaf %d: %v, %+v; the ledger says %s, %+v", n, err, res, l.Refusal, l.Outcomes)
 		}

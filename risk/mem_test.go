@@ -21,9 +21,15 @@ type memState struct {
 	keysByToken    map[Token][]ListingKey // every key that was ever in the index
 	bodies         map[ItemID]Body
 
-	failAt int // this call and all later ones fail; 0 for none
+	failAt int // only this call fails; 0 for none
 	calls  int
+	onCall func() // may be nil
 }
+
+var (
+	_ ParallelFinder = (*memState)(nil)
+	_ SubjectFinder  = (*memState)(nil)
+)
 
 type dueKey struct {
 	due int64
@@ -54,7 +60,11 @@ func (m *memState) clone() *memState {
 }
 
 func (m *memState) countCall() error {
-	if m.calls++; m.failAt != 0 && m.calls >= m.failAt {
+	m.calls++
+	if m.onCall != nil {
+		m.onCall()
+	}
+	if m.calls == m.failAt {
 		return errBroken
 	}
 	return nil

@@ -171,7 +171,7 @@ func (network *testNetwork) entry(signed *Signed) *Entry {
 func (network *testNetwork) apply(signed *Signed) Result {
 	network.t.Helper()
 	e := network.entry(signed)
-	res, err := Step(network.state, e, uint64(len(network.log)), nil)
+	res, err := stepWithFaults(network.t, network.state, e, uint64(len(network.log)), nil)
 	if err != nil {
 		network.t.Fatalf("apply a command with Step: %v", err)
 	}

@@ -16,7 +16,9 @@ const startMs = int64(1_800_000_000_123)
 type testCheck = Check[struct{}]
 
 // play runs steps that are separated by commas, ten seconds apart. A step is a check such as
-// "pre 600 card=1 deny", or an outcome such as "declined". "at=2" gives either the time of step 2.
+// "pre 600 card=1 deny", or an outcome such as "declined". "at=2" gives either the time of step 2, "second=2"
+// truncates that time, and "early=5" subtracts milliseconds. "declined=2" stores an outcome with just one check.
+// The step "ms 5" puts five milliseconds between its neighbors.
 func play(steps string) (checks []*testCheck) {
 	now := startMs
 	for step := range strings.SplitSeq(steps, ",") {
@@ -27,6 +29,8 @@ func play(steps string) (checks []*testCheck) {
 		switch result := outcome.Parse(words[0]); {
 		case words[0] == "hours":
 			now += c.Amount * 60 * minuteMillis
+		case words[0] == "ms":
+			now += c.Amount - 20*secondMillis
 		case result == outcome.None:
 			checks = append(checks, c)
 		default:
@@ -60,6 +64,20 @@ func parseCheck(words []string) *testCheck {
 			epoch = uint32(number)
 		case "at":
 			c.TimeMs = startMs + number*10*secondMillis + 1
+		case "second":
+			c.TimeMs = (startMs + number*10*secondMillis) / secondMillis * secondMillis
+		case "early":
+			c.TimeMs -= number
+		case "above":
+			c.IsAboveLimit = true
+		case "shadow":
+			c.IsUnenforced = true
+		case "finding":
+			c.IsOnlyFinding = true
+		case "lost":
+			c.HasLostOutcomes = true
+		case "approved", "declined", "charged_back":
+			c.Outcomes = append(c.Outcomes, Outcome{outcome.Parse(name), startMs + number*10*secondMillis + 1})
 		case "file":
 			c.IsPast = true
 		case "onboarding":
