@@ -23,6 +23,7 @@ type File struct {
 	record     []byte
 	disputes   map[payeeOrder]bool
 	hasAliases bool
+	hasUnpaid  bool
 }
 
 type payeeOrder struct {
@@ -30,11 +31,12 @@ type payeeOrder struct {
 	order Order
 }
 
-// Row is a payment in a [File]. The caller leaves out refunds, declines and amounts that are tiny in any unit.
+// Row is an order in a [File]. The caller leaves out refunds, and amounts that are tiny in any unit.
 type Row struct {
 	Order              Order
 	AtMs               int64 // zero if the time cannot be read
 	Payer              payment.Parties
+	Status             Status
 	IsTinyInMinorUnits bool
 	Line               int // kept only if AtMs is zero
 
@@ -54,10 +56,10 @@ func OrderOf(transactionID string) Order {
 	return Order(maphash.String(orderSeed, transactionID))
 }
 
-// A record is a header (payee, order, time or negated line, number of identifiers, tiny flag) and the payer's
-// identifiers (hash, epoch, kind).
+// A record is a header (payee, order, time or negated line, number of identifiers, tiny flag, status) and the
+// payer's identifiers (hash, epoch, kind).
 const (
-	headerBytes     = 8 + 8 + 8 + 2 + 1
+	headerBytes     = 8 + 8 + 8 + 2 + 1 + 1
 	identifierBytes = 8 + 4 + 1
 )
 
@@ -73,6 +75,7 @@ func (f *File) AddDispute(payee uint64, order Order) {
 // Add adds a payment under one [payment.Identifier] hash of its payee.
 func (f *File) Add(payee uint64, row Row) error {
 	f.hasAliases = f.hasAliases || row.hasAlias()
+	f.hasUnpaid = f.hasUnpaid || row.Status != Paid
 	var isTiny byte
 	if row.IsTinyInMinorUnits {
 		isTiny = 1
@@ -81,7 +84,7 @@ func (f *File) Add(payee uint64, row Row) error {
 	b = binary.BigEndian.AppendUint64(b, uint64(row.Order))
 	b = binary.BigEndian.AppendUint64(b, uint64(cmp.Or(row.AtMs, -int64(row.Line))))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(row.Payer)))
-	b = append(b, isTiny)
+	b = append(b, isTiny, byte(row.Status))
 	for _, id := range row.Payer {
 		b = binary.BigEndian.AppendUint64(b, id.Hash)
 		b = binary.BigEndian.AppendUint32(b, id.Epoch)
@@ -99,7 +102,7 @@ func (r *Row) decode(record []byte) {
 	r.Order = Order(binary.BigEndian.Uint64(record[8:]))
 	timeOrLine := int64(binary.BigEndian.Uint64(record[16:]))
 	r.AtMs, r.Line = max(0, timeOrLine), int(max(0, -timeOrLine))
-	r.IsTinyInMinorUnits = record[26] == 1
+	r.IsTinyInMinorUnits, r.Status = record[26] == 1, Status(record[27])
 	r.Payer = r.Payer[:0]
 	for b := record[headerBytes:]; len(b) > 0; b = b[identifierBytes:] {
 		r.Payer = append(r.Payer, payment.Identifier{

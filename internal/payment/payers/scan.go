@@ -17,20 +17,20 @@ const payeesPerScan = 128
 
 // ReadPayers reads the checks at the payees. It returns [ErrUnreachable] if a node does not respond.
 func (s *Search) ReadPayers(ctx context.Context, payees []*Payee) error {
-	return s.readInBatches(ctx, payees, func(*Payee) error { return nil })
+	return s.readInBatches(ctx, payees, nil, func(*Payee) error { return nil })
 }
 
 // CountPayers is like [Search.ReadPayers], but adds the payers of a file, and keeps only the counts. h must hold
 // all frauds. counted is called after each payee.
 func (s *Search) CountPayers(ctx context.Context, payees []*Payee, h *History, file *File, counted func()) error {
-	return s.readInBatches(ctx, payees, func(p *Payee) error {
+	return s.readInBatches(ctx, payees, file, func(p *Payee) error {
 		defer counted()
 		return p.finishWithCleared(ctx, h, file)
 	})
 }
 
 // readInBatches calls finish for each payee whose checks are read, before it reads the next batch.
-func (s *Search) readInBatches(ctx context.Context, payees []*Payee, finish func(*Payee) error) error {
+func (s *Search) readInBatches(ctx context.Context, payees []*Payee, file *File, finish func(*Payee) error) (err error) {
 	byField := map[[2]string][]*Payee{}
 	for _, p := range payees {
 		field := [2]string{p.subject.Role, p.subject.Kind}
@@ -39,6 +39,11 @@ func (s *Search) readInBatches(ctx context.Context, payees []*Payee, finish func
 	for _, group := range byField {
 		slices.SortStableFunc(group, func(a, b *Payee) int { return cmp.Compare(a.readFromMs, b.readFromMs) })
 		for batch := range slices.Chunk(group, payeesPerScan) {
+			for _, p := range batch { // before the scan, which unpaid orders must not end early
+				if p.unpaid, err = file.unpaidOrders(p.identifiers()); err != nil {
+					return err
+				}
+			}
 			if err := s.scan(ctx, slices.Clone(batch), 0); err != nil {
 				return err
 			}
@@ -46,6 +51,7 @@ func (s *Search) readInBatches(ctx context.Context, payees []*Payee, finish func
 				if err := finish(p); err != nil {
 					return err
 				}
+				p.unpaid = nil
 			}
 		}
 	}

@@ -16,8 +16,9 @@ type Span struct{ FirstMs, LastMs int64 }
 // ReadSpans returns a span for each payee, from the stored decisions and a file. Call [Search.FraudChecks] first,
 // which finds the disputes. It returns [ErrUnreachable] if a node does not respond.
 func (s *Search) ReadSpans(ctx context.Context, subjects []*apiv1.Subject, file *File) ([]Span, error) {
+	datedFile := file
 	if file != nil && file.LacksColumns {
-		file = nil
+		datedFile = nil
 	}
 	spans := make([]Span, len(subjects))
 	payees := make([]*Payee, len(subjects))
@@ -30,7 +31,7 @@ func (s *Search) ReadSpans(ctx context.Context, subjects []*apiv1.Subject, file 
 		payees[i] = s.NewPayee(searched, nil, 0)
 		spanOf[payees[i]] = &spans[i]
 	}
-	err := s.readInBatches(ctx, payees, func(p *Payee) error { return p.readSpan(ctx, spanOf[p], file) })
+	err := s.readInBatches(ctx, payees, file, func(p *Payee) error { return p.readSpan(ctx, spanOf[p], datedFile) })
 	return spans, err
 }
 
@@ -44,6 +45,7 @@ func (p *Payee) readSpan(ctx context.Context, span *Span, file *File) error {
 	}
 	// The scan has ended early, among payments that are too recent to testify.
 	earlier := p.search.NewPayee(p.subject, nil, 0)
+	earlier.unpaid = p.unpaid
 	if err := p.search.scan(ctx, []*Payee{earlier}, oldEnoughMs+1); err != nil {
 		return err
 	}
