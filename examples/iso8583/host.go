@@ -56,13 +56,16 @@ func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Messa
 	case messageType != "0100", err == nil && !p.isPurchase():
 		v.Code = notSupported
 	case err != nil:
-		log.Printf("%q: %v", p.Reference, err)
+		log.Printf("%q: %v", p.id(), err)
+		v.Code = badFormat
+	case isBlank(p.Reference) && isBlank(p.Trace):
+		log.Print("data elements 37 and 11 are both missing, so the purchase cannot be told from a repeat")
 		v.Code = badFormat
 	default:
 		v = h.decide(&p)
 	}
 	if err := reply(conn, messageType, &p, v); err != nil {
-		log.Printf("%q: failed to send response code %s: %v", p.Reference, v.Code, err)
+		log.Printf("%q: failed to send response code %s: %v", p.id(), v.Code, err)
 	}
 }
 
@@ -93,9 +96,9 @@ func (h *host) decide(p *payment) responseFields {
 	defer cancel()
 	answer, err := h.node.Check(ctx, p.nodeRequest())
 	if err != nil { // the empty answer requires verification
-		log.Printf("%q: step_up, because %v", p.Reference, err)
+		log.Printf("%q: step_up, because %v", p.id(), err)
 	} else {
-		log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
+		log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.id(), answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
 	}
 	if answer.AdvisoryOnly { // the institution is not in production yet or is suspended, so ignore the advice
 		return h.systems.authorize(p)
@@ -118,7 +121,7 @@ func (h *host) decide(p *payment) responseFields {
 	// Notify the settlement system before authorizing. In the opposite order, a crash between the
 	// two steps could let the merchant be paid.
 	if err := h.systems.withhold(p, duties.Settlement, answer.SettlementUntilMillis); err != nil {
-		log.Printf("%q: failed to notify the settlement system: %v", p.Reference, err)
+		log.Printf("%q: failed to notify the settlement system: %v", p.id(), err)
 		return responseFields{Code: verifyPayer}
 	}
 	return h.systems.authorize(p)
@@ -128,13 +131,13 @@ func (h *host) decide(p *payment) responseFields {
 // calls. They are called again for a repeated request, and must not book that payment twice.
 type backend struct {
 	settlement io.Writer
-	verified   sync.Map // reference numbers
+	verified   sync.Map // by payment id
 }
 
 // hasVerifiedPayer reports whether the payer was verified for this payment, after the response code 01. That
 // settles the duty even if the node asks again, as a stale node does. This example verifies nobody.
 func (b *backend) hasVerifiedPayer(p *payment) bool {
-	_, isVerified := b.verified.Load(p.Reference)
+	_, isVerified := b.verified.Load(p.id())
 	return isVerified
 }
 
@@ -154,6 +157,6 @@ func (b *backend) withhold(p *payment, advice ask.Advice, untilMillis int64) err
 	if untilMillis != 0 {
 		until = time.UnixMilli(untilMillis).UTC().Format(time.RFC3339)
 	}
-	_, err := fmt.Fprintf(b.settlement, "%q,%s,%s\n", p.Reference, advice, until)
+	_, err := fmt.Fprintf(b.settlement, "%q,%s,%s\n", p.id(), advice, until)
 	return err
 }

@@ -295,3 +295,44 @@ func (c *terminal) payUntil(t *testing.T, merchant, code string) {
 	}
 	t.Fatalf("got %+v, want %s", answer, code)
 }
+
+func TestPurchaseWithoutAReferenceIsKnownByItsTrace(t *testing.T) {
+	first := payment{Merchant: goodMerchant, Terminal: "T17     ", Transmission: "0104235959", Trace: "000007"}
+	for name, c := range map[string]struct {
+		change   func(*payment)
+		isRepeat bool
+	}{
+		"a repeat":            {func(*payment) {}, true},
+		"a blank reference":   {func(p *payment) { p.Reference = "            " }, true},
+		"a reference of zero": {func(p *payment) { p.Reference = "000000000000" }, true},
+		"sent after midnight": {func(p *payment) { p.LocalDate, p.Transmission = "0104", "0105000001" }, true},
+		"another trace":       {func(p *payment) { p.Trace = "000008" }, false},
+		"another terminal":    {func(p *payment) { p.Terminal = "T18" }, false},
+		"another merchant":    {func(p *payment) { p.Merchant = "000000000004712" }, false},
+		"another day":         {func(p *payment) { p.Transmission = "0105235959" }, false},
+	} {
+		second := first
+		c.change(&second)
+		if a, b := first.nodeRequest().TransactionID, second.nodeRequest().TransactionID; a == "" || (a == b) != c.isRepeat {
+			t.Errorf("%s: got the ids %q and %q", name, a, b)
+		}
+	}
+}
+
+func TestPurchaseWithoutAReferenceAndATraceIsRefused(t *testing.T) {
+	_, terminal := startHost(t, nil)
+	terminal.connection.Opts.RequestIDGenerator = constantRequestID{}
+	message := iso8583.NewMessage(spec)
+	message.MTI("0100")
+	if err := message.Marshal(&payment{Card: "6222021234567890128", Amount: 9900, Trace: "000000"}); err != nil {
+		t.Fatal(err)
+	}
+	if answer := terminal.send(t, message); answer.Code != badFormat {
+		t.Errorf("got %+v, want %s", answer, badFormat)
+	}
+}
+
+// constantRequestID matches a response to the only request, without DE 11.
+type constantRequestID struct{}
+
+func (constantRequestID) GenerateRequestID(*iso8583.Message) (string, error) { return "1", nil }
