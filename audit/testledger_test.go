@@ -32,6 +32,7 @@ type testLedger struct {
 	tokenCounter uint32 // counter for generating unique tokens
 	batchItems   int    // number of items to collect before applying them
 	entries      []store.Entry
+	forgeLeaves  func([][]byte) // changes a bundle before it is served; may be nil
 
 	mu            sync.Mutex
 	requestCounts map[string]int // number of requests for tiles, by level
@@ -177,6 +178,9 @@ func (l *testLedger) serve(path string, signer ledger.Signer) ([]byte, error) {
 		if leaves[i], err = l.store.Leaf(tile.Index*ledger.TileWidth + uint64(i)); err != nil {
 			return nil, err
 		}
+	}
+	if l.forgeLeaves != nil {
+		l.forgeLeaves(leaves)
 	}
 	return ledger.EncodeEntries(leaves)
 }
