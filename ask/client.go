@@ -20,9 +20,9 @@ import (
 // Config specifies the nodes to query and the client's credentials.
 type Config struct {
 	// Nodes are the host:port addresses (listen.http) of your institution's nodes. The client uses
-	// the first, and fails over to the others if it is down, slow, not ready or stale. Given only
-	// one address, the client discovers the others from that node. Give two addresses if the
-	// program may start while the first node is down.
+	// the first, and fails over to the others if it is down, slow, not ready or stale, or if only
+	// they have current data. Given only one address, the client discovers the others from that node.
+	// Give two addresses if the program may start while the first node is down.
 	Nodes []string
 	// CA, Certificate and Key are paths of PEM files: the network's CA, and this program's
 	// certificate and key. If the files change, new connections use the new contents.
@@ -61,6 +61,8 @@ const (
 	downTimeout = 100 * time.Millisecond
 	// minBackoff and maxBackoff bound the pause before retrying after all nodes have failed.
 	minBackoff, maxBackoff = 5 * time.Millisecond, 250 * time.Millisecond
+	// probeInterval is how often a healthy node is asked whether its data is current.
+	probeInterval = 2 * time.Second
 	// maxNodes limits the number of nodes in use after discovery.
 	maxNodes = 3
 )
@@ -128,6 +130,7 @@ func New(config Config) (*Client, error) {
 	if len(config.Nodes) == 1 {
 		c.startGoroutine(c.discoverNodes)
 	}
+	c.startGoroutine(c.probeHealthyNodes)
 	if config.Mode == Shadow {
 		c.shadow.start(c)
 	}
@@ -360,14 +363,14 @@ func timeoutPerNode(ctx context.Context, nodeCount int) time.Duration {
 	return min(nodeTimeout, time.Until(deadline)/time.Duration(nodeCount))
 }
 
-// nodesInOrder returns the nodes sorted by state, with ready nodes first.
+// nodesInOrder returns the nodes sorted by rank, with ready and current nodes first.
 func (c *Client) nodesInOrder() []*node {
 	nodes := *c.nodes.Load()
-	if !slices.ContainsFunc(nodes, func(n *node) bool { return n.state.Load() != ready }) {
+	if !slices.ContainsFunc(nodes, func(n *node) bool { return n.rank() > 0 }) {
 		return nodes
 	}
 	nodes = slices.Clone(nodes)
-	slices.SortStableFunc(nodes, func(a, b *node) int { return cmp.Compare(a.state.Load(), b.state.Load()) })
+	slices.SortStableFunc(nodes, func(a, b *node) int { return cmp.Compare(a.rank(), b.rank()) })
 	return nodes
 }
 
@@ -377,6 +380,17 @@ func (c *Client) recordFailure(n *node, state int32) {
 	if state != ready {
 		n.setState(state)
 		c.watchNode(n)
+	}
+}
+
+// probeHealthyNodes runs until the client is closed. A check does not show that its node is cut off.
+func (c *Client) probeHealthyNodes() {
+	for sleepWithJitter(c.ctx, probeInterval) {
+		if nodes := *c.nodes.Load(); len(nodes) > 1 {
+			for _, n := range nodes {
+				c.watchNode(n)
+			}
+		}
 	}
 }
 

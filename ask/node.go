@@ -15,6 +15,7 @@ import (
 
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/readiness"
 )
 
 const (
@@ -46,6 +47,7 @@ type node struct {
 	slowAfter      atomic.Int64 // a slow node is ready again once a probe takes less
 	answeredAt     atomic.Int64 // of its last check, in Unix nanoseconds
 	isWatched      atomic.Bool  // watchNode is polling this node
+	isOutdated     atomic.Bool  // it decides from its last good copy
 }
 
 // Node states, in order of preference.
@@ -55,6 +57,14 @@ const (
 	unready                  // responds, but is starting or stale
 	unreachable              // does not respond, or fails authentication
 )
+
+// rank orders the nodes by state, and puts the current nodes of each state first.
+func (n *node) rank() int32 {
+	if n.isOutdated.Load() {
+		return 2*n.state.Load() + 1
+	}
+	return 2 * n.state.Load()
+}
 
 // setState records the state. When a node becomes unreachable, its idle connections are closed,
 // because they may be dead.
@@ -177,12 +187,14 @@ func (n *node) waitForSlot(ctx context.Context, remainingNodes int) error {
 	return &nodeError{state: ready, error: problem.Errorf("too many concurrent requests to %s", n.address)}
 }
 
+const probePath = "/readyz"
+
 // probeState queries the node's readiness endpoint.
 func (n *node) probeState(ctx context.Context) (state int32) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := time.Now()
-	_, err := n.call(ctx, http.MethodGet, "/readyz", requestHeader, nil)
+	_, err := n.call(ctx, http.MethodGet, probePath, requestHeader, nil)
 	if nodeErr, ok := errors.AsType[*nodeError](err); ok {
 		return nodeErr.state
 	}
@@ -232,6 +244,9 @@ func (n *node) call(ctx context.Context, method, path string, header http.Header
 		return nil, n.transportError(err)
 	}
 	defer response.Body.Close()
+	if path == probePath {
+		n.isOutdated.Store(response.Header.Get(readiness.LastGoodCopyHeader) != "")
+	}
 	data, err := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes))
 	if err != nil {
 		return nil, n.transportError(err)

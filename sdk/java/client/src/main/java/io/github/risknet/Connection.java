@@ -73,6 +73,10 @@ final class Connection implements Closeable {
       }
       http.receiveResponseEntity(response);
       byte[] body = EntityUtils.toByteArray(response.getEntity(), MAX_ANSWER_BYTES);
+      if (request == Request.PROBE) {
+        return Json.of("ready", Boolean.toString(response.getCode() == OK),
+            "outdated", Boolean.toString(response.containsHeader("Risknet-Last-Good-Copy")));
+      }
       return parse(request, response.getCode(), new String(body, StandardCharsets.UTF_8));
     } catch (HttpException e) {
       throw new IOException("the answer is not HTTP/1; use listen.http, not listen.api");
@@ -97,9 +101,6 @@ final class Connection implements Closeable {
   }
 
   private JsonObject parse(Request request, int status, String body) {
-    if (request == Request.PROBE) {
-      return Json.of("ready", Boolean.toString(status == OK));
-    }
     JsonObject json;
     try {
       json = Json.parse(body);

@@ -1,5 +1,6 @@
 package io.github.risknet;
 
+import com.google.gson.JsonObject;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -7,13 +8,14 @@ import java.util.concurrent.CompletableFuture;
 final class Node {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(4);
   private static final long TICK_MILLIS = 250;
-  private static final int TICKS_WHILE_READY = 20;
+  private static final int TICKS_WHILE_READY = 8;
 
   final Pool pool;
   private final long slowNanos;
   private final Thread prober;
   private final CompletableFuture<NodeState> firstProbe = new CompletableFuture<>();
   private volatile NodeState state = NodeState.READY;
+  private volatile boolean isOutdated; // it decides from its last good copy
 
   Node(Pool pool, long slowNanos) {
     this.pool = pool;
@@ -28,6 +30,11 @@ final class Node {
 
   NodeState state() {
     return state;
+  }
+
+  /** Orders the nodes by state, and puts the current nodes of each state first. */
+  int rank() {
+    return 2 * state.ordinal() + (isOutdated ? 1 : 0);
   }
 
   /** Reports whether the state was better until now. */
@@ -62,7 +69,9 @@ final class Node {
     NodeState before = state;
     long began = System.nanoTime();
     try {
-      if (!Json.flag(pool.call(Request.PROBE, PROBE_TIMEOUT), "ready")) {
+      JsonObject probe = pool.call(Request.PROBE, PROBE_TIMEOUT);
+      isOutdated = Json.flag(probe, "outdated");
+      if (!Json.flag(probe, "ready")) {
         state = NodeState.STALE;
       } else if (before != NodeState.READY) {
         state = System.nanoTime() - began < slowNanos ? NodeState.READY : NodeState.SLOW;

@@ -4,12 +4,15 @@ import com.google.gson.JsonObject;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The configured nodes, and what all checks share. */
 final class Nodes {
@@ -57,16 +60,11 @@ final class Nodes {
   }
 
   Deque<Node> inOrder() {
-    NodeState[] states = all.stream().map(Node::state).toArray(NodeState[]::new);
-    Deque<Node> order = new ArrayDeque<>();
-    for (NodeState wanted : NodeState.values()) {
-      for (int i = 0; i < states.length; i++) {
-        if (states[i] == wanted) {
-          order.add(all.get(i));
-        }
-      }
-    }
-    return order;
+    int[] ranks = all.stream().mapToInt(Node::rank).toArray(); // they may change during the sort
+    return IntStream.range(0, ranks.length).boxed()
+        .sorted(Comparator.comparingInt(i -> ranks[i]))
+        .map(all::get)
+        .collect(Collectors.toCollection(ArrayDeque::new));
   }
 
   void earn(int amount) {
