@@ -14,7 +14,7 @@ func (e *Exception) asManual() duty.Exception {
 }
 
 func (w *workspace) findIn(set *Exceptions, key Key) (e *Exception, isInForce bool) {
-	return set.find(w.checker.hasher.fingerprint(key), key, w.now)
+	return w.findException(set, w.checker.hasher.fingerprint(key), key)
 }
 
 // isStillOverridden reports whether any of a subject's manual exceptions replaces its listings and own-list entries.
@@ -74,7 +74,7 @@ func (w *workspace) addSecondException(key Key, list []risk.ListingDetail, subje
 		return
 	}
 	second, isInForce := w.findIn(w.exceptions, Key{key.Kind, duty.SecondToken(key.Token)})
-	if !isInForce || !second.IsSecond || !second.hasCurrentListing(list, w.now) {
+	if !isInForce || !second.IsSecond || !second.hasCurrentListing(list, w.timeFor(second)) {
 		return
 	}
 	first, isInForce := w.findIn(w.exceptions, key)

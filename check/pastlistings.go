@@ -93,7 +93,7 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 	w := &p.work
 	w.checker, w.verdict = p.checker, &p.verdict
 	w.reset(&p.view, p.query)
-	w.now = p.paymentTime
+	w.now, w.nodeTime = p.paymentTime, p.paymentTime
 	w.verdict.Advice, w.verdict.Reasons = risk.Allow, w.verdict.Reasons[:0] // drop the warning about stale data
 	lists := p.lists
 	for i := range p.query.Subjects {
