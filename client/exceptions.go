@@ -120,7 +120,7 @@ func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Overrid
 		}
 		return c.Overrides(ctx)
 	}
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
+	out, err := changeExceptions(ctx, c, areBlocks(list), func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
 		return apiv1.NewOverridesClient(conn).PutOverride(ctx, list[0])
 	})
 	return out.GetOverrides(), err
@@ -146,7 +146,7 @@ func (c *Client) removeOverride(ctx context.Context, kind risk.Kind, raw string)
 	var remaining *apiv1.OverridesResponse
 	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
 		in := &apiv1.Override{Kind: kind.String(), Tokens: batch, Advice: risk.Allow.String()}
-		remaining, err = query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
+		remaining, err = changeExceptions(ctx, c, true, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
 			return apiv1.NewOverridesClient(conn).RemoveOverride(ctx, in)
 		})
 		if err != nil {
@@ -176,7 +176,7 @@ func (c *Client) EndOverride(
 	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
 		in.Overrides = append(in.Overrides, &apiv1.Override{Kind: kind.String(), Tokens: batch})
 	}
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
+	out, err := changeExceptions(ctx, c, true, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
 		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, in)
 	})
 	isOldNode := isOldNodeError(err)
@@ -292,7 +292,7 @@ func (c *Client) OverridesWithoutListing(
 // EndOverrides ends exceptions by their tokens, and returns how many were in force. Unlike
 // [Client.RemoveOverrides], it sends list unchanged, in a single request.
 func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ended int, err error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
+	out, err := changeExceptions(ctx, c, true, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
 		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, overrideBatch(list))
 	})
 	return int(out.GetChanged()), err
@@ -308,7 +308,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 	for {
 		batch := list[:min(len(list), maxExceptionBatch)]
 		list = list[len(batch):]
-		out, putErr := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
+		out, putErr := changeExceptions(ctx, c, areBlocks(batch), func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
 			return apiv1.NewOverridesClient(conn).PutOverrides(ctx, overrideBatch(batch))
 		})
 		if changed += int(out.GetChanged()); putErr != nil || len(list) == 0 {

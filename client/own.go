@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/access/keyfile"
@@ -63,10 +64,10 @@ func (c *Client) OwnLists(ctx context.Context) ([]*apiv1.OwnList, error) {
 }
 
 // findOwnLists also returns the node that has answered. A change goes to that node, once.
-func (c *Client) findOwnLists(ctx context.Context) (node apiv1.OwnListsClient, lists []*apiv1.OwnList, err error) {
+func (c *Client) findOwnLists(ctx context.Context) (node grpc.ClientConnInterface, lists []*apiv1.OwnList, err error) {
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
-		node = apiv1.NewOwnListsClient(conn)
-		response, err := node.ListOwnLists(ctx, &apiv1.ListOwnListsRequest{})
+		node = conn
+		response, err := apiv1.NewOwnListsClient(conn).ListOwnLists(ctx, &apiv1.ListOwnListsRequest{})
 		lists = response.GetLists()
 		return err
 	})
@@ -78,35 +79,27 @@ func (c *Client) findOwnLists(ctx context.Context) (node apiv1.OwnListsClient, l
 
 // ImportOwnList puts all parts of a list in force at the institution's nodes, or none.
 func (c *Client) ImportOwnList(ctx context.Context, list *apiv1.OwnList, parts []*apiv1.OwnListPart) (*apiv1.OwnListsResponse, error) {
-	node, _, err := c.findOwnLists(ctx)
-	if err != nil {
-		return nil, err
-	}
-	stream, err := node.ImportOwnList(ctx)
-	if err != nil {
-		return ownListsResult(nil, err)
-	}
-	for _, part := range parts {
-		if stream.Send(&apiv1.OwnListPart{List: list, Groups: part.Groups}) != nil {
-			break // CloseAndRecv says why
+	return c.changeOwnList(ctx, func(node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error) {
+		stream, err := node.ImportOwnList(ctx)
+		if err != nil {
+			return nil, err
 		}
-		list = nil
-	}
-	return ownListsResult(stream.CloseAndRecv())
+		head := &apiv1.OwnList{}
+		proto.Merge(head, list)
+		head.Id = id
+		for _, part := range parts {
+			if stream.Send(&apiv1.OwnListPart{List: head, Groups: part.Groups}) != nil {
+				break // CloseAndRecv says why
+			}
+			head = nil
+		}
+		return stream.CloseAndRecv()
+	})
 }
 
 // UndoOwnList takes an import back. The imports that it has replaced return.
 func (c *Client) UndoOwnList(ctx context.Context, id string) (*apiv1.OwnListsResponse, error) {
-	node, _, err := c.findOwnLists(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return ownListsResult(node.UndoOwnList(ctx, &apiv1.UndoOwnListRequest{Id: id}))
-}
-
-func ownListsResult(response *apiv1.OwnListsResponse, err error) (*apiv1.OwnListsResponse, error) {
-	if err != nil {
-		return nil, &CallError{Status: status.Convert(err)}
-	}
-	return response, nil
+	return c.changeOwnList(ctx, func(node apiv1.OwnListsClient, _ string) (*apiv1.OwnListsResponse, error) {
+		return node.UndoOwnList(ctx, &apiv1.UndoOwnListRequest{Id: id})
+	})
 }

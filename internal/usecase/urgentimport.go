@@ -15,13 +15,15 @@ import (
 	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/ui/alarmtext"
 	"github.com/risknet/risknet/risk"
 )
 
 // leaderTimeout lets a node notice that the leader is gone, and the voters elect another.
 const leaderTimeout = 5 * time.Second
 
-// hasLeader reports false only if the node says so. It returns as soon as a leader confirms the node's data again.
+// hasLeader reports false only if the node says so, or the leader has a clock alarm. It returns as soon as a leader
+// confirms the node's data again.
 func hasLeader(ctx context.Context, node *client.Client) bool {
 	conn, err := node.Conn(node.Endpoint())
 	waitCtx, cancel := context.WithTimeout(ctx, leaderTimeout)
@@ -35,7 +37,9 @@ func hasLeader(ctx context.Context, node *client.Client) bool {
 		}
 	}
 	rows, err := node.Status(ctx)
-	return err != nil || slices.ContainsFunc(rows, func(row *apiv1.StatusRow) bool { return row.Role == "leader" })
+	return err != nil || slices.ContainsFunc(rows, func(row *apiv1.StatusRow) bool {
+		return row.Role == "leader" && !slices.ContainsFunc(row.Alarms, alarmtext.IsClock)
+	})
 }
 
 // urgentImport is an import of a file with [Import.Here]. Without a leader, the file becomes an interim block.

@@ -3,12 +3,14 @@ package usecase
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,6 +26,8 @@ const (
 // WarnInterimBlock says that the block of an unconfirmed report stays in force.
 const WarnInterimBlock WarningKind = "interim block"
 
+var clockRefusals = []string{risk.TooOld.String(), risk.TooNew.String()}
+
 // urgentReport is the [client.Sender] of a single report with [Import.Here]. If the network does not answer at
 // once, it sets an [interimBlock], so the advice does not depend on a quorum.
 type urgentReport struct {
@@ -32,6 +36,7 @@ type urgentReport struct {
 
 	isUnconfirmed bool
 	isRefused     bool
+	clockErr      error // a refusal that says nothing against the report itself
 
 	list         *OwnListResult // nil unless this run has set or found the block
 	isNewList    bool
@@ -84,7 +89,10 @@ func (u *urgentReport) Do(ctx context.Context, params risk.Params, items []risk.
 	author.Retrying = nil // its note names a longer wait
 	receipt, err := author.Do(sendCtx, params, items, bodies)
 	call, isCallError := errors.AsType[*client.CallError](err)
-	u.isUnconfirmed = receipt == nil && (sendCtx.Err() != nil || isCallError && call.Temporary())
+	if isCallError && slices.Contains(clockRefusals, rpcerror.RefusalKind(call.Status)) {
+		u.clockErr = err
+	}
+	u.isUnconfirmed = receipt == nil && (sendCtx.Err() != nil || isCallError && call.Temporary() || u.clockErr != nil)
 	u.isRefused = !u.isUnconfirmed && (err != nil || receipt.Outcomes[0].Status == risk.Refused.String())
 	if u.isUnconfirmed || !timer.Stop() {
 		<-blockDone
@@ -148,6 +156,9 @@ func removeOrWarn(ctx context.Context, node *client.Client, block *apiv1.OwnList
 }
 
 func (u *urgentReport) explainUnconfirmed(warnings Warnings) (ImportResult, error) {
+	if u.clockErr != nil {
+		warnings.add(WarnInterimBlock, i18n.Textf("%s", u.clockErr))
+	}
 	result := ImportResult{Warnings: warnings, OwnList: u.list}
 	result.Read = 1
 	if u.blockErr != nil {

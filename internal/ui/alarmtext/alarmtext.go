@@ -36,6 +36,8 @@ var Kinds = []string{
 	"{alarm}this node has too few file descriptors",
 	"{alarm}the data directory of this node is gone",
 	"{alarm}this node's clock is",
+	"{alarm}the ledger's time is ahead",
+	"{alarm}this node rejects the leader's timestamp",
 	"{alarm}runs twice: ",
 	"{alarm}connects from the address ",
 	"{alarm}must sign together",
@@ -66,4 +68,10 @@ func Of(alarm string) i18n.Text {
 		explained = i18n.Textf("{explained alarm}%s. (%s)", i18n.Textf(kind), alarm)
 	}
 	return i18n.Pair("%[1]s", "%[2]s", alarm, explained)
+}
+
+// IsClock reports whether an alarm says that the node's clock differs from another clock or from the ledger's time.
+func IsClock(alarm string) bool {
+	kind := kindOf(alarm)
+	return kind == "{alarm}this node's clock is" || kind == "{alarm}the ledger's time is ahead"
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -83,7 +84,8 @@ type Dial func() (*grpc.ClientConn, error)
 // Tracker records the nodes that have acknowledged a write. The zero value is ready for use, and it is
 // safe for concurrent use.
 type Tracker struct {
-	nodes sync.Map // a Dial by address
+	nodes      sync.Map // a Dial by address
+	lastSearch atomic.Pointer[search]
 }
 
 type trackerKey struct{}
@@ -110,6 +112,7 @@ func Interceptor(dial Dial) grpc.DialOption {
 // Wait waits until a second node has the writes since the last call, and reports whether a person needs
 // the [Warning]. It waits once for all writes, because an import makes thousands of calls.
 func (t *Tracker) Wait(ctx context.Context) (needsWarning bool) {
+	t.lastSearch.Store(nil)
 	for address, dial := range t.nodes.Range {
 		t.nodes.Delete(address)
 		needsWarning = isUnconfirmed(ctx, dial.(Dial)) || needsWarning
@@ -125,6 +128,10 @@ func isUnconfirmed(ctx context.Context, dial Dial) bool {
 		return false
 	}
 	defer conn.Close()
+	return lacksConfirmation(ctx, conn)
+}
+
+func lacksConfirmation(ctx context.Context, conn grpc.ClientConnInterface) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	response, _ := apiv1.NewSiblingsClient(conn).AwaitCopy(ctx, &apiv1.AwaitCopyRequest{})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -81,7 +82,7 @@ var errFull = rpcerror.Errorf(problem.TooMuch, "only-here: your own lists would 
 func (u *upload) add(part *apiv1.OwnListPart, view *check.View, now int64) error {
 	if u.list == nil {
 		given := part.List
-		u.list = &apiv1.OwnList{Source: given.GetSource(), Advice: given.GetAdvice(), Entries: given.GetEntries(), Epoch: given.GetEpoch(), Sync: given.GetSync()}
+		u.list = &apiv1.OwnList{Id: given.GetId(), Source: given.GetSource(), Advice: given.GetAdvice(), Entries: given.GetEntries(), Epoch: given.GetEpoch(), Sync: given.GetSync()}
 	}
 	part.List = nil
 	value, err := part.MarshalVT()
@@ -129,7 +130,7 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 		return rpcerror.Errorf(problem.Invalid, "only-here: the list has no entry that would be in force; check the file and its dates")
 	}
 	list := u.list
-	list.Id, list.AtMs = idOf(rand.Uint32()), now
+	list.Id, list.AtMs = k.read().chooseID(list.Id), now
 	list.By, list.Parts = k.Caller(ctx).Name, uint32(len(u.parts))
 	if isNamed(list) {
 		if err := k.admitNamed(ctx, list); err != nil {
@@ -150,6 +151,16 @@ func (k *Keeper) ImportOwnList(stream grpc.ClientStreamingServer[apiv1.OwnListPa
 	}
 	k.Log.Info("an own list was imported", "import", list.Id, "entries", list.Entries, "advice", list.Advice, "by", list.By)
 	return stream.SendAndClose(k.confirm(ctx, list, true))
+}
+
+// chooseID returns wanted if that is a valid, unused id. A client that repeats an import at a second node sends
+// the first node's id, so that both have one import when they meet again.
+func (s stored) chooseID(wanted string) string {
+	number, _ := strconv.ParseUint(strings.TrimPrefix(wanted, apiv1.OwnListPrefix), 16, 32)
+	if wanted != idOf(uint32(number)) || slices.ContainsFunc(s.lists, func(l *apiv1.OwnList) bool { return l.Id == wanted }) {
+		return idOf(rand.Uint32())
+	}
+	return wanted
 }
 
 func (s stored) bytes() (total int) {
