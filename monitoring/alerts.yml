@@ -371,7 +371,7 @@ groups:
         expr: risknet_alarm{alarm="clock"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The clock on {{ $labels.instance }} differs from the leader's, so its data is not confirmed. Synchronize both with NTP."
+          summary: "The clock on {{ $labels.instance }} differs from another node's clock, or is behind the ledger's time. See risknet status."
           log: "this node's clock is"
           runbook: docs/operate/faults.md#clocks
       - alert: RisknetClocksApart

@@ -53,6 +53,9 @@ func (marks *pendingMarks) removeUpTo(index uint64) (at time.Time, ok bool) {
 // trackFreshness keeps the view's age up to date until ctx is done.
 func (n *Node) trackFreshness(ctx context.Context) error {
 	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
+		if hasCaughtUp {
+			n.replication.rejectedStamp.Store(0)
+		}
 		if err := n.keys.Err(); err != nil {
 			if hasCaughtUp {
 				n.stop(err) // a required token key is missing

@@ -125,6 +125,7 @@ func (r *replication) admitEntry(proposer string, payload []byte) error {
 		}
 	}
 	if ahead := time.UnixMilli(entry.At).Sub(r.now()); ahead > maxStampAhead {
+		r.rejectedStamp.Store(entry.At)
 		return fmt.Errorf("the leader's timestamp is %s ahead of this node's clock; the limit is %s", ahead, maxStampAhead)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"sync/atomic"
 
 	"github.com/risknet/risknet/check"
@@ -21,7 +22,7 @@ import (
 //   - promise.go and resubmit.go propose a command again if raft dropped it after the client was
 //     told that it had been accepted.
 //   - importpace.go slows down imports while a follower lags.
-//   - clocks.go compares the voters' clocks.
+//   - clocks.go compares the voters' clocks, and ledgertime.go guards the ledger's time.
 //   - otherleader.go detects peers that follow a different leader.
 type replication struct {
 	*base
@@ -42,9 +43,10 @@ type replication struct {
 	importPace     importPace
 	lastAlarms     alarms.LastAlarms
 
-	clockSetBack atomic.Bool   // the next command's timestamp may go backwards
-	nodesChanged chan struct{} // signaled when node records change
-	dropped      chan struct{} // signaled when there are commands to resubmit
+	clockSetBack  atomic.Bool   // the next command's timestamp may go backwards
+	rejectedStamp atomic.Int64  // Unix milliseconds; zero once a leader has confirmed the data
+	nodesChanged  chan struct{} // signaled when node records change
+	dropped       chan struct{} // signaled when there are commands to resubmit
 }
 
 // newReplication requires an open store. Call startRaft to start replicating.
@@ -71,14 +73,14 @@ func (r *replication) signalNodesChanged() {
 // its institution has left the network.
 func (r *replication) unfitToLead() error {
 	if r.clocks.aheadNanos.Load() == 0 {
-		return r.institutionLeftError()
+		return cmp.Or(r.clocks.contradictedJumpError(), r.institutionLeftError())
 	}
 	return loadError(&r.clocks.skewAlarm)
 }
 
-// alarms returns the replication problems that require an operator.
+// alarms returns the replication problems that require an operator. An element may be nil.
 func (r *replication) alarms() []error {
-	raised := r.cloneDetector.alarms()
+	raised := append(r.cloneDetector.alarms(), r.clocks.contradictedJumpError(), r.ledgerAheadError(), r.rejectedStampError())
 	if !r.raft.Ready() {
 		return raised
 	}

@@ -151,9 +151,9 @@ func (n *Node) serveAPI(ctx context.Context) error {
 // healthCheckInterval is how often a node checks its readiness.
 const healthCheckInterval = 250 * time.Millisecond
 
-// watchHealth updates the gRPC health service when the node's readiness changes.
+// watchHealth updates the gRPC health service when the node's readiness changes, and logs new alarms.
 func (n *Node) watchHealth(ctx context.Context) error {
-	wasReady := false
+	var wasReady, wasLedgerAhead bool
 	for {
 		state, readyErr := healthpb.HealthCheckResponse_SERVING, n.Ready()
 		if n.readyForPayments() != nil {
@@ -166,7 +166,11 @@ func (n *Node) watchHealth(ctx context.Context) error {
 		case !wasReady && readyErr == nil:
 			n.log.Info("ready", "leaves", n.Head().Size)
 		}
-		wasReady = readyErr == nil
+		aheadErr := n.replication.ledgerAheadError()
+		if aheadErr != nil && !wasLedgerAhead {
+			n.log.Error("alarm", "error", aheadErr)
+		}
+		wasReady, wasLedgerAhead = readyErr == nil, aheadErr != nil
 		if !env.Pause(ctx, healthCheckInterval) {
 			return nil
 		}

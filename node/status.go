@@ -81,8 +81,8 @@ func (n *Node) alarms() []error {
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
 		raised = append(raised, problem)
 	}
-	raised = slices.DeleteFunc(raised, func(err error) bool { return err == nil })
-	return slices.Concat(raised, n.features.losses.Alarms(), n.rules.off.alarms(), n.replication.alarms())
+	raised = slices.Concat(raised, n.features.losses.Alarms(), n.rules.off.alarms(), n.replication.alarms())
+	return slices.DeleteFunc(raised, func(err error) bool { return err == nil })
 }
 
 func textsOf(errs []error) (texts []string) {

@@ -35,6 +35,7 @@ func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, o
 			if onOpen != nil {
 				onOpen(n)
 			}
+			probes.setCurrent(n.ready)
 			probes.setReady(n.readyForProbe)
 			err = n.Run(ctx)
 			probes.setReady(notOpen)

@@ -66,7 +66,7 @@ var kinds = []kind{
 	{alarmkind.RecordsCapped, []string{"the recorded checks have no more space"}, condition},
 	{alarmkind.Descriptors, []string{"this node has too few file descriptors"}, condition},
 	{alarmkind.DataGone, []string{"the data directory of this node is gone"}, condition},
-	{alarmkind.Clock, []string{"this node's clock is"}, condition},
+	{alarmkind.Clock, []string{"this node's clock is", "the ledger's time is ahead", "this node rejects the leader's timestamp"}, condition},
 	{alarmkind.RunsTwice, []string{"runs twice: "}, condition},
 	{alarmkind.Moved, []string{"connects from the address "}, condition},
 	{alarmkind.HubKeys, []string{"must sign together"}, condition},

@@ -16,8 +16,8 @@ var ErrNeedsOperator = errors.New("an operator must act")
 // NeedsOperatorHeader is set in the response to /readyz of such a node.
 const NeedsOperatorHeader = "Risknet-Needs-Operator"
 
-// LastGoodCopyHeader is set in a successful response to /readyz if the node decides from its last good copy.
-// Its value says why the data is not current.
+// LastGoodCopyHeader is set in the response to /readyz if the node decides from its last good copy, and
+// either passes or leaves the payments to a sibling with a longer ledger. Its value says why.
 const LastGoodCopyHeader = "Risknet-Last-Good-Copy"
 
 // The values of PaymentStatus.mode.

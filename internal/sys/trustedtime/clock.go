@@ -52,7 +52,7 @@ type Clock struct {
 type jump struct {
 	start    int64         // the reading minus the running time, in Unix milliseconds
 	deadline time.Duration // the running time at which the reading is trusted
-	warnAt   time.Duration // the running time at which the warning is logged
+	seenAt   time.Duration // the running time at which the jump was noticed
 }
 
 // Open reads the trusted time from a data directory. Call it before anything else is created there.
@@ -69,7 +69,7 @@ func Open(dir string, now func() time.Time, log *slog.Logger) *Clock {
 	c.trustedStart.Store(stored.Trusted)
 	if stored.Unconfirmed != 0 {
 		remaining := time.Duration(stored.RemainingMillis) * time.Millisecond
-		c.jump = &jump{start: stored.Unconfirmed, deadline: remaining, warnAt: warningDelay}
+		c.jump = &jump{start: stored.Unconfirmed, deadline: remaining}
 	}
 	return c
 }
@@ -103,6 +103,20 @@ func (c *Clock) Bounds(now int64) (earliest, latest int64) {
 		return now, now
 	}
 	return c.DeletionTime(now), max(now, c.trustedTime())
+}
+
+// SinceJumpAhead reports whether the clock has jumped ahead without a confirmation, and for how long this
+// process has run since then.
+func (c *Clock) SinceJumpAhead(now int64) (running time.Duration, hasJumped bool) {
+	if c.DeletionTime(now) == now {
+		return 0, false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.jump == nil { // update has not seen it yet
+		return 0, true
+	}
+	return c.runningTime() - c.jump.seenAt, true
 }
 
 // Confirm trusts the node's clock if it is within tolerance of otherTime, which another node's clock
@@ -144,11 +158,11 @@ func (c *Clock) update() {
 		return
 	}
 	if c.jump == nil {
-		c.jump = &jump{start: start, deadline: running + maxWait, warnAt: running + warningDelay}
+		c.jump = &jump{start: start, deadline: running + maxWait, seenAt: running}
 		c.hasWarned = false
 	}
 	c.jump.start = min(c.jump.start, start)
-	if deletionTime := c.DeletionTime(now); deletionTime < now && running >= c.jump.warnAt && !c.hasWarned {
+	if deletionTime := c.DeletionTime(now); deletionTime < now && running >= c.jump.seenAt+warningDelay && !c.hasWarned {
 		c.warn(now, deletionTime, c.jump.deadline-running)
 	}
 }
