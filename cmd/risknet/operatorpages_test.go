@@ -39,6 +39,20 @@ func TestOperatorPages(t *testing.T) {
 	}
 }
 
+// TestRunbookFixesALedgerWhoseTimeIsAhead follows the runbook on the page about faults.
+func TestRunbookFixesALedgerWhoseTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	for _, voters := range []string{"1", "3"} {
+		for _, ahead := range []string{"8h", "7200h"} {
+			t.Run(voters+" voters, "+ahead, func(t *testing.T) {
+				t.Parallel()
+				// PORTS only selects the stand-ins, because a test network chooses its own ports.
+				runPageScript(t, "clockahead", []string{"PORTS=7000", "VOTERS=" + voters, "AHEAD=" + ahead})
+			})
+		}
+	}
+}
+
 // TestOneNodeGrowsToANetwork runs the page that creates a network, with a network namespace for each machine.
 func TestOneNodeGrowsToANetwork(t *testing.T) {
 	t.Parallel()
