@@ -195,6 +195,25 @@ func TestCheckFailsOverFromUnreadyNode(t *testing.T) {
 	}
 }
 
+func TestCurrentNodeIsPreferred(t *testing.T) {
+	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
+		c := network.newClient(network.newConfig())
+		for _, step := range []struct {
+			isCutOff [2]bool
+			want     int
+		}{{[2]bool{true, false}, 1}, {[2]bool{true, true}, 0}, {[2]bool{true, false}, 1}, {[2]bool{false, false}, 0}} {
+			for i, n := range network.nodes {
+				n.setCutOff(step.isCutOff[i])
+			}
+			time.Sleep(2 * probeInterval)
+			before := network.nodes[step.want].requestCount()
+			if _, _, err := checkPayment(t.Context(), c); err != nil || network.nodes[step.want].requestCount() != before+1 {
+				t.Errorf("cut off %v: node %d did not get the check (%v)", step.isCutOff, step.want, err)
+			}
+		}
+	})
+}
+
 func TestStaleAnswerIsReturnedIfNoneIsFresh(t *testing.T) {
 	runWithNodes(t, 3, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())

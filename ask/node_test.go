@@ -36,6 +36,7 @@ type testNode struct {
 	status           int // HTTP status of answers; zero means 200
 	answer           string
 	ready            bool
+	isCutOff         bool   // it decides from its last good copy
 	nonCheckResponse string // response to all other methods
 	requests         []string
 	callerCerts      map[string]bool // serial numbers of the callers' certificates
@@ -104,6 +105,9 @@ func (n *testNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n.callerCerts[r.TLS.PeerCertificates[0].SerialNumber.String()] = true
 	switch r.URL.Path {
 	case "/readyz":
+		if n.isCutOff {
+			w.Header().Set("Risknet-Last-Good-Copy", "not ready: the view is 40s old")
+		}
 		if !n.ready {
 			http.Error(w, "not ready: the view is 40s old", http.StatusServiceUnavailable)
 		}
@@ -125,6 +129,12 @@ func (n *testNode) setAnswer(status int, answer string, ready bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.status, n.answer, n.ready = status, answer, ready
+}
+
+func (n *testNode) setCutOff(isCutOff bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.isCutOff = isCutOff
 }
 
 func (n *testNode) requestCount() int {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -127,6 +128,49 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		checker.SetExceptions(set)
 		if v := mustCheck(t, checker, queryFor(k)); v.Advice != c.want {
 			t.Errorf("%s: got %s, want %s", name, v.Advice, c.want)
+		}
+	}
+}
+
+// The ledger's time is eight hours ahead, and the node's clock is right.
+func TestOwnBlockEndsByTheNodesClock(t *testing.T) {
+	hour := time.Hour.Milliseconds()
+	for name, c := range map[string]struct {
+		advice            risk.Advice
+		expires           int64
+		isTied, isOwnList bool
+		isInForce         bool
+	}{
+		"deny":                      {advice: risk.Deny, expires: 5 * hour, isInForce: true},
+		"step_up":                   {advice: risk.StepUp, expires: 5 * hour, isInForce: true},
+		"advice tied to a listing":  {advice: risk.Deny, expires: 5 * hour, isTied: true, isInForce: true},
+		"an entry of an own list":   {advice: risk.Deny, expires: 5 * hour, isOwnList: true, isInForce: true},
+		"a block that has expired":  {advice: risk.Deny, expires: 4 * hour},
+		"allow":                     {advice: risk.Allow, expires: 5 * hour},
+		"observe":                   {advice: risk.Observe, expires: 5 * hour},
+		"allow, in force by either": {advice: risk.Allow, expires: 13 * hour, isInForce: true},
+	} {
+		source, k := newTestSource(), keyNumber(7)
+		checker := newChecker(t, source, 0, Config{Now: func() time.Time { return time.UnixMilli(4 * hour) }})
+		listing := authorityListing(k, 1)
+		listing.Listing.Item.Expiry = 5 * hour
+		batch := source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{listing} }, []Key{k}, nil)
+		batch.Head.Size, batch.Time = 8, 12*hour
+		checker.ApplyBatch(batch)
+		e := Exception{Kind: k.Kind, Advice: c.advice, Expires: c.expires, Keep: farFuture}
+		if c.isTied {
+			e.Reporter, e.Leaf = listing.Listing.Reporter, 1
+		}
+		if changes := []ExceptionChange{{e, []risk.Token{k.Token}}}; c.isOwnList {
+			checker.SetOwnLists(changes)
+		} else {
+			set, _ := checker.EmptyExceptions().With(0, changes)
+			checker.SetExceptions(set)
+		}
+		v := mustCheck(t, checker, queryFor(k))
+		isInForce := slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Rule == risk.ReasonOverride })
+		if isInForce != c.isInForce || isInForce && v.Advice != c.advice {
+			t.Errorf("%s: got %s with the reasons %v", name, v.Advice, v.Reasons)
 		}
 	}
 }

@@ -79,7 +79,7 @@ func (c *Client) findOwnLists(ctx context.Context) (node grpc.ClientConnInterfac
 
 // ImportOwnList puts all parts of a list in force at the institution's nodes, or none.
 func (c *Client) ImportOwnList(ctx context.Context, list *apiv1.OwnList, parts []*apiv1.OwnListPart) (*apiv1.OwnListsResponse, error) {
-	return c.changeOwnList(ctx, func(node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error) {
+	return c.changeOwnList(ctx, func(ctx context.Context, node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error) {
 		stream, err := node.ImportOwnList(ctx)
 		if err != nil {
 			return nil, err
@@ -99,7 +99,7 @@ func (c *Client) ImportOwnList(ctx context.Context, list *apiv1.OwnList, parts [
 
 // UndoOwnList takes an import back. The imports that it has replaced return.
 func (c *Client) UndoOwnList(ctx context.Context, id string) (*apiv1.OwnListsResponse, error) {
-	return c.changeOwnList(ctx, func(node apiv1.OwnListsClient, _ string) (*apiv1.OwnListsResponse, error) {
+	return c.changeOwnList(ctx, func(ctx context.Context, node apiv1.OwnListsClient, _ string) (*apiv1.OwnListsResponse, error) {
 		return node.UndoOwnList(ctx, &apiv1.UndoOwnListRequest{Id: id})
 	})
 }

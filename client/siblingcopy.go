@@ -43,19 +43,19 @@ func changeExceptions[Out any](
 // changeOwnList makes a change at one node, once. A front end repeats it at a current sibling that lacks it, with
 // the id that the first node has chosen.
 func (c *Client) changeOwnList(
-	ctx context.Context, change func(node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error),
+	ctx context.Context, change func(ctx context.Context, node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error),
 ) (*apiv1.OwnListsResponse, error) {
 	conn, _, err := c.findOwnLists(ctx)
 	if err != nil {
 		return nil, err
 	}
-	response, err := change(apiv1.NewOwnListsClient(conn), "")
+	response, err := change(ctx, apiv1.NewOwnListsClient(conn), "")
 	if err != nil {
 		return nil, &CallError{Status: status.Convert(err)}
 	}
 	if len(response.LaggingNodes) > 0 && !response.Changed.GetSync() { // a sync may split imports differently at each node
-		name := c.siblings().Repeat(ctx, conn.(*attemptConn).address, func(_ context.Context, sibling grpc.ClientConnInterface) error {
-			_, err := change(apiv1.NewOwnListsClient(sibling), response.Changed.GetId())
+		name := c.siblings().Repeat(ctx, conn.(*attemptConn).address, func(ctx context.Context, sibling grpc.ClientConnInterface) error {
+			_, err := change(ctx, apiv1.NewOwnListsClient(sibling), response.Changed.GetId())
 			return err
 		})
 		response.LaggingNodes = slices.DeleteFunc(response.LaggingNodes, func(other string) bool { return other == name })

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -62,6 +63,34 @@ func TestLibrariesRetryABusyNodeWhileAnotherIsSilent(t *testing.T) {
 	n.startDrivers("enforce", []string{silent, busyOnce}).forEach(t, "the second request is answered", func(t *testing.T, d *driver) {
 		d.want(t, "check", goodMerchant, allowed)
 	})
+}
+
+func TestLibrariesPreferACurrentNode(t *testing.T) {
+	n := startSuite(t, "30s")
+	var isCutOff, isSilent [2]atomic.Bool
+	var addresses []string
+	for i, advice := range []string{"allow", "step_up"} {
+		addresses = append(addresses, n.startMock("nodes/n2", func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			if isCutOff[i].Load() && r.URL.Path == "/readyz" {
+				w.Header().Set("Risknet-Last-Good-Copy", "not ready: the view is 40s old")
+			} else if isSilent[i].Load() {
+				<-r.Context().Done()
+			}
+			_, _ = fmt.Fprintf(w, `{"advice": %q}`, advice)
+		}))
+	}
+	all := n.startDrivers("enforce", addresses)
+	wantEventually := func(name, result string) {
+		all.forEach(t, name, func(t *testing.T, d *driver) { d.settle(t, goodMerchant, result) })
+	}
+	wantEventually("both are current", allowed)
+	isCutOff[0].Store(true)
+	wantEventually("the first is cut off", steppedUp)
+	isCutOff[1].Store(true)
+	wantEventually("neither is current", allowed)
+	isSilent[0].Store(true)
+	wantEventually("the first is also slow", steppedUp)
 }
 
 func TestLibrariesSayWhyThereIsNoAnswer(t *testing.T) {

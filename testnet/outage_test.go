@@ -95,11 +95,13 @@ func (o *outage) crashAndStart(name string) {
 	o.must(o.Start(name))
 }
 
-func (o *outage) passesReadyz() bool {
+func (o *outage) passesReadyz() bool { return o.passes("/readyz") }
+
+func (o *outage) passes(path string) bool {
 	planned, err := o.planned("n2")
 	o.must(err)
 	transport := &http.Transport{TLSClientConfig: o.client("hub", "n2").TLSConfig(), DisableKeepAlives: true}
-	response, err := (&http.Client{Transport: transport}).Get("https://" + planned.HTTP + "/readyz")
+	response, err := (&http.Client{Transport: transport}).Get("https://" + planned.HTTP + path)
 	o.must(err)
 	o.must(response.Body.Close())
 	return response.StatusCode == http.StatusOK
@@ -212,6 +214,39 @@ func TestNodeWithAFullDiskDecidesForADay(t *testing.T) {
 	o.wantPayments(readiness.ModeLastGoodCopy)
 	o.advance(time.Hour)
 	o.wantPayments(readiness.ModeStale)
+}
+
+func TestShorterNodeFailsReadyzButDecides(t *testing.T) {
+	o := startOutage(t, 1, "hub", "member-1", "member-1")
+	o.waitUntil("n2 is current", func() bool { return o.passes("/readyz?current") })
+	o.freeBytes.Store(uint64(o.loadConfig("n2").Disk.Reserve / 2))
+	o.waitUntil("the alarm", func() bool { return strings.Contains(o.metrics("n2"), `risknet_alarm{alarm="disk_full"} 1`) })
+	o.awaitNodeSize("n3", o.report("hub", "n1", risk.KindIP, "198.51.100.8").Size)
+	o.must(o.Kill("n1"))
+	o.waitUntil("n2 yields to n3, which is not current either", func() bool {
+		o.advance(time.Minute)
+		return o.Node("n2").Status().Payments.Mode == readiness.ModeLastGoodCopy && !o.passesReadyz()
+	})
+	if answer := o.check("n2", "ip", ordinaryIP, 0); answer.Stale || answer.Advice != "allow" {
+		t.Errorf("an ordinary payment got %v", answer)
+	}
+	o.must(o.Kill("n3"))
+	o.waitUntil("n2 takes over", o.passesReadyz)
+	if o.passes("/readyz?current") {
+		t.Error("n2 claims current data")
+	}
+}
+
+// n2 counts as ready for 30 seconds after the hub's last confirmation, although it lacks an entry.
+func TestLaggingNonVoterDoesNotMakeItsSiblingAhead(t *testing.T) {
+	o := startOutage(t, 1, "hub", "member-1", "member-1")
+	o.blockHubAndN2()
+	o.awaitNodeSize("n3", o.report("hub", "n1", risk.KindIP, "198.51.100.8").Size)
+	o.must(o.Kill("n1"))
+	o.waitUntil("n3 has compared its ledger five times", func() bool { return o.Node("n3").Status().AgeMs > 13_000 })
+	if answer := o.check("n3", "ip", ordinaryIP, 0); answer.Stale {
+		t.Errorf("n3 answers %v, and has the alarms %q", answer, o.Node("n3").Status().Alarms)
+	}
 }
 
 func TestWrongClockCountsAsAnOutage(t *testing.T) {

@@ -20,6 +20,9 @@ const NeedsOperatorHeader = "Risknet-Needs-Operator"
 // either passes or leaves the payments to a sibling with a longer ledger. Its value says why.
 const LastGoodCopyHeader = "Risknet-Last-Good-Copy"
 
+// RepeatedHeader marks a call that repeats, at a current node, a change that a cut-off sibling has accepted.
+const RepeatedHeader = "risknet-repeated"
+
 // The values of PaymentStatus.mode.
 const (
 	ModeCurrent      = "current"

@@ -11,7 +11,10 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/grpc/metadata"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem/readiness"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/shared"
@@ -100,7 +103,9 @@ func (l *Log) siblings() []*risk.NodeRecord {
 func record[Request, Response any](
 	ctx context.Context, l *Log, changes []change, call func(context.Context, Request) (Response, error), req Request,
 ) (Response, error) {
-	if len(changes) == 0 || len(l.siblings()) == 0 {
+	// A repeated change is a step of the node that accepted it first. Its author has not seen this node's steps.
+	isRepeated := len(metadata.ValueFromIncomingContext(ctx, readiness.RepeatedHeader)) > 0
+	if len(changes) == 0 || len(l.siblings()) == 0 || isRepeated {
 		return call(ctx, req)
 	}
 	// Read the other nodes' steps first. A step that arrives during the call was not known to it.
