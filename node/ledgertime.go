@@ -80,7 +80,7 @@ func (r *replication) explainTimeRefusal(refusal *risk.Error, signed *risk.Signe
 	}
 	now := r.clocks.correctedNow()
 	if cause := r.ledgerAheadError(); cause != nil && refusal.Kind == risk.TooOld && command.NotAfter >= now.UnixMilli() {
-		return refusalWithText(refusal, i18n.Textf("%s", cause))
+		return refusalWithText(refusal, i18n.Pair("%[1]s", "%[2]s", cause.Error(), problem.Chinese(cause)))
 	}
 	text := i18n.Pair(refusal.Text, refusal.InChinese)
 	difference := now.Sub(time.UnixMilli(command.Time)).Abs().Round(time.Second)
