@@ -372,7 +372,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The clock on {{ $labels.instance }} differs from another node's clock, or is behind the ledger's time. See risknet status."
-          log: "this node's clock is"
+          log: "this node's clock is; the ledger's time is ahead"
           runbook: docs/operate/faults.md#clocks
       - alert: RisknetClocksApart
         expr: risknet_alarm{alarm="clocks_apart"} == 1
