@@ -242,10 +242,12 @@ type PaymentTally struct {
 	// The strictest advice of any check.
 	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
 	// The finding, or else the end of the authorization.
-	Outcome       string `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
-	Payments      uint32 `protobuf:"varint,5,opt,name=payments,proto3" json:"payments,omitempty"`
-	Amount        int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
+	Outcome  string `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	Payments uint32 `protobuf:"varint,5,opt,name=payments,proto3" json:"payments,omitempty"`
+	Amount   int64  `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
+	// How many of the payments presumably moved money. Nodes up to v0.8.0 do not set it.
+	Paid          *uint32 `protobuf:"varint,7,opt,name=paid,proto3,oneof" json:"paid,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -318,6 +320,13 @@ func (x *PaymentTally) GetPayments() uint32 {
 func (x *PaymentTally) GetAmount() int64 {
 	if x != nil {
 		return x.Amount
+	}
+	return 0
+}
+
+func (x *PaymentTally) GetPaid() uint32 {
+	if x != nil && x.Paid != nil {
+		return *x.Paid
 	}
 	return 0
 }
@@ -752,14 +761,16 @@ const file_risknet_v1_activity_proto_rawDesc = "" +
 	"\fread_from_ms\x18\v \x01(\x03R\n" +
 	"readFromMs\x12'\n" +
 	"\x0ftransaction_ids\x18\f \x03(\tR\x0etransactionIds\x120\n" +
-	"\town_lists\x18\r \x03(\v2\x13.risknet.v1.OwnListR\bownLists\"\xa9\x01\n" +
+	"\town_lists\x18\r \x03(\v2\x13.risknet.v1.OwnListR\bownLists\"\xcb\x01\n" +
 	"\fPaymentTally\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x16\n" +
 	"\x06advice\x18\x02 \x01(\tR\x06advice\x12\x18\n" +
 	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\bpayments\x18\x05 \x01(\rR\bpayments\x12\x16\n" +
-	"\x06amount\x18\x06 \x01(\x03R\x06amount\"H\n" +
+	"\x06amount\x18\x06 \x01(\x03R\x06amount\x12\x17\n" +
+	"\x04paid\x18\a \x01(\rH\x00R\x04paid\x88\x01\x01B\a\n" +
+	"\x05_paid\"H\n" +
 	"\aParties\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\rR\x05count\x12'\n" +
 	"\x05first\x18\x02 \x03(\v2\x11.risknet.v1.PartyR\x05first\"\x98\x01\n" +
@@ -857,6 +868,7 @@ func file_risknet_v1_activity_proto_init() {
 	file_risknet_v1_check_proto_init()
 	file_risknet_v1_decisions_proto_init()
 	file_risknet_v1_ownlists_proto_init()
+	file_risknet_v1_activity_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

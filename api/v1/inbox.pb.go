@@ -271,6 +271,8 @@ type InboxEntry struct {
 	// onboarding, if the listings have no other purpose.
 	Purposes      []string `protobuf:"bytes,47,rep,name=purposes,proto3" json:"purposes,omitempty"`
 	EndedPurposes []string `protobuf:"bytes,48,rep,name=ended_purposes,json=endedPurposes,proto3" json:"ended_purposes,omitempty"`
+	// Of subject_listed: the listings concern only onboarding, and one of them is a merchant's termination.
+	IsTermination bool `protobuf:"varint,97,opt,name=is_termination,json=isTermination,proto3" json:"is_termination,omitempty"`
 	// Of subject_listed, if the merchant is reported with code 09, 13 or 14: what to do with its money, and until when.
 	// See the same fields of CheckResponse.
 	Settlement        string `protobuf:"bytes,55,opt,name=settlement,proto3" json:"settlement,omitempty"`
@@ -664,6 +666,13 @@ func (x *InboxEntry) GetEndedPurposes() []string {
 		return x.EndedPurposes
 	}
 	return nil
+}
+
+func (x *InboxEntry) GetIsTermination() bool {
+	if x != nil {
+		return x.IsTermination
+	}
+	return false
 }
 
 func (x *InboxEntry) GetSettlement() string {
@@ -1162,7 +1171,9 @@ type WatchSubjectsRequest struct {
 	Tokens []*AskedToken `protobuf:"bytes,3,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	// With anew: how many will come in all, if there are more than in this request. If that is more
 	// than a node watches, it refuses them before it forgets any.
-	Total         uint64 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	Total uint64 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	// They do not count as subjects. Nodes up to v0.8.0 ignore them.
+	Related       []*RelatedToken `protobuf:"bytes,5,rep,name=related,proto3" json:"related,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1225,6 +1236,69 @@ func (x *WatchSubjectsRequest) GetTotal() uint64 {
 	return 0
 }
 
+func (x *WatchSubjectsRequest) GetRelated() []*RelatedToken {
+	if x != nil {
+		return x.Related
+	}
+	return nil
+}
+
+// RelatedToken extends a watch to the card of an account, or from a company to the agent with the same
+// identifier, or the reverse. The listings of both share one inbox entry.
+type RelatedToken struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The token of the watched subject, 16 bytes.
+	Subject []byte `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The token of the other kind, 16 bytes.
+	Token         []byte `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelatedToken) Reset() {
+	*x = RelatedToken{}
+	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelatedToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelatedToken) ProtoMessage() {}
+
+func (x *RelatedToken) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelatedToken.ProtoReflect.Descriptor instead.
+func (*RelatedToken) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *RelatedToken) GetSubject() []byte {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
+func (x *RelatedToken) GetToken() []byte {
+	if x != nil {
+		return x.Token
+	}
+	return nil
+}
+
 type WatchSubjectsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many of this kind are watched now.
@@ -1235,7 +1309,7 @@ type WatchSubjectsResponse struct {
 
 func (x *WatchSubjectsResponse) Reset() {
 	*x = WatchSubjectsResponse{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1321,7 @@ func (x *WatchSubjectsResponse) String() string {
 func (*WatchSubjectsResponse) ProtoMessage() {}
 
 func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[9]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1334,7 @@ func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsResponse.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{9}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WatchSubjectsResponse) GetWatched() uint64 {
@@ -1287,7 +1361,7 @@ type InboxRecord struct {
 
 func (x *InboxRecord) Reset() {
 	*x = InboxRecord{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[10]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1373,7 @@ func (x *InboxRecord) String() string {
 func (*InboxRecord) ProtoMessage() {}
 
 func (x *InboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[10]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1386,7 @@ func (x *InboxRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxRecord.ProtoReflect.Descriptor instead.
 func (*InboxRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{10}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *InboxRecord) GetEntry() *InboxEntry {
@@ -1362,7 +1436,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe7\r\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x8e\x0e\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1415,7 +1489,8 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\brefusals\x18- \x01(\v2\x14.risknet.v1.RefusalsR\brefusals\x12\x1a\n" +
 	"\blistings\x18. \x03(\tR\blistings\x12\x1a\n" +
 	"\bpurposes\x18/ \x03(\tR\bpurposes\x12%\n" +
-	"\x0eended_purposes\x180 \x03(\tR\rendedPurposes\x12\x1e\n" +
+	"\x0eended_purposes\x180 \x03(\tR\rendedPurposes\x12%\n" +
+	"\x0eis_termination\x18a \x01(\bR\risTermination\x12\x1e\n" +
 	"\n" +
 	"settlement\x187 \x01(\tR\n" +
 	"settlement\x12.\n" +
@@ -1464,12 +1539,16 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
 	"\x06result\x18\x04 \x01(\tR\x06result\x12\x16\n" +
 	"\x06anyway\x18\x05 \x01(\bR\x06anyway\x12\x17\n" +
-	"\adry_run\x18\x06 \x01(\bR\x06dryRun\"\x84\x01\n" +
+	"\adry_run\x18\x06 \x01(\bR\x06dryRun\"\xb8\x01\n" +
 	"\x14WatchSubjectsRequest\x12\x12\n" +
 	"\x04anew\x18\x01 \x01(\bR\x04anew\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12.\n" +
 	"\x06tokens\x18\x03 \x03(\v2\x16.risknet.v1.AskedTokenR\x06tokens\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\x04R\x05total\"1\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\x122\n" +
+	"\arelated\x18\x05 \x03(\v2\x18.risknet.v1.RelatedTokenR\arelated\">\n" +
+	"\fRelatedToken\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\fR\asubject\x12\x14\n" +
+	"\x05token\x18\x02 \x01(\fR\x05token\"1\n" +
 	"\x15WatchSubjectsResponse\x12\x18\n" +
 	"\awatched\x18\x01 \x01(\x04R\awatched\"\x95\x01\n" +
 	"\vInboxRecord\x12,\n" +
@@ -1497,7 +1576,7 @@ func file_risknet_v1_inbox_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_inbox_proto_rawDescData
 }
 
-var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*ListInboxRequest)(nil),      // 0: risknet.v1.ListInboxRequest
 	(*ListInboxResponse)(nil),     // 1: risknet.v1.ListInboxResponse
@@ -1508,38 +1587,40 @@ var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*ConflictingStep)(nil),       // 6: risknet.v1.ConflictingStep
 	(*HandleEntryRequest)(nil),    // 7: risknet.v1.HandleEntryRequest
 	(*WatchSubjectsRequest)(nil),  // 8: risknet.v1.WatchSubjectsRequest
-	(*WatchSubjectsResponse)(nil), // 9: risknet.v1.WatchSubjectsResponse
-	(*InboxRecord)(nil),           // 10: risknet.v1.InboxRecord
-	(*AskedToken)(nil),            // 11: risknet.v1.AskedToken
-	(*Refusals)(nil),              // 12: risknet.v1.Refusals
-	(*MerchantLink)(nil),          // 13: risknet.v1.MerchantLink
-	(*OwnList)(nil),               // 14: risknet.v1.OwnList
+	(*RelatedToken)(nil),          // 9: risknet.v1.RelatedToken
+	(*WatchSubjectsResponse)(nil), // 10: risknet.v1.WatchSubjectsResponse
+	(*InboxRecord)(nil),           // 11: risknet.v1.InboxRecord
+	(*AskedToken)(nil),            // 12: risknet.v1.AskedToken
+	(*Refusals)(nil),              // 13: risknet.v1.Refusals
+	(*MerchantLink)(nil),          // 14: risknet.v1.MerchantLink
+	(*OwnList)(nil),               // 15: risknet.v1.OwnList
 }
 var file_risknet_v1_inbox_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
-	11, // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
-	12, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
-	13, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
+	12, // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
+	13, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
+	14, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
 	6,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
 	5,  // 5: risknet.v1.InboxEntry.ending:type_name -> risknet.v1.OwnEnding
 	3,  // 6: risknet.v1.InboxEntry.token_key:type_name -> risknet.v1.TokenKeyChange
 	4,  // 7: risknet.v1.InboxEntry.loss:type_name -> risknet.v1.DataLoss
-	14, // 8: risknet.v1.TokenKeyChange.own_lists:type_name -> risknet.v1.OwnList
-	11, // 9: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
-	2,  // 10: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
-	0,  // 11: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
-	0,  // 12: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
-	7,  // 13: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
-	8,  // 14: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
-	1,  // 15: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
-	2,  // 16: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
-	2,  // 17: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
-	9,  // 18: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	15, // 8: risknet.v1.TokenKeyChange.own_lists:type_name -> risknet.v1.OwnList
+	12, // 9: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
+	9,  // 10: risknet.v1.WatchSubjectsRequest.related:type_name -> risknet.v1.RelatedToken
+	2,  // 11: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
+	0,  // 12: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
+	0,  // 13: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
+	7,  // 14: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
+	8,  // 15: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
+	1,  // 16: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
+	2,  // 17: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
+	2,  // 18: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
+	10, // 19: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_inbox_proto_init() }
@@ -1557,7 +1638,7 @@ func file_risknet_v1_inbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_inbox_proto_rawDesc), len(file_risknet_v1_inbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -32,3 +32,12 @@ func IsUnrelatedTo(detail *risk.ListingDetail, leaf uint64, expires int64) bool 
 	l := &detail.Listing
 	return detail.Body.Purposes == risk.PurposeOnboarding && leaf != 0 && l.ID.Leaf != leaf && l.Item.Expiry != expires
 }
+
+// RelatedKind returns the other kind under which a check finds the listings of a subject, or zero. An account
+// number may be a card number, and an agent is a company.
+func RelatedKind(kind risk.Kind) risk.Kind {
+	if kind == risk.KindAccount {
+		return risk.KindCard
+	}
+	return kind.Twin()
+}
