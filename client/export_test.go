@@ -47,7 +47,8 @@ func CountAnswers(data []byte) (checks, errs int, err error) {
 // NameRows reads identifiers from rows and computes their tokens, like [Client.ReadSubjectRows].
 // It uses the given keyring, so it needs no node.
 func NameRows(k *Keyring, kind risk.Kind, rows *RowReader, reject func(int, error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
-	return k.readIdentifiersAndTokens(kind, rows, false, reject)
+	reader := &watchReader{keys: k, kind: kind, listed: func() (map[risk.Token]bool, error) { return nil, nil }}
+	return reader.readIdentifiersAndTokens(rows, false, reject)
 }
 
 // PlanOf builds the undo plan for a range from the changes that a node has listed.

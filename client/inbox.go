@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -170,26 +171,33 @@ func (c *Client) WatchSubjects(
 func (c *Client) WatchTokens(
 	ctx context.Context, kind risk.Kind, tokens []risk.TokenLookup,
 ) (watched uint64, err error) {
-	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return askedToken(tokens[i]) })
+	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return watchedToken(kind, tokens[i]) })
 }
 
 func (c *Client) watch(
 	ctx context.Context, kind risk.Kind, count int, tokenAt func(i int) *apiv1.AskedToken,
 ) (watched uint64, err error) {
-	total := uint64(count)
-	for next, isFirst := 0, true; isFirst || next < count; isFirst = false {
-		batch := make([]*apiv1.AskedToken, min(count-next, maxWatchedTokens))
-		for i := range batch {
-			batch[i] = tokenAt(next + i)
+	isRelated := func(t *apiv1.AskedToken) bool {
+		return t.GetKind() != "" && t.Kind == onboarding.RelatedKind(kind).String()
+	}
+	var total uint64
+	for i := range count {
+		if !isRelated(tokenAt(i)) {
+			total++
 		}
-		next += len(batch)
+	}
+	var subject *apiv1.AskedToken
+	for next, isFirst := 0, true; isFirst || next < count; isFirst = false {
+		request := &apiv1.WatchSubjectsRequest{Anew: isFirst, Kind: kind.String(), Total: total}
+		for end := min(count, next+maxWatchedTokens); next < end; next++ {
+			if t := tokenAt(next); isRelated(t) {
+				request.Related = append(request.Related, &apiv1.RelatedToken{Subject: subject.GetToken(), Token: t.Token})
+			} else {
+				subject, request.Tokens = t, append(request.Tokens, t)
+			}
+		}
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WatchSubjectsResponse, error) {
-			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{
-				Anew:   isFirst,
-				Kind:   kind.String(),
-				Tokens: batch,
-				Total:  total,
-			})
+			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, request)
 		})
 		if err != nil && !isFirst {
 			return watched, problem.Errorf("watch: only %d of %d subjects are watched; submit the whole list again: %w", watched, total, err)

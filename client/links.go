@@ -248,11 +248,11 @@ func (c *Client) ReadWatched(
 		companyColumn = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
 	}
 	var tokens []risk.TokenLookup
-	err = keys.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
-		tokens = append(tokens, lookup)
+	err = c.newWatchReader(ctx, keys, kind).read(rows, exact, reject, func(lookups []risk.TokenLookup, row Row) {
+		tokens = append(tokens, lookups...)
 		list.add(keys, row, merchantColumn, companyColumn)
 	})
-	return sortedTokens(tokens), list, err
+	return tokens, list, err
 }
 
 // maxWatchedMerchants is the maximum number of merchants in one message.

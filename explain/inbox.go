@@ -100,6 +100,9 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.Count > 1 && e.Partner == "" && (e.UndoFrom < e.UndoTo || strings.HasPrefix(e.What, "report_")):
 		texts = append(texts, i18n.Textf("%s", i18n.Count(int(e.Count), "listing")))
 	}
+	if onboarding.IsTerminationEntry(e) {
+		texts = append(texts, i18n.Textf("an acquirer has terminated a merchant with this identifier"))
+	}
 	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {
 		texts = append(texts, onboarding.Note(e.Kind))
 	}

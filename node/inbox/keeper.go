@@ -64,6 +64,7 @@ type Keeper struct {
 	watchedSet         *shared.Set // the watched subjects, replicated across the institution's nodes
 	mu                 sync.Mutex
 	watched            map[store.Key]watchedSubject
+	related            relatedTokens
 	watchLists         map[risk.Kind]watchList
 	changedSubjects    map[store.Key]struct{} // watched subjects whose listings have changed
 	notifiedLedgerSize uint64                 // size of the ledger at the last call of HandleTransaction
@@ -101,7 +102,7 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 func newKeeper(e *env.Env) *Keeper {
 	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1), hubWatch: hubWatch{changed: make(chan struct{}, 1)},
 		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{},
-		endedImports: map[string]string{}}
+		endedImports: map[string]string{}, related: relatedTokens{map[store.Key]store.Key{}, map[store.Key][]store.Key{}}}
 }
 
 // HandleTransaction records which watched subjects are affected by a store transaction. It must be fast,
@@ -115,8 +116,8 @@ func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 	if len(k.watched) > 0 {
 		for _, tokenChanges := range [][]store.TokenChange{transaction.Linked, transaction.Unlinked} {
 			for i := range tokenChanges {
-				if _, ok := k.watched[tokenChanges[i].Key]; ok {
-					k.changedSubjects[tokenChanges[i].Key] = struct{}{}
+				if subject, ok := k.subjectOf(tokenChanges[i].Key); ok {
+					k.changedSubjects[subject] = struct{}{}
 				}
 			}
 		}

@@ -101,16 +101,22 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 	return mergedSubjects, k.shared.Remove(obsoleteEntryIDs...)
 }
 
-// watchedListings returns the listings of a watched token. A subject may be watched under two tokens. A listing
-// that has both counts only for its first, so that it makes one entry.
-func (k *Keeper) watchedListings(reader *store.Reader, view *check.View, key store.Key, now int64) ([]risk.ListingDetail, error) {
-	listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+// watchedListings returns the listings that count for a watched subject, including those of its related tokens.
+func (k *Keeper) watchedListings(reader *store.Reader, view *check.View, subject store.Key, now int64) (listings []risk.ListingDetail, err error) {
 	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.DeleteFunc(listings, func(detail risk.ListingDetail) bool {
-		_, isWatched := k.watched[store.Key{Kind: key.Kind, Token: detail.Body.Token}]
-		return isWatched && detail.Body.Token != key.Token
-	}), err
+	keys := append([]store.Key{subject}, k.related.bySubject[subject]...)
+	k.mu.Unlock()
+	for _, key := range keys {
+		found, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+		if err != nil {
+			return nil, err
+		}
+		listings = append(listings, slices.DeleteFunc(found, func(detail risk.ListingDetail) bool {
+			foundBy, covering, isWatched := k.findWatchedToken(&detail)
+			return isWatched && (foundBy != key || covering != subject)
+		})...)
+	}
+	return listings, nil
 }
 
 // findSoleImport returns the import that created all of a subject's current listings, along with
@@ -184,15 +190,9 @@ func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport, now i
 			if detail.Listing.State.Terminal() && !hasMoved {
 				continue
 			}
-			key := store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
-			k.mu.Lock()
-			if _, isWatched := k.watched[key]; !isWatched {
-				key.Token = detail.Body.PlainToken
+			if _, subject, isWatched := k.findWatchedToken(detail); isWatched {
+				imp.subjects[subject] = true
 			}
-			if _, isWatched := k.watched[key]; isWatched {
-				imp.subjects[key] = true
-			}
-			k.mu.Unlock()
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,4 +23,10 @@ func markOnboardingOnly(e *apiv1.InboxEntry, isOnly bool) (hasWidened bool) {
 		e.Purposes = purposeNames(risk.PurposeOnboarding)
 	}
 	return wasOnly && !isOnly
+}
+
+func hasTermination(listings []risk.ListingDetail, now int64) bool {
+	return slices.ContainsFunc(listings, func(detail risk.ListingDetail) bool {
+		return detail.ActiveAt(now) && detail.Report().Listing.Item.Origin == onboarding.TerminationOrigin
+	})
 }

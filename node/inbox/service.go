@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/internal/sys/loop"
@@ -134,6 +135,11 @@ func (k *Keeper) WatchSubjects(ctx context.Context, req *apiv1.WatchSubjectsRequ
 	for i, t := range req.Tokens {
 		if len(t.Token) != len(risk.Token{}) {
 			return nil, rpcerror.Errorf(problem.Invalid, "tokens[%d]: a token must be 16 bytes long", i)
+		}
+	}
+	for i, t := range req.Related {
+		if len(t.Token) != len(risk.Token{}) || len(t.Subject) != len(t.Token) || onboarding.RelatedKind(kind) == 0 {
+			return nil, rpcerror.Errorf(problem.Invalid, "related[%d]: must have two tokens of 16 bytes, for a watched account, company or agent", i)
 		}
 	}
 	k.watchedSet.Refresh(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/console/internal/holds"
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -535,6 +536,12 @@ func describeEntry(l web.Locale, e *apiv1.InboxEntry) string {
 	n := max(1, int(e.Count))
 	if e.What == "payments_passed" || e.What == "payments_can_go_on" {
 		n = int(e.Payments)
+	}
+	if onboarding.IsTerminationEntry(e) {
+		return l.Translate("One of your customers matches a terminated merchant")
+	}
+	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {
+		return l.Translate("Customers listed for onboarding only: %d", n)
 	}
 	if e.Group != "" && n > 1 {
 		return l.WithCount(lookupEntryKind(e.What).plural, n)

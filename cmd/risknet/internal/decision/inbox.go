@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
@@ -77,6 +79,9 @@ type inboxJSON struct {
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
 	EndedPurposes []string `json:"ended_purposes,omitempty"` // purposes that were revoked
+
+	Merchants   []string `json:"merchants,omitempty"`   // those whose rows in the --names file have the subject
+	Termination bool     `json:"termination,omitempty"` // the subject belongs to a terminated merchant
 
 	Escrow string `json:"escrow,omitempty"`
 
@@ -157,6 +162,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Rules:           e.Rules,
 		Listings:        e.Listings,
 		Purposes:        e.Purposes,
+		Termination:     onboarding.IsTerminationEntry(e),
 		EndedPurposes:   e.EndedPurposes,
 		Settlement:      e.Settlement,
 		SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
@@ -179,6 +185,9 @@ func (j inboxJSON) print(w io.Writer) {
 		if part != "" {
 			parts = append(parts, cli.OneLine(part))
 		}
+	}
+	if len(j.Merchants) > 0 {
+		parts = append(parts, cli.Tr("your merchant %s", cli.OneLine(strings.Join(j.Merchants, " "))))
 	}
 	if j.Listing != "" {
 		parts = append(parts, cli.Tr("{inbox}listing %s", j.Listing))
@@ -289,26 +298,31 @@ another node may repeat entries, but never skips any.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			var identifiersByToken client.IdentifiersByToken
+			var owners map[string][]string
 			if *names != "" {
 				customers, err := fileFlags.Read(cmd, c, *names)
 				if err != nil {
 					return err
 				}
 				customers.NoteSkippedLines(cmd, *names)
-				identifiersByToken = customers.Identifiers
+				identifiersByToken, owners = customers.Identifiers, fileFlags.ReadOwners(cmd, c, *names)
 			}
 			states := []string{"new", "taken"}
 			if *all {
 				states = nil
 			}
-			return tailInbox(cmd, c, *after, *follow, states, identifiersByToken)
+			return tailInbox(cmd, c, *after, *follow, states, func(e *apiv1.InboxEntry) inboxJSON {
+				entry := newInboxJSON(e, identifiersByToken)
+				entry.Merchants = slices.Compact(slices.Clone(owners[string(e.Token.GetToken())]))
+				return entry
+			})
 		})
 	}
 	return cmd
 }
 
 func tailInbox(
-	cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.IdentifiersByToken,
+	cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, describe func(*apiv1.InboxEntry) inboxJSON,
 ) error {
 	format, err := cli.FormatOf(cmd)
 	if err != nil {
@@ -319,10 +333,10 @@ func tailInbox(
 	handle := func(e *apiv1.InboxEntry) error {
 		printedCount++
 		if format == "human" {
-			newInboxJSON(e, identifiersByToken).print(cmd.OutOrStdout())
+			describe(e).print(cmd.OutOrStdout())
 			return nil
 		}
-		return errors.Join(out.Write(newInboxJSON(e, identifiersByToken)), out.Flush(follow))
+		return errors.Join(out.Write(describe(e)), out.Flush(follow))
 	}
 	if follow {
 		err = c.FollowInbox(cmd.Context(), after, states, handle)

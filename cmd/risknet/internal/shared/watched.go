@@ -3,7 +3,6 @@ package shared
 import (
 	"bytes"
 	"cmp"
-	"io"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/desk/merchants"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
@@ -33,12 +33,7 @@ func (f *customerFileFlags) Kinds() (kinds []risk.Kind, err error) {
 func (f *customerFileFlags) ReadWatched(
 	cmd *cobra.Command, c *client.Client, path string, kinds []risk.Kind,
 ) (lists map[risk.Kind]*CustomerList, otherKinds []string, err error) {
-	file, _, _, err := cli.OpenInputUpTo(cmd, path, cli.MaxIDFileBytes)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer file.Close()
-	content, err := io.ReadAll(file) // a pipe can be read only once
+	content, err := f.load(cmd, path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -64,4 +59,24 @@ func (f *customerFileFlags) ReadWatched(
 		lists[kind] = customers
 	}
 	return lists, otherKinds, nil
+}
+
+// ReadOwners returns the merchants of a table by the tokens of the other identifiers in their rows.
+func (f *customerFileFlags) ReadOwners(cmd *cobra.Command, c *client.Client, path string) map[string][]string {
+	owners := map[string][]string{}
+	content, _ := f.load(cmd, path) // Read reports the errors
+	rows, err := f.table.OpenQuietly(bytes.NewReader(content), subjectRowsOf(risk.KindMerchant))
+	if err != nil {
+		return owners
+	}
+	number := slices.IndexFunc(rows.Columns, func(c client.Column) bool { return c.Field == risk.KindMerchant.String() })
+	for row, err := rows.Next(); err == nil && number >= 0; row, err = rows.Next() {
+		if row.Fault != "" || row.Cells[number] == "" {
+			continue
+		}
+		for _, t := range merchants.OwnerTokens(cmd.Context(), c, rows.Columns, row) {
+			owners[string(t.Token)] = append(owners[string(t.Token)], row.Cells[number])
+		}
+	}
+	return owners
 }
