@@ -16,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/payment/outcome"
+	"github.com/risknet/risknet/internal/payment/ranking"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -51,6 +52,10 @@ func newActivityView(pc *web.Page, subject *apiv1.Subject, records *ownRecords, 
 		OtherPayees:    newOtherPayees(pc, a),
 		Payments:       payments.NewPaymentList(pc, pc.Translate("Latest payments"), subject, a.Newest),
 		AllPaymentsURL: web.URL("decisions", query), ExportURL: web.URL("decisions.csv", query),
+	}
+	if row := records.disputes; row != nil {
+		view.Figures[fraudFigure].Note = strings.Join(pc.FormatSums(frauds.amounts), " · ") // a second rate would contradict this one
+		view.Figures = append(view.Figures, disputeRateOf(pc, row))
 	}
 	if through := records.wentThrough; through.Count > 0 {
 		view.Figures = append(view.Figures, through.Stat(pc.Locale, pc.Translate("Went through after verification or a retry")))
@@ -89,6 +94,18 @@ func wasStopped(t *apiv1.PaymentTally) bool {
 	advice, _ := risk.ParseAdvice(t.Advice)
 	return payment.Stops(advice)
 }
+
+// disputeRateOf shows the same rate as the ranking.
+func disputeRateOf(pc *web.Page, row *ranking.Row) web.Stat {
+	note := pc.Translate("Disputes: %s. Paid payments: %s.", i18n.Number(row.Count), row.PaymentsText())
+	if row.Total.IsEstimate {
+		note = pc.Translate("Disputes: %s. Paid payments: %s (%s).", i18n.Number(row.Count), row.PaymentsText(), pc.Format(row.SpanText(pc.FormatDayTimeMillis)))
+	}
+	return web.Stat{Label: pc.Translate("Dispute rate, last %d days", ranking.Days), Number: row.ShareText(), Note: note}
+}
+
+// fraudFigure is the index of the frauds in the result of figuresOf.
+const fraudFigure = 3
 
 func figuresOf(pc *web.Page, all, stopped, frauds paymentSum) []web.Stat {
 	total := web.Stat{Label: pc.Translate("Payment amount"), Number: web.PlaceholderTotal(all.count)}

@@ -14,7 +14,10 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/payment"
 	"github.com/risknet/risknet/internal/payment/activity"
+	"github.com/risknet/risknet/internal/payment/ranking"
+	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/risk"
 )
 
 // recordsMaxAge is how long a page gets the same records, unless the user sends a form.
@@ -24,6 +27,7 @@ const recordsMaxAge = 10 * time.Second
 type ownRecords struct {
 	activity    *apiv1.SubjectActivity // nil after an error
 	wentThrough payments.Total         // of the stopped payments
+	disputes    *ranking.Row           // nil unless the subject is a merchant with recent disputes
 	holds       []*apiv1.Hold
 	exceptions  []*apiv1.Override
 	errs        []error
@@ -53,8 +57,11 @@ func (h *Handlers) startReadingRecords(s *apiv1.Subject) func(time.Duration) (*o
 }
 
 func (h *Handlers) readRecords(ctx context.Context, request *apiv1.GetActivityRequest) *ownRecords {
-	subject, r := request.Subject, &ownRecords{errs: make([]error, 3)}
+	subject, r := request.Subject, &ownRecords{errs: make([]error, 4)}
 	r.activity, r.errs[0] = h.readActivity(ctx, request)
+	if subject.Kind == risk.KindMerchant.String() && r.activity != nil {
+		r.disputes, r.errs[3] = ranking.DisputesOf(ctx, h.Node, activity.OwnTokens(subject), r.activity, wallclock.Now())
+	}
 	r.wentThrough = h.countWentThrough(ctx, subject, r.activity)
 	r.holds, r.errs[1] = h.holdsOf(ctx, subject, r.activity.GetTransactionIds())
 	r.exceptions, _, r.errs[2] = h.Node.OverridesWithoutListing(ctx, usecase.MaxExceptionsToRead)

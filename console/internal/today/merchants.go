@@ -59,6 +59,13 @@ func rankMerchants(ctx context.Context, node web.Node) *rankings {
 	if err != nil {
 		return &rankings{err: err}
 	}
+	for _, t := range []*ranking.Table{disputed, flagged} { // the start pages must not wait for their rows
+		top, err := t.Complete(ctx, node, t.Rows[:min(len(t.Rows), topMerchants)])
+		if err != nil {
+			return &rankings{err: err}
+		}
+		copy(t.Rows, top.Rows)
+	}
 	r := &rankings{disputed: disputed, flagged: flagged}
 	if len(disputed.Unreachable)+len(flagged.Unreachable) == 0 {
 		r.maxAge = min(rankingRestFactor*time.Since(start), benefitMaxAge)
@@ -76,9 +83,9 @@ type merchantTable struct {
 
 type merchantRow struct {
 	*ranking.Row
-	Subject web.SubjectLink
-	Sums    []string
-	Why     string
+	Subject   web.SubjectLink
+	Sums      []string
+	Why, Span string
 }
 
 func newMerchantTable(pc *web.Page, t *ranking.Table, rows web.Table[*ranking.Row]) *merchantTable {
@@ -88,12 +95,13 @@ func newMerchantTable(pc *web.Page, t *ranking.Table, rows web.Table[*ranking.Ro
 		Period:   pc.Translate("Last %d days, as of %s", ranking.Days, pc.FormatDayTimeMillis(t.ToMs)),
 		Warnings: pc.FormatAll(t.Warnings(pc.FormatDayTimeMillis)),
 	}
-	if t.Order == ranking.ByCount {
+	if t.IsFlagged {
 		view.Title, view.IsFlagged = pc.Translate("Flagged merchants"), true
 		view.Link += "?view=flagged"
 	}
 	view.Table = web.MapRows(rows, func(r *ranking.Row) merchantRow {
-		return merchantRow{r, pc.LinkSubject(r.Merchant.Kind, r.Merchant.Tokens...), pc.FormatTotals(r.Amounts), pc.Format(r.ReasonText())}
+		link := pc.LinkSubject(r.Merchant.Kind, r.Merchant.Tokens...)
+		return merchantRow{r, link, pc.FormatTotals(r.Amounts), pc.Format(r.ReasonText()), pc.Format(r.SpanText(pc.FormatDayTimeMillis))}
 	})
 	return view
 }
@@ -145,7 +153,12 @@ func (h *Handlers) merchantsPage(pc *web.Page) error {
 		if err := rows.SelectPage(web.RowsPerPage); err != nil {
 			return err
 		}
-		view = newMerchantTable(pc, t, rows)
+		shown, err := t.Complete(pc.Context(), h.Node, rows.Rows)
+		if err != nil {
+			return err
+		}
+		rows.Rows = shown.Rows
+		view = newMerchantTable(pc, shown, rows)
 	}
 	return pc.Render(http.StatusOK, "merchants.html", "Merchant ranking", web.URL("merchants", pc.URL.Query()), view)
 }

@@ -82,10 +82,13 @@ func tally(payments []*stored.Payment) []*apiv1.PaymentTally {
 			currency: p.First().Currency,
 		}
 		if tallies[key] == nil {
-			tallies[key] = &apiv1.PaymentTally{FromMs: key.fromMs, Advice: key.advice, Outcome: key.outcome, Currency: key.currency}
+			tallies[key] = &apiv1.PaymentTally{FromMs: key.fromMs, Advice: key.advice, Outcome: key.outcome, Currency: key.currency, Paid: new(uint32)}
 		}
 		tallies[key].Payments++
 		tallies[key].Amount += p.Amount
+		if p.IsPaid() {
+			*tallies[key].Paid++
+		}
 	}
 	return slices.SortedFunc(maps.Values(tallies), func(a, b *apiv1.PaymentTally) int { return cmp.Compare(a.FromMs, b.FromMs) })
 }
