@@ -51,7 +51,7 @@ var deskPages = map[web.Access][]string{
 		"GET /warnings.csv", "GET /complaints.csv", "GET /network.csv", "GET /permits.csv",
 		"GET /month.csv", "GET /month.xlsx", "GET /month/print", "GET /comparison/{number}/sheet.csv",
 		"GET /rules.csv", "GET /rules/compare.csv", "GET /rules/trials/{number}/sheet.csv", "GET /rules/hits/{number}/sheet.csv",
-		"GET /terminate/{number}/row.csv",
+		"GET /terminate/{number}/row.csv", "GET /proposals/{id}/row.csv",
 	},
 	{Role: team.Officer, Act: web.ActRead}: { // forms
 		"GET /report", "GET /inspections", "GET /undo", "GET /listings/{id}/extend", "GET /listings/{id}/lift",

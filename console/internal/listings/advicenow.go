@@ -31,8 +31,9 @@ type AdviceNow struct {
 	Error          *web.ErrorView
 }
 
-// ReadAdviceNow never guesses: without the node's answer, it says that the advice is not known.
-func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject) AdviceNow {
+// ReadAdviceNow never guesses: without the node's answer, it says that the advice is not known. If nothing
+// affects payments, the verdict describes those of the subject's listings that concern only onboarding.
+func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject, listings ...*apiv1.Listing) AdviceNow {
 	now := AdviceNow{Verdict: web.Verdict{Badge: "?", Text: pc.Translate("Your node cannot determine the current advice.")}}
 	node, canPreview := h.Node.(previewNode)
 	if !canPreview {
@@ -44,6 +45,9 @@ func (h *Handlers) ReadAdviceNow(pc *web.Page, subject *apiv1.Subject) AdviceNow
 		now.Verdict = describePreview(pc, subject.Kind, preview)
 		hasOtherCause := slices.ContainsFunc(preview.Reasons, func(r *apiv1.Reason) bool { return r.Rule != "" })
 		now.IsFromListings = len(preview.Reasons) > 0 && !hasOtherCause
+		if found := web.OnboardingListings(listings); len(found) > 0 && preview.Advice == risk.Allow.String() && preview.Settlement == "" {
+			now.Verdict, now.IsFromListings = pc.OnboardingVerdict(found), false
+		}
 	}
 	if subject.Kind != risk.KindMerchant.String() || h.Role == web.RoleAuditor {
 		return now

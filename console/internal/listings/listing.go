@@ -71,7 +71,7 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
 	subject, _ := web.ParseSubject(subjectQuery.Get("subject")) // listingFromURL has read it
 	page := &listingView{
-		Now:          h.ReadAdviceNow(pc, subject),
+		Now:          h.ReadAdviceNow(pc, subject, listing),
 		ListingRow:   h.NewListingRow(pc, listing, reporterNames),
 		StateReason:  listing.Why,
 		IsCurrent:    slices.Contains(web.CurrentListingStates, listing.State),

@@ -75,7 +75,7 @@ func describeReportForm(pc *web.Page, plan *web.Plan, r *report) {
 
 // copyForProposal copies the file too, because the session closes its own when it has too many.
 func (r *report) copyForProposal() (upload *team.Upload, err error) {
-	proposed := &report{submittedReport: r.submittedReport, dryRun: r.dryRun, triedAt: r.triedAt}
+	proposed := &report{submittedReport: r.submittedReport, dryRun: r.dryRun, triedAt: r.triedAt, termination: r.termination}
 	upload = &team.Upload{Form: r.values, Prepared: proposed}
 	if r.file != nil {
 		proposed.file, err = newUpload(r.file.Name, r.file.open())

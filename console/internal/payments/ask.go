@@ -178,7 +178,46 @@ func (h *Handlers) checkPayment(pc *web.Page) error {
 	if check.err == nil {
 		check.Answer, check.err = h.Node.Check(pc.Context(), question)
 	}
+	if check.err == nil {
+		check.onboarding, check.err = h.findOnboardingListings(pc, check.Form)
+	}
 	return pc.Redirect("ask/" + strconv.Itoa(h.RecentChecks.Add(check)))
+}
+
+// findOnboardingListings is needed because a check for another purpose does not return them.
+func (h *Handlers) findOnboardingListings(pc *web.Page, form *CheckForm) (found []*apiv1.Listing, err error) {
+	node, err := h.Client() // the check has already counted the look-ups
+	if err != nil {
+		return nil, nil //nolint:nilerr // the program that embeds the console has only the check
+	}
+	for _, row := range form.FilledRows() {
+		kind, _ := risk.ParseKind(row.Kind)
+		subject, err := node.ListedSubject(pc.Context(), kind, row.Value)
+		if err != nil {
+			continue // the answer has a reason for an invalid identifier
+		}
+		listings, err := node.ListingsOf(pc.Context(), subject.Kind, subject.Tokens)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, web.OnboardingListings(listings)...)
+	}
+	return found, nil
+}
+
+// leadWithOnboarding replaces the verdict, unless the answer advises something for another reason.
+func (a *AnswerView) leadWithOnboarding(l web.Locale, listings []*apiv1.Listing) {
+	hasOtherCause := slices.ContainsFunc(a.Reasons, func(r reasonView) bool {
+		isListing := func(listing *apiv1.Listing) bool { return listing.Id == r.Listing }
+		return r.Advice != risk.Allow.String() && !slices.ContainsFunc(listings, isListing)
+	})
+	if len(listings) == 0 || hasOtherCause {
+		return
+	}
+	a.Verdict = l.OnboardingVerdict(listings)
+	if a.Advice != risk.Allow.String() { // the check's purpose is onboarding
+		a.Verdict.Advice = a.Advice
+	}
 }
 
 func (h *Handlers) answerPage(pc *web.Page) error {
@@ -200,6 +239,7 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 		permalink = "decisions/" + check.Answer.DecisionId
 	}
 	answer := h.NewFormAnswer(pc, check.Form, check.Answer)
+	answer.leadWithOnboarding(pc.Locale, check.onboarding)
 	for _, field := range check.Form.Payment {
 		if field.Name == "currency" {
 			answer.describeLimit(pc, strings.ToUpper(field.Value))
@@ -215,6 +255,8 @@ type recentCheck struct {
 	Form   *CheckForm
 	Answer *apiv1.CheckResponse
 	err    error
+
+	onboarding []*apiv1.Listing // the subjects' listings that concern only onboarding
 }
 
 // RecentChecks holds the most recent checks. It lets the user reload an answer or switch its

@@ -118,8 +118,21 @@ func (h *Handlers) sendFile(pc *web.Page) error {
 	if err != nil || p.Upload == nil || p.Upload.Open == nil {
 		return web.ErrPageNotFound
 	}
+	return sendUpload(pc, p.Upload)
+}
+
+// sendCase gives the proposer the file of an approved termination.
+func (h *Handlers) sendCase(pc *web.Page) error {
+	p, err := h.proposalFromURL(pc)
+	if err != nil || !p.HasFileFor(h.Desk.Person()) {
+		return web.ErrPageNotFound
+	}
+	return sendUpload(pc, p.Kept)
+}
+
+func sendUpload(pc *web.Page, upload *team.Upload) error {
 	pc.Out.Header().Set("Content-Type", "application/octet-stream")
-	pc.Out.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": p.Upload.Name}))
-	_, _ = io.Copy(pc.Out, p.Upload.Open()) // fails only if the browser has gone
+	pc.Out.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": upload.Name}))
+	_, _ = io.Copy(pc.Out, upload.Open()) // fails only if the browser has gone
 	return nil
 }

@@ -102,6 +102,7 @@ type proposalView struct {
 	proposalRow
 	Review                                  *review // nil if it no longer waits, or cannot be made
 	CanDecide, CanWithdraw, LacksIdentifier bool
+	HasCaseFile                             bool
 	Who                                     web.SubjectLink
 	Proposed, Results                       []web.Option // of one that has ended
 	Trial                                   *web.Trial
@@ -133,6 +134,7 @@ func (h *Handlers) showProposal(pc *web.Page, formErr error) error {
 		proposalRow:     h.newRow(*p),
 		CanDecide:       p.WaitsFor(person),
 		CanWithdraw:     p.IsWaiting() && p.Proposer.ID == person.ID,
+		HasCaseFile:     p.HasFileFor(person),
 		LacksIdentifier: lacksIdentifier(p),
 	}
 	if p.IsWaiting() && page.IsInvolved {

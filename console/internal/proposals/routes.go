@@ -30,6 +30,8 @@ func (h *Handlers) Area() web.Area {
 			"GET /proposals":           h.proposalsPage,
 			"GET /proposals/{id}":      h.proposalPage,
 			"GET /proposals/{id}/file": h.sendFile,
+
+			"GET /proposals/{id}/row.csv": h.sendCase,
 		},
 		Changes: web.Changes{
 			"POST /proposals/{id}/identifier": {Apply: h.identify, Show: h.showProposal},

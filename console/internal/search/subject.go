@@ -107,7 +107,7 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionURL = h.listings.ObjectionLink(found)
-	page.Now = h.listings.ReadAdviceNow(pc, subject)
+	page.Now = h.listings.ReadAdviceNow(pc, subject, found...)
 	page.Verdict = describeListings(pc.Locale, found, h.Node.Profile().Reporter)
 	if now := &page.Now; now.IsFromListings && slices.ContainsFunc(found, isActiveAccusation) {
 		now.Text, now.Explanation = page.Verdict.Text, now.Text+" "+now.Explanation

@@ -77,6 +77,9 @@ func (s *Proposals) lock() {
 			_ = os.Remove(s.path(id)) // the next start tries again
 		case age >= ProposalLife && p.IsWaiting():
 			s.byID[id] = p.endedAs(Expired)
+		case p.Kept != nil && now.Sub(p.DecidedAt) >= ProposalLife:
+			p.Kept = nil
+			s.byID[id] = p
 		}
 	}
 }

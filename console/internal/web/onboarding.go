@@ -1,0 +1,29 @@
+package web
+
+import (
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/risk"
+)
+
+// OnboardingListings returns the listings in force that concern only onboarding, and accuse their subject.
+func OnboardingListings(listings []*apiv1.Listing) []*apiv1.Listing {
+	return slices.DeleteFunc(slices.Clone(listings), func(l *apiv1.Listing) bool {
+		isInForce := slices.Contains(CurrentListingStates, l.State) && l.State != risk.Suspended.String()
+		return !isInForce || !onboarding.IsOnly(l.Purposes) || l.Role == risk.CaseRoleVictim.String()
+	})
+}
+
+// OnboardingVerdict describes one or more [OnboardingListings]. It takes the place of "Allow", which an officer
+// who looks up an applicant would read as "nothing is known".
+func (l Locale) OnboardingVerdict(listings []*apiv1.Listing) Verdict {
+	verdict := Verdict{Badge: l.Translate("Onboarding only"), Tone: "warn", Text: l.Translate("Listed for onboarding. Review the listing before you accept an application.")}
+	if slices.ContainsFunc(listings, onboarding.IsTermination) {
+		verdict.Badge = l.Translate("Terminated")
+		verdict.Text = l.Translate("An acquirer has terminated a merchant with this identifier. Review the case before you accept an application.")
+	}
+	verdict.Explanation = l.Translate("%s.", Capitalize(l.Format(onboarding.Note(listings[0].Kind))))
+	return verdict
+}
