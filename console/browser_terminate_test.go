@@ -66,8 +66,21 @@ func TestOfficerTerminatesAMerchant(t *testing.T) {
 	approver.Post(proposal+"/release", "seen", approver.Get(proposal).Find(`name="seen" value="(\w+)"`))
 	approver.Await(proposal, "approved and applied")
 
+	chrome.run(chromedp.Navigate(root + proposal))
+	chrome.checkPage("approved", "#row")
+	chrome.run(chromedp.Navigate(form))
+	press("#company", owner["company"])
+	press("#person", "11010519491231002X")
+	press("#account", owner["account"])
+	press("#reference", "TM-18", kb.Enter)
+	chrome.checkPage("correction", "#row", "replaces your earlier termination")
+	correction := address()
+
 	for _, language := range []string{"zh-CN", "en"} {
-		for name, page := range map[string]string{"form": form + "&", "preview": preview + "?", "listed": strings.Replace(form, "terminate", "about", 1) + "&"} {
+		for name, page := range map[string]string{
+			"form": form + "&", "preview": preview + "?", "listed": strings.Replace(form, "terminate", "about", 1) + "&",
+			"correction": correction + "?", "approved": root + proposal + "?", "ranking": root + "merchants?",
+		} {
 			chrome.run(chromedp.Navigate(page + "lang=" + language))
 			for _, width := range []int64{1280, 390} {
 				chrome.run(chromedp.EmulateViewport(width, 900))

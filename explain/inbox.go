@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -100,7 +101,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.Count > 1 && e.Partner == "" && (e.UndoFrom < e.UndoTo || strings.HasPrefix(e.What, "report_")):
 		texts = append(texts, i18n.Textf("%s", i18n.Count(int(e.Count), "listing")))
 	}
-	if onboarding.IsTerminationEntry(e) {
+	if terminated.IsEntry(e) {
 		texts = append(texts, i18n.Textf("an acquirer has terminated a merchant with this identifier"))
 	}
 	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {

@@ -53,7 +53,13 @@ func TestTerminationNeedsTwoPersonsAndItsRowMovesTheCase(t *testing.T) {
 	officer.Post(proposal.Path+"/release", "seen", "").Want(403)
 	wantNotOn(t, site.SignIn("vera", "viewers").Get(proposal.Path), owner["person"])
 
-	release(approver, proposal, append(slices.Collect(maps.Values(owner)), desktest.Shop, "TM-17")...)
+	officer.Get(proposal.Path + "/row.csv").Want(404)
+	wantNotOn(t, release(approver, proposal, append(slices.Collect(maps.Values(owner)), desktest.Shop, "TM-17")...), "Download the case")
+	site.SignIn("otto", "officers").Get(proposal.Path + "/row.csv").Want(404)
+	proposer := site.SignIn("olga", "officers") // in a new session
+	if got := proposer.Get(proposer.Get(proposal.Path).Find(`/(proposals/\w+/row.csv)"`)).Want(200).HTML; got != row {
+		t.Errorf("after the approval, the proposer gets %q, want %q", got, row)
+	}
 	site.WantOnboarding("member-2", "step_up")
 	if got := site.Check("member-2", "payee.merchant", desktest.Shop); got.Advice != "allow" || got.Settlement != "" {
 		t.Errorf("the termination affects a payment: %v", got)
@@ -85,7 +91,7 @@ func TestTerminationFormRefusesBadInputAndKeepsIt(t *testing.T) {
 	for _, c := range []struct{ field, value, label string }{
 		{"merchant", desktest.Second, "Merchant number"},
 		{"reference", " ", "Case number"},
-		{"company", "", "Unified social credit code"},
+		{"person", "", "ID number"},
 		{"company", "91350100M000100Y44", "Unified social credit code"},
 		{"person", "name/Zhang San", "ID number"},
 		{"account", "12", "Settlement account"},
@@ -101,7 +107,7 @@ func TestTerminationFormRefusesBadInputAndKeepsIt(t *testing.T) {
 	past := previewTermination(officer, form, "expires", inDays(-2))
 	officer.Await(past.Path, `role="alert"`)
 	wantNotOn(t, officer.Post(past.Path), waiting)
-	officer.Await(previewTermination(officer, form, "phone", "", "expires", inDays(20), "code", "2").Path, "Download the case")
+	officer.Await(previewTermination(officer, form, "phone", "", "company", "", "expires", inDays(20), "code", "2").Path, "Download the case")
 }
 
 func TestTerminationsLeaveOtherReportsAlone(t *testing.T) {
@@ -137,9 +143,9 @@ func TestTaskAboutAnOwnerShowsTheMerchant(t *testing.T) {
 
 	site.Import("member-2", "merchant,phone,purposes,advice\n0305/1,"+owner["phone"]+",onboarding,step_up\n")
 	inbox := officer.Await("inbox?all=no", "Your merchant: "+desktest.Shop).Want(200, desktest.ShopName, "concerns only onboarding", "changed hands")
-	wantNotOn(t, inbox, desktest.SecondName)
+	wantNotOn(t, inbox.Want(200, "listed for onboarding only"), desktest.SecondName, "a terminated merchant")
 	officer.Get(inbox.Find(`/(listings/[\d.]+)"`)).Want(200, "concerns only onboarding", "changed hands")
-	officer.Get(inbox.Find(`/(about\?subject=phone[^"]+)"`)).Want(200, "concerns only onboarding", "changed hands")
+	officer.Get(inbox.Find(`/(about\?subject=phone[^"]+)"`)).Want(200, "Onboarding only", "changed hands")
 
 	site.Import("hub", "phone\n"+owner["phone"]+"\n")
 	await.Condition(t, "the task concerns payments too", func() bool { return !officer.Get("inbox?all=no").Has("concerns only onboarding") })

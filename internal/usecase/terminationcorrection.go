@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/listing/rulingstate"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -54,7 +55,7 @@ func (c *TerminationCorrection) readCases(ctx context.Context) (cases []*apiv1.L
 		}
 		for _, l := range listings {
 			c.isNamed[l.Id] = true
-			if kind == risk.KindMerchant && onboarding.IsTermination(l) {
+			if kind == risk.KindMerchant && terminated.IsListing(l) {
 				cases = append(cases, l)
 			}
 		}

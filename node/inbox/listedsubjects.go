@@ -113,7 +113,9 @@ func (k *Keeper) watchedListings(reader *store.Reader, view *check.View, subject
 		}
 		listings = append(listings, slices.DeleteFunc(found, func(detail risk.ListingDetail) bool {
 			foundBy, covering, isWatched := k.findWatchedToken(&detail)
-			return isWatched && (foundBy != key || covering != subject)
+			isCountedElsewhere := isWatched && (foundBy != key || covering != subject)
+			isAccountsCard := key.Kind == risk.KindCard && key != subject
+			return isCountedElsewhere || isAccountsCard && k.isAddedToWatchedAccount(reader, view, &detail.Listing)
 		})...)
 	}
 	return listings, nil

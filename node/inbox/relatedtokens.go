@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
@@ -65,4 +66,23 @@ func (k *Keeper) findWatchedToken(detail *risk.ListingDetail) (key, subject stor
 		subject, isWatched = k.subjectOf(key)
 	}
 	return key, subject, isWatched
+}
+
+// isAddedToWatchedAccount reports whether a listing is the card that an import has added for a watched account. The
+// account may be listed under a former token, which has an entry of its own. If in doubt, the card counts.
+func (k *Keeper) isAddedToWatchedAccount(reader *store.Reader, view *check.View, card *risk.Listing) bool {
+	if card.Case == nil || !slices.ContainsFunc(card.Case.Members, func(m risk.CaseMember) bool { return m.IsAddedCard }) {
+		return false
+	}
+	return slices.ContainsFunc(card.Case.Members, func(m risk.CaseMember) bool {
+		if m.Kind != risk.KindAccount {
+			return false
+		}
+		account, err := reader.ByID(view.Version, m.Listing)
+		if err != nil || account == nil {
+			return false
+		}
+		_, _, isWatched := k.findWatchedToken(account)
+		return isWatched
+	})
 }

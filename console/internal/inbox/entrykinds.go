@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/sys/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -537,7 +538,7 @@ func describeEntry(l web.Locale, e *apiv1.InboxEntry) string {
 	if e.What == "payments_passed" || e.What == "payments_can_go_on" {
 		n = int(e.Payments)
 	}
-	if onboarding.IsTerminationEntry(e) {
+	if terminated.IsEntry(e) {
 		return l.Translate("One of your customers matches a terminated merchant")
 	}
 	if e.What == "subject_listed" && onboarding.IsOnly(e.Purposes...) {

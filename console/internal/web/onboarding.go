@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -20,7 +21,7 @@ func OnboardingListings(listings []*apiv1.Listing) []*apiv1.Listing {
 // who looks up an applicant would read as "nothing is known".
 func (l Locale) OnboardingVerdict(listings []*apiv1.Listing) Verdict {
 	verdict := Verdict{Badge: l.Translate("Onboarding only"), Tone: "warn", Text: l.Translate("Listed for onboarding. Review the listing before you accept an application.")}
-	if slices.ContainsFunc(listings, onboarding.IsTermination) {
+	if slices.ContainsFunc(listings, terminated.IsListing) {
 		verdict.Badge = l.Translate("Terminated")
 		verdict.Text = l.Translate("An acquirer has terminated a merchant with this identifier. Review the case before you accept an application.")
 	}

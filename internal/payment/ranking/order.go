@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/payment/stored"
 )
 
@@ -84,7 +84,7 @@ func (t *Table) countPayments(ctx context.Context, node stored.Searcher, rows []
 func (t *Table) Complete(ctx context.Context, node Node, rows []*Row) (*Table, error) {
 	shown := *t
 	shown.Rows, shown.Unreachable = nil, slices.Clone(t.Unreachable)
-	isTermination := func(l *apiv1.Listing) bool { return onboarding.IsOwnTermination(l, node.Profile().Reporter) }
+	isTermination := func(l *apiv1.Listing) bool { return terminated.IsOwnListing(l, node.Profile().Reporter) }
 	for _, row := range rows {
 		listings, err := node.ListingsOf(ctx, row.Merchant.Kind, row.Merchant.Tokens)
 		if err != nil {

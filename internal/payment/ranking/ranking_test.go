@@ -10,6 +10,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/payment/activity"
 	"github.com/risknet/risknet/internal/payment/ranking"
 )
@@ -26,6 +28,15 @@ type fakeNode struct {
 	page      apiv1.ListDecisionsResponse // the gaps that each search reports
 	coverage  apiv1.Coverage
 	indexErr  error
+
+	listings []*apiv1.Listing // of every merchant
+	counted  int              // calls of Activity
+}
+
+func (*fakeNode) Profile() *client.Profile { return &client.Profile{Reporter: "0a"} }
+
+func (n *fakeNode) ListingsOf(context.Context, string, []*apiv1.AskedToken) ([]*apiv1.Listing, error) {
+	return n.listings, nil
 }
 
 func (n *fakeNode) Decisions(_ context.Context, f *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (string, error) {
@@ -43,7 +54,10 @@ func (n *fakeNode) Decisions(_ context.Context, f *apiv1.ListDecisionsRequest, v
 }
 
 func (n *fakeNode) Activity(_ context.Context, request *apiv1.GetActivityRequest) (*apiv1.SubjectActivity, error) {
-	found := slices.DeleteFunc(slices.Clone(n.decisions), func(d *apiv1.Decision) bool { return !activity.AreSame(d.Subjects[0], request.Subject) })
+	n.counted++
+	found := slices.DeleteFunc(slices.Clone(n.decisions), func(d *apiv1.Decision) bool {
+		return d.AtMs < n.coverage.KeptFromMs || !activity.AreSame(d.Subjects[0], request.Subject)
+	})
 	summary := activity.Sum(request.Subject, found, activity.MaxAnswers)
 	summary.Coverage = &n.coverage
 	return summary.SubjectActivity, n.indexErr
@@ -84,6 +98,9 @@ func nameOf(row *ranking.Row) string { return strings.TrimSpace(string(row.Merch
 func wantDisputed(t *testing.T, n *fakeNode, want ...string) *ranking.Table {
 	t.Helper()
 	table, err := ranking.Disputed(t.Context(), n, now)
+	if err == nil {
+		table, err = table.Complete(t.Context(), n, table.Rows)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +146,7 @@ func TestDisputesAreDatedByTheirFirstFinding(t *testing.T) {
 	record(recent[:2], "confirmed_fraud", 3*day)
 	record(recent[:1], "charged_back", 2*day)
 	record(recent[1:2], "confirmed_good", day)
-	wantDisputed(t, n, "gone 3 3 0 –", "shop 5 5 10 50.00%")
+	wantDisputed(t, n, "shop 5 5 10 50.00%", "gone 3 3 0 –")
 }
 
 func TestRetriedPaymentCountsOnce(t *testing.T) {
@@ -140,23 +157,31 @@ func TestRetriedPaymentCountsOnce(t *testing.T) {
 	wantDisputed(t, n, "shop 1 1 3 33.33%")
 }
 
-func TestIncompleteDecisionsRankByPayersWithoutAShare(t *testing.T) {
+func TestIncompleteDecisionsGiveAnEstimate(t *testing.T) {
 	for name, damage := range map[string]func(*fakeNode){
-		"deleted decisions":       func(n *fakeNode) { n.page.KeptFromMs = ago(27 * day) },
+		"deleted decisions":       func(n *fakeNode) { n.coverage.KeptFromMs = ago(27 * day) },
 		"unstored decisions":      func(n *fakeNode) { n.page.LeftOut = 1 },
 		"unreachable node":        func(n *fakeNode) { n.page.Unreachable = []string{"n4"} },
 		"node fails during count": func(n *fakeNode) { n.coverage.Unreachable = []string{"n4"} },
-		"key rotation":            func(n *fakeNode) { n.coverage.SearchedFromMs = ago(10 * day) },
-		"no journal":              func(n *fakeNode) { n.indexErr = errors.ErrUnsupported },
+		"newer key":               func(n *fakeNode) { n.coverage.SearchedFromMs = ago(10 * day) },
+		"closed key":              func(n *fakeNode) { n.coverage.SearchedFromMs = ago(0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := threeMerchants()
 			damage(n)
-			table := wantDisputed(t, n, "large 40 40 – –", "bad 30 30 – –", "tiny 2 2 – –")
-			if warnings := table.Warnings(apiv1.FormatMillis); table.Order != ranking.ByPayers || len(warnings) != 2 {
-				t.Errorf("got order %s and warnings %v, want the order by payers and its cause", table.Order, warnings)
+			if table := wantDisputed(t, n, "bad 30 30 ≈ 60 ≈ 50.00%", "large 40 40 ≈ 1,000 ≈ 4.00%", "tiny 2 2 – –"); table.Order != ranking.ByShare {
+				t.Errorf("got order %s", table.Order)
 			}
 		})
+	}
+}
+
+func TestWithoutAJournalMerchantsAreRankedByPayers(t *testing.T) {
+	n := threeMerchants()
+	n.indexErr = errors.ErrUnsupported
+	table := wantDisputed(t, n, "large 40 40 – –", "bad 30 30 – –", "tiny 2 2 – –")
+	if warnings := table.Warnings(apiv1.FormatMillis); table.Order != ranking.ByPayers || len(warnings) != 2 {
+		t.Errorf("got order %s and warnings %v, want the order by payers and its cause", table.Order, warnings)
 	}
 }
 
@@ -166,16 +191,107 @@ func TestGapsBeforeThePeriodKeepTheShare(t *testing.T) {
 	wantDisputed(t, n, "bad 30 30 60 50.00%", "large 40 40 1,000 4.00%", "tiny 2 2 2 100.00%")
 }
 
-func TestShareIsAnUpperBoundIfPaymentsAreMissing(t *testing.T) {
-	n := &fakeNode{}
-	record(n.pay("huge", activity.MaxAnswers+500, day)[:10], "charged_back", time.Hour)
-	n.pay("unchecked", 8, day)
-	late := n.pay("unchecked", 4, day)
-	for _, d := range late {
-		d.OnlyFinding, d.Payment.Phase, d.Payment.Amount = true, "post", 0
+// trade adds payments at even intervals, from one age to a younger one.
+func (n *fakeNode) trade(merchant string, count int, from, to time.Duration) []*apiv1.Decision {
+	for i := range count {
+		n.pay(merchant, 1, from-(from-to)/time.Duration(count)*time.Duration(i))
 	}
-	record(late, "charged_back", time.Hour)
-	wantDisputed(t, n, "unchecked 4 4 ≥ 8 ≤ 50.00%", "huge 10 10 ≥ 5,000 ≤ 0.20%")
+	return n.decisions[len(n.decisions)-count:]
+}
+
+func TestEstimateReachesBackToTheOldestDispute(t *testing.T) {
+	n := &fakeNode{}
+	n.coverage.KeptFromMs = ago(2 * day)
+	record(n.trade("steady", 2000, 20*day, 0)[:20], "charged_back", time.Hour)
+	record(n.trade("new", 200, day, 0)[:10], "charged_back", time.Hour)
+	record(n.trade("closed", 2000, 20*day, 10*day)[:3], "charged_back", time.Hour)
+	record(n.trade("quiet", 100, 20*day, 0)[:4], "charged_back", time.Hour)
+	wantDisputed(t, n, "new 10 10 ≈ 200 ≈ 5.00%", "quiet 4 4 – –", "closed 3 3 – –", "steady 20 20 ≈ 2,009 ≈ 1.00%")
+}
+
+func TestLargeMerchantGetsItsTrueRate(t *testing.T) {
+	for name, change := range map[string]func([]*apiv1.Decision){
+		"live checks":   func([]*apiv1.Decision) {},
+		"one old order": func(all []*apiv1.Decision) { all[len(all)-1].Payment.TimeMs = ago(27 * day) },
+		"a file of old orders": func(all []*apiv1.Decision) {
+			for _, d := range all {
+				d.Payment.TimeMs, d.AtMs = d.AtMs, ago(time.Hour)
+			}
+		},
+	} {
+		n := &fakeNode{}
+		payments := n.trade("market", 2*activity.MaxAnswers, 26*day, 10*day) // it has closed since
+		record(payments[:15], "charged_back", 0)
+		change(payments)
+		table, err := ranking.Disputed(t.Context(), n, now)
+		if err != nil || table.Rows[0].ShareText() != "≈ 0.15%" {
+			t.Errorf("%s: got %+v, error %v", name, table.Rows[0].Total, err)
+		}
+	}
+}
+
+func TestOnlyPaidPaymentsCountForTheDisputeRate(t *testing.T) {
+	n := &fakeNode{}
+	record(n.pay("shop", 8, day)[:3], "charged_back", time.Hour)
+	record(n.pay("shop", 40, day), "declined", time.Hour)
+	denied := n.pay("shop", 7, day)
+	flag(denied, "deny", "stolen")
+	record(denied[:4], "confirmed_fraud", time.Hour)
+	denied[5].Answer.Unenforced, denied[6].Answer.Unenforced = true, true // in shadow mode
+	wantDisputed(t, n, "shop 3 3 10 30.00%")
+}
+
+func TestPaymentsAreCountedOnlyForRankedOrShownRows(t *testing.T) {
+	n := threeMerchants()
+	record(n.pay("hidden", 9, day)[:1], "charged_back", time.Hour)
+	table, err := ranking.Disputed(t.Context(), n, now)
+	if err != nil || n.counted != 2 {
+		t.Fatalf("the ranking counted %d merchants, error %v", n.counted, err)
+	}
+	if _, err := table.Complete(t.Context(), n, table.Rows[:3]); err != nil || n.counted != 3 || table.Rows[2].Total != nil {
+		t.Errorf("three rows needed %d counts, or changed the shared table; error %v", n.counted, err)
+	}
+}
+
+func TestOnlyOurCurrentTerminationsAreMarked(t *testing.T) {
+	ref := onboarding.TerminationOrigin.Ref.String()
+	for _, c := range []struct {
+		reporter, state, ref string
+		want                 bool
+	}{{"0a", "active", ref, true}, {"0b", "active", ref, false}, {"0a", "withdrawn", ref, false}, {"0a", "active", "", false}} {
+		n := &fakeNode{listings: []*apiv1.Listing{{Reporter: c.reporter, State: c.state, Origin: "own", OriginRef: c.ref, Purposes: "onboarding"}}}
+		record(n.pay("shop", 1, day), "charged_back", time.Hour)
+		if got := wantDisputed(t, n, "shop 1 1 1 100.00%").Rows[0].IsTerminated; got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestMerchantsWithTenFlaggedAttemptsComeFirstByShare(t *testing.T) {
+	n := &fakeNode{}
+	for _, d := range slices.Concat(n.pay("market", 3000, day)[:30], n.pay("stall", 1, day)) {
+		d.Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "7.0", Code: 12, Advice: "deny", Subject: 1}}}
+	}
+	for _, d := range n.pay("listed", 9, day) {
+		d.Answer = &apiv1.CheckResponse{Advice: "deny", Reasons: []*apiv1.Reason{{Listing: "8.0", Code: 12, Advice: "deny"}}}
+	}
+	cashOut := n.pay("jeweller", 20, day)[:15]
+	flag(cashOut, "observe", "cash-out")
+	for _, d := range cashOut {
+		d.Subjects[1] = subject("payer", "card", "same")
+	}
+	table, err := ranking.Flagged(t.Context(), n, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, row := range table.Rows {
+		reason, _, _ := strings.Cut(row.ReasonText().String(), ":")
+		got = append(got, fmt.Sprint(nameOf(row), " ", row.ShareText(), " ", reason))
+	}
+	if want := []string{"jeweller 75.00% cash-out", "market 1.00% Payer listed", "listed – Listed", "stall – Payer listed"}; !slices.Equal(got, want) {
+		t.Errorf("got rows %q, want %q", got, want)
+	}
 }
 
 func TestMerchantKeepsOneRowAcrossAKeyRotation(t *testing.T) {

@@ -40,10 +40,14 @@ func (t *Table) totalOf(row *Row, found *apiv1.SubjectActivity) *Total {
 	total := &Total{FromMs: max(startMs, t.completeFromMs(found))}
 	isIncomplete := len(t.Unreachable) > 0 || t.LeftOut > 0 || row.hasUnchecked && !t.IsFlagged
 	total.IsEstimate = isIncomplete || max(total.FromMs, found.Coverage.GetSearchedFromMs()) > t.FromMs
+	lastCheckMs := t.ToMs
+	if len(found.Newest) > 0 {
+		lastCheckMs = found.Newest[0].AtMs
+	}
 	for _, tally := range found.Tallies {
 		if endMs := tally.FromMs + tallyInterval.Milliseconds(); endMs > total.FromMs {
 			total.Read += t.countOf(tally)
-			total.ToMs = min(endMs, t.ToMs) // the days since a merchant has closed say nothing about its size
+			total.ToMs = min(endMs, lastCheckMs) // the days since a merchant has closed say nothing about its size
 		}
 	}
 	total.Payments = total.Read

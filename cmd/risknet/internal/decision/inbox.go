@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/partner"
@@ -162,7 +162,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Rules:           e.Rules,
 		Listings:        e.Listings,
 		Purposes:        e.Purposes,
-		Termination:     onboarding.IsTerminationEntry(e),
+		Termination:     terminated.IsEntry(e),
 		EndedPurposes:   e.EndedPurposes,
 		Settlement:      e.Settlement,
 		SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
