@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -93,6 +94,7 @@ type comparison struct {
 	dropped         []risk.ListingID // missing from the file
 	droppedFromCase []risk.ListingID // missing from the file, but others from the same record remain
 	replacedByCopy  []string         // see isReplacedByCopy
+	terminations    []string         // kept, although the file lacks their merchants
 
 	hasUnnamed                bool  // a missing listing belongs to no named list
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
@@ -113,6 +115,7 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	if err != nil {
 		return problem.InField("sync", err)
 	}
+	run.Effects.Terminations = found.terminations
 	if err := run.liftReplaced(ctx, found.replacedByCopy); err != nil {
 		return err
 	}
@@ -237,6 +240,11 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return nil
 		}
 		listed, known := run.subjects.find(c, key.token)
+		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
+		if !known && run.Sync && c.kind == risk.KindMerchant && onboarding.IsTerminationsList(l.OriginRef) {
+			found.terminations = append(found.terminations, l.Id)
+			return nil
+		}
 		if !known && hasUnnamedOrigin(l) {
 			if run.KeepsUnnamed && run.Sync {
 				run.result.KeptUnnamed++

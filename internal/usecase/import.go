@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/internal/payment/payers"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -240,13 +241,15 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	if err := p.prepare(ctx, importer); err != nil {
 		return ImportResult{}, err
 	}
+	importer.Effects = &effects.Import{}
 	silence := watcher.watchWithdrawals(ctx, p.node, importer)
 	result, err := p.runUrgently(ctx, importer, author)
 	result.Warnings = append(result.Warnings, *silence...)
 	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
+	result.Warnings.addKeptTerminations(importer.Effects.Terminations)
 	p.recordComparison(ctx, &result)
-	if err == nil && result.HeldBack == nil && result.Lifted == 0 && result.Ended+result.Rejected == result.Read {
-		result.HeldBack = p.refuseIneffectiveNotice(ctx)
+	if err == nil && result.HeldBack == nil && result.Ended+result.Rejected == result.Read {
+		result.HeldBack = p.reviewNotice(ctx, &result)
 	}
 	return result, suggestOnlyHere(err)
 }

@@ -122,6 +122,10 @@ func (r Lift) selectListings(ctx context.Context, node liftNode, plan *LiftPlan)
 		if plan.Listings, err = findOwnListings(ctx, node, r.Kind, r.Identifier); err == nil && len(plan.Listings) == 0 {
 			err = problem.Errorf("%s: your institution has no shared listing of this identifier to lift", r.Kind)
 		}
+		if terminations, others := splitTerminations(plan.Listings); len(others) > 0 {
+			plan.Listings = others
+			plan.Warnings.addKeptTerminations(terminations)
+		}
 	default:
 		plan.IDs = r.IDs
 		err = r.verifyReporters(ctx, node)
