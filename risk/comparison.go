@@ -1,5 +1,7 @@
 package risk
 
+import "slices"
+
 // Comparison is a query that finds out which reports merely repeat an existing listing.
 // The reporter can then send a much smaller [Extend] command instead of those reports. A
 // Comparison is not replicated: a single node answers it from local state. It is encoded as:
@@ -23,12 +25,28 @@ type Match struct {
 	Extends bool      // whether the report's dates would extend the listing
 }
 
+// Difference says what the network would do with a report that has no [Match].
+type Difference struct {
+	Index int // index in Items of the report's first item
+	// Status is [Created], [Revised] or [Refused]. It can be [Unchanged] or [Extended] if the report repeats a
+	// part of a case, or if a subject has too many listings.
+	Status  Status
+	Refusal Refusal
+	// Listing is the listing that the report would update, or zero. If there are several, it is the last to expire.
+	Listing            ListingID
+	Expiry, SourceDate int64 // of Listing; the expiry ignores the deadline of a complaint
+	EndsOmitted        bool  // the identifiers that the report omits from the case would end
+	IsPartlyListed     bool  // the reporter lists some of the report's identifiers, but not all
+}
+
 // ComparisonResult is the result of a [Comparison]. Size and Time identify the state that was
 // compared. The reporter copies them into its [Extend] command.
 type ComparisonResult struct {
 	Size    uint64  // number of ledger entries
 	Time    int64   // the network's time
 	Matches []Match // in the order of the items
+
+	Differences []Difference // all other reports, in the same order
 }
 
 // Encode returns the bytes that [DecodeComparison] reads. There must be a body for each item.
@@ -72,59 +90,92 @@ func (c *Comparison) Run(st State, ledgerSize uint64, now int64) (ComparisonResu
 	if err := s.loadReportingState(c.Reporter); err != nil {
 		return ComparisonResult{}, err
 	}
+	if c.Reporter == s.net.Hub { // the command may have the signatures that a broad scope requires
+		s.cmd.Signers = slices.Repeat([]Signer{{Reporter: c.Reporter}}, BroadSigners)
+	}
 	result := ComparisonResult{Size: ledgerSize, Time: s.clock.Time}
 	for i, n := 0, 0; i < len(c.Items); i += n {
 		if n = s.countReportItems(i); c.Items[i].Op != ItemPublish {
 			continue
 		}
-		l, err := s.findSameReport(i, n)
-		if _, isRefused := asRefusal(err); err != nil && !isRefused {
+		d, isMatch, err := s.compareReport(i, n)
+		if refusal, isRefused := asRefusal(err); isRefused {
+			d = Difference{Status: Refused, Refusal: refusal}
+		} else if err != nil {
 			return ComparisonResult{}, err
 		}
-		if l != nil {
-			result.Matches = append(result.Matches, Match{Index: i, Listing: l.ID, Extends: l.extendedBy(&c.Items[i])})
+		if d.Index = i; isMatch {
+			result.Matches = append(result.Matches, Match{Index: i, Listing: d.Listing, Extends: d.Status == Extended})
+		} else {
+			result.Differences = append(result.Differences, d)
 		}
 	}
 	return result, nil
 }
 
-// findSameReport returns the listing with the same content and identifiers as a report, or nil if
-// there is none. The report consists of n items, starting at index first.
-func (s *stateMachine) findSameReport(first, n int) (*Listing, error) {
+// compareReport compares the report that consists of n items, starting at index first. isMatch is true if a
+// listing has the same content and identifiers.
+func (s *stateMachine) compareReport(first, n int) (d Difference, isMatch bool, err error) {
 	if n > 1 {
-		return s.findSameCase(ItemID{Leaf: s.leaf, Item: uint16(first)}, n)
+		return s.compareCase(ItemID{Leaf: s.leaf, Item: uint16(first)}, n)
 	}
 	item, body := &s.cmd.Items[first], s.entry.Signed.Bodies[first]
 	if err := s.validatePublication(item); err != nil {
-		return nil, err
+		return d, false, err
 	}
 	key, err := s.readKey(item, body)
 	if err != nil {
-		return nil, err
+		return d, false, err
 	}
-	l, _, err := s.findListingToUpdate(key, item, body)
-	if err != nil || l == nil || len(l.members()) > 1 {
-		return nil, err
+	l, out, err := s.findListingToUpdate(key, item, body)
+	if out.Status == TooManyListings {
+		return Difference{Status: Unchanged}, false, err
+	}
+	if err != nil || l == nil {
+		return Difference{Status: Created}, false, err
 	}
 	previous, err := s.effectiveBody(l.Listing)
-	if err != nil || !sameContent(&l.Item, previous.Data, item, body.Data) {
-		return nil, err
-	}
-	return l.Listing, nil
+	isSame := err == nil && sameContent(&l.Item, previous.Data, item, body.Data)
+	return l.updateBy(item, isSame), isSame && len(l.members()) == 1, err
 }
 
-func (s *stateMachine) findSameCase(firstID ItemID, n int) (*Listing, error) {
-	identifiers, err := s.readReportIdentifiers(firstID, n)
+func (s *stateMachine) compareCase(firstID ItemID, n int) (d Difference, isMatch bool, err error) {
+	parts, err := s.readReportIdentifiers(firstID, n)
 	if err == nil {
-		err = s.findCases(identifiers)
+		err = s.findCases(parts)
 	}
-	if err != nil || identifiers[0].current == nil || len(identifiers[0].current.members()) != n {
-		return nil, err
+	if err != nil {
+		return d, false, err
 	}
-	for i := range identifiers {
-		if isSame, err := s.hasSameContent(&identifiers[i], false); !isSame || !hasMember(identifiers[0].current.members(), identifiers[i].current.ID) {
-			return nil, err
+	isUnlisted := func(p reportIdentifier) bool { return p.current == nil && p.outcome.Status == Created }
+	isListed := func(p reportIdentifier) bool { return !isUnlisted(p) }
+	isPartlyListed := slices.ContainsFunc(parts, isUnlisted) && slices.ContainsFunc(parts, isListed)
+	parts = slices.DeleteFunc(parts, func(p reportIdentifier) bool { return p.outcome.Status == TooManyListings })
+	if len(parts) == 0 {
+		return Difference{Status: Unchanged}, false, nil
+	}
+	var base *reportIdentifier
+	for i, p := range parts {
+		if p.current != nil && (base == nil || p.current.reporterExpiry() > base.current.reporterExpiry()) {
+			base = &parts[i]
 		}
 	}
-	return identifiers[0].current, nil
+	if base == nil {
+		return Difference{Status: Created, IsPartlyListed: isPartlyListed}, false, nil
+	}
+	c, err := s.compareWithCases(parts, base, false)
+	d = base.current.updateBy(&base.item, c.isUnchanged)
+	d.EndsOmitted, d.IsPartlyListed = c.withdrawOmitted, isPartlyListed
+	return d, c.isUnchanged && len(c.omitted) == 0 && len(parts) == n, err
+}
+
+// updateBy describes how a report would update the listing.
+func (l *Listing) updateBy(item *Item, hasSameContent bool) Difference {
+	d := Difference{Status: Unchanged, Listing: l.ID, Expiry: l.reporterExpiry(), SourceDate: l.Item.SourceDate}
+	if !hasSameContent {
+		d.Status = Revised
+	} else if l.extendedBy(item) {
+		d.Status = Extended
+	}
+	return d
 }

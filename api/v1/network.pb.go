@@ -1884,7 +1884,9 @@ type CompareReportsResponse struct {
 	Size   uint64 `protobuf:"varint,1,opt,name=size,proto3" json:"size,omitempty"`
 	TimeMs int64  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// In the order of the items.
-	Matches       []*ReportMatch `protobuf:"bytes,3,rep,name=matches,proto3" json:"matches,omitempty"`
+	Matches []*ReportMatch `protobuf:"bytes,3,rep,name=matches,proto3" json:"matches,omitempty"`
+	// All other reports, in the order of the items. Nodes up to v0.8.0 give none.
+	Differences   []*ReportDifference `protobuf:"bytes,4,rep,name=differences,proto3" json:"differences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1940,6 +1942,128 @@ func (x *CompareReportsResponse) GetMatches() []*ReportMatch {
 	return nil
 }
 
+func (x *CompareReportsResponse) GetDifferences() []*ReportDifference {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
+// ReportDifference says what the network would do with a report that has no match.
+type ReportDifference struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the report's first item.
+	Index uint32 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The numbers of a risk.Status and, if the report would be refused, of a risk.Refusal.
+	Status  uint32 `protobuf:"varint,2,opt,name=status,proto3" json:"status,omitempty"`
+	Refusal uint32 `protobuf:"varint,3,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	// The listing that the report would update, with its end and its source date. All are zero
+	// if there is none.
+	Leaf         uint64 `protobuf:"varint,4,opt,name=leaf,proto3" json:"leaf,omitempty"`
+	Item         uint32 `protobuf:"varint,5,opt,name=item,proto3" json:"item,omitempty"`
+	ExpiresAtMs  int64  `protobuf:"varint,6,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	SourceDateMs int64  `protobuf:"varint,7,opt,name=source_date_ms,json=sourceDateMs,proto3" json:"source_date_ms,omitempty"`
+	// The report would end the listings of the identifiers that it omits from that listing's case.
+	EndsOmitted bool `protobuf:"varint,8,opt,name=ends_omitted,json=endsOmitted,proto3" json:"ends_omitted,omitempty"`
+	// The reporter lists some of the report's identifiers, but not all.
+	PartlyListed  bool `protobuf:"varint,9,opt,name=partly_listed,json=partlyListed,proto3" json:"partly_listed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportDifference) Reset() {
+	*x = ReportDifference{}
+	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportDifference) ProtoMessage() {}
+
+func (x *ReportDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportDifference.ProtoReflect.Descriptor instead.
+func (*ReportDifference) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ReportDifference) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetStatus() uint32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetRefusal() uint32 {
+	if x != nil {
+		return x.Refusal
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetLeaf() uint64 {
+	if x != nil {
+		return x.Leaf
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetItem() uint32 {
+	if x != nil {
+		return x.Item
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetSourceDateMs() int64 {
+	if x != nil {
+		return x.SourceDateMs
+	}
+	return 0
+}
+
+func (x *ReportDifference) GetEndsOmitted() bool {
+	if x != nil {
+		return x.EndsOmitted
+	}
+	return false
+}
+
+func (x *ReportDifference) GetPartlyListed() bool {
+	if x != nil {
+		return x.PartlyListed
+	}
+	return false
+}
+
 // ReportMatch is a report whose listing has the same content.
 type ReportMatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1956,7 +2080,7 @@ type ReportMatch struct {
 
 func (x *ReportMatch) Reset() {
 	*x = ReportMatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	mi := &file_risknet_v1_network_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1968,7 +2092,7 @@ func (x *ReportMatch) String() string {
 func (*ReportMatch) ProtoMessage() {}
 
 func (x *ReportMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[25]
+	mi := &file_risknet_v1_network_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1981,7 +2105,7 @@ func (x *ReportMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMatch.ProtoReflect.Descriptor instead.
 func (*ReportMatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{25}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportMatch) GetIndex() uint32 {
@@ -2042,7 +2166,7 @@ type FindListingsRequest struct {
 
 func (x *FindListingsRequest) Reset() {
 	*x = FindListingsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[26]
+	mi := &file_risknet_v1_network_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2178,7 @@ func (x *FindListingsRequest) String() string {
 func (*FindListingsRequest) ProtoMessage() {}
 
 func (x *FindListingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[26]
+	mi := &file_risknet_v1_network_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2191,7 @@ func (x *FindListingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindListingsRequest.ProtoReflect.Descriptor instead.
 func (*FindListingsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{26}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FindListingsRequest) GetReporter() string {
@@ -2169,7 +2293,7 @@ type FindListingsResponse struct {
 
 func (x *FindListingsResponse) Reset() {
 	*x = FindListingsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[27]
+	mi := &file_risknet_v1_network_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2181,7 +2305,7 @@ func (x *FindListingsResponse) String() string {
 func (*FindListingsResponse) ProtoMessage() {}
 
 func (x *FindListingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[27]
+	mi := &file_risknet_v1_network_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2194,7 +2318,7 @@ func (x *FindListingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindListingsResponse.ProtoReflect.Descriptor instead.
 func (*FindListingsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{27}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FindListingsResponse) GetListings() []*Listing {
@@ -2247,7 +2371,7 @@ type ListChangesRequest struct {
 
 func (x *ListChangesRequest) Reset() {
 	*x = ListChangesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[28]
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2383,7 @@ func (x *ListChangesRequest) String() string {
 func (*ListChangesRequest) ProtoMessage() {}
 
 func (x *ListChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[28]
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2396,7 @@ func (x *ListChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChangesRequest.ProtoReflect.Descriptor instead.
 func (*ListChangesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{28}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListChangesRequest) GetReporter() string {
@@ -2341,7 +2465,7 @@ type ListChangesResponse struct {
 
 func (x *ListChangesResponse) Reset() {
 	*x = ListChangesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2477,7 @@ func (x *ListChangesResponse) String() string {
 func (*ListChangesResponse) ProtoMessage() {}
 
 func (x *ListChangesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2490,7 @@ func (x *ListChangesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChangesResponse.ProtoReflect.Descriptor instead.
 func (*ListChangesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListChangesResponse) GetLeaf() uint64 {
@@ -2451,7 +2575,7 @@ type ListingChange struct {
 
 func (x *ListingChange) Reset() {
 	*x = ListingChange{}
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +2587,7 @@ func (x *ListingChange) String() string {
 func (*ListingChange) ProtoMessage() {}
 
 func (x *ListingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +2600,7 @@ func (x *ListingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListingChange.ProtoReflect.Descriptor instead.
 func (*ListingChange) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListingChange) GetListing() string {
@@ -2563,7 +2687,7 @@ type PreviewUndoRequest struct {
 
 func (x *PreviewUndoRequest) Reset() {
 	*x = PreviewUndoRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2699,7 @@ func (x *PreviewUndoRequest) String() string {
 func (*PreviewUndoRequest) ProtoMessage() {}
 
 func (x *PreviewUndoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2712,7 @@ func (x *PreviewUndoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewUndoRequest.ProtoReflect.Descriptor instead.
 func (*PreviewUndoRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PreviewUndoRequest) GetReporter() string {
@@ -2663,7 +2787,7 @@ type PreviewUndoResponse struct {
 
 func (x *PreviewUndoResponse) Reset() {
 	*x = PreviewUndoResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2799,7 @@ func (x *PreviewUndoResponse) String() string {
 func (*PreviewUndoResponse) ProtoMessage() {}
 
 func (x *PreviewUndoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2812,7 @@ func (x *PreviewUndoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewUndoResponse.ProtoReflect.Descriptor instead.
 func (*PreviewUndoResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PreviewUndoResponse) GetOutcomes() []*Outcome {
@@ -2727,7 +2851,7 @@ type RuleSetsRequest struct {
 
 func (x *RuleSetsRequest) Reset() {
 	*x = RuleSetsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2863,7 @@ func (x *RuleSetsRequest) String() string {
 func (*RuleSetsRequest) ProtoMessage() {}
 
 func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2876,7 @@ func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsRequest.ProtoReflect.Descriptor instead.
 func (*RuleSetsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
 }
 
 type RuleSetsResponse struct {
@@ -2778,7 +2902,7 @@ type RuleSetsResponse struct {
 
 func (x *RuleSetsResponse) Reset() {
 	*x = RuleSetsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2914,7 @@ func (x *RuleSetsResponse) String() string {
 func (*RuleSetsResponse) ProtoMessage() {}
 
 func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2927,7 @@ func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsResponse.ProtoReflect.Descriptor instead.
 func (*RuleSetsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RuleSetsResponse) GetRuleSets() []*RuleSet {
@@ -2879,7 +3003,7 @@ type StagedRules struct {
 
 func (x *StagedRules) Reset() {
 	*x = StagedRules{}
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3015,7 @@ func (x *StagedRules) String() string {
 func (*StagedRules) ProtoMessage() {}
 
 func (x *StagedRules) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3028,7 @@ func (x *StagedRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedRules.ProtoReflect.Descriptor instead.
 func (*StagedRules) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StagedRules) GetVersion() uint32 {
@@ -2953,7 +3077,7 @@ type RuleOff struct {
 
 func (x *RuleOff) Reset() {
 	*x = RuleOff{}
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +3089,7 @@ func (x *RuleOff) String() string {
 func (*RuleOff) ProtoMessage() {}
 
 func (x *RuleOff) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +3102,7 @@ func (x *RuleOff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleOff.ProtoReflect.Descriptor instead.
 func (*RuleOff) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RuleOff) GetRule() string {
@@ -3008,7 +3132,7 @@ type RuleSet struct {
 
 func (x *RuleSet) Reset() {
 	*x = RuleSet{}
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3144,7 @@ func (x *RuleSet) String() string {
 func (*RuleSet) ProtoMessage() {}
 
 func (x *RuleSet) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3157,7 @@ func (x *RuleSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSet.ProtoReflect.Descriptor instead.
 func (*RuleSet) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RuleSet) GetVersion() uint32 {
@@ -3080,7 +3204,7 @@ type RuleSourceRequest struct {
 
 func (x *RuleSourceRequest) Reset() {
 	*x = RuleSourceRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3092,7 +3216,7 @@ func (x *RuleSourceRequest) String() string {
 func (*RuleSourceRequest) ProtoMessage() {}
 
 func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3105,7 +3229,7 @@ func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceRequest.ProtoReflect.Descriptor instead.
 func (*RuleSourceRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RuleSourceRequest) GetVersion() uint32 {
@@ -3125,7 +3249,7 @@ type RuleSourceResponse struct {
 
 func (x *RuleSourceResponse) Reset() {
 	*x = RuleSourceResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3137,7 +3261,7 @@ func (x *RuleSourceResponse) String() string {
 func (*RuleSourceResponse) ProtoMessage() {}
 
 func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3150,7 +3274,7 @@ func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceResponse.ProtoReflect.Descriptor instead.
 func (*RuleSourceResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RuleSourceResponse) GetSource() []byte {
@@ -3175,7 +3299,7 @@ type InstitutionsRequest struct {
 
 func (x *InstitutionsRequest) Reset() {
 	*x = InstitutionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3187,7 +3311,7 @@ func (x *InstitutionsRequest) String() string {
 func (*InstitutionsRequest) ProtoMessage() {}
 
 func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3200,7 +3324,7 @@ func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
 }
 
 type InstitutionsResponse struct {
@@ -3212,7 +3336,7 @@ type InstitutionsResponse struct {
 
 func (x *InstitutionsResponse) Reset() {
 	*x = InstitutionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3224,7 +3348,7 @@ func (x *InstitutionsResponse) String() string {
 func (*InstitutionsResponse) ProtoMessage() {}
 
 func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3237,7 +3361,7 @@ func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *InstitutionsResponse) GetInstitutions() []*Institution {
@@ -3275,7 +3399,7 @@ type Institution struct {
 
 func (x *Institution) Reset() {
 	*x = Institution{}
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3411,7 @@ func (x *Institution) String() string {
 func (*Institution) ProtoMessage() {}
 
 func (x *Institution) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3424,7 @@ func (x *Institution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Institution.ProtoReflect.Descriptor instead.
 func (*Institution) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Institution) GetReporter() string {
@@ -3401,7 +3525,7 @@ type AuthorKey struct {
 
 func (x *AuthorKey) Reset() {
 	*x = AuthorKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3413,7 +3537,7 @@ func (x *AuthorKey) String() string {
 func (*AuthorKey) ProtoMessage() {}
 
 func (x *AuthorKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3426,7 +3550,7 @@ func (x *AuthorKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorKey.ProtoReflect.Descriptor instead.
 func (*AuthorKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AuthorKey) GetId() string {
@@ -3465,7 +3589,7 @@ type PolicyRequest struct {
 
 func (x *PolicyRequest) Reset() {
 	*x = PolicyRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3477,7 +3601,7 @@ func (x *PolicyRequest) String() string {
 func (*PolicyRequest) ProtoMessage() {}
 
 func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3490,7 +3614,7 @@ func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRequest.ProtoReflect.Descriptor instead.
 func (*PolicyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
 }
 
 type PolicyResponse struct {
@@ -3507,7 +3631,7 @@ type PolicyResponse struct {
 
 func (x *PolicyResponse) Reset() {
 	*x = PolicyResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3519,7 +3643,7 @@ func (x *PolicyResponse) String() string {
 func (*PolicyResponse) ProtoMessage() {}
 
 func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3532,7 +3656,7 @@ func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyResponse.ProtoReflect.Descriptor instead.
 func (*PolicyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PolicyResponse) GetPolicy() []byte {
@@ -3564,7 +3688,7 @@ type LivesRequest struct {
 
 func (x *LivesRequest) Reset() {
 	*x = LivesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3576,7 +3700,7 @@ func (x *LivesRequest) String() string {
 func (*LivesRequest) ProtoMessage() {}
 
 func (x *LivesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3589,7 +3713,7 @@ func (x *LivesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesRequest.ProtoReflect.Descriptor instead.
 func (*LivesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
 }
 
 type LivesResponse struct {
@@ -3603,7 +3727,7 @@ type LivesResponse struct {
 
 func (x *LivesResponse) Reset() {
 	*x = LivesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3615,7 +3739,7 @@ func (x *LivesResponse) String() string {
 func (*LivesResponse) ProtoMessage() {}
 
 func (x *LivesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3628,7 +3752,7 @@ func (x *LivesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesResponse.ProtoReflect.Descriptor instead.
 func (*LivesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LivesResponse) GetLives() []*Life {
@@ -3656,7 +3780,7 @@ type Life struct {
 
 func (x *Life) Reset() {
 	*x = Life{}
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3792,7 @@ func (x *Life) String() string {
 func (*Life) ProtoMessage() {}
 
 func (x *Life) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3805,7 @@ func (x *Life) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Life.ProtoReflect.Descriptor instead.
 func (*Life) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Life) GetCode() uint32 {
@@ -3706,7 +3830,7 @@ type InstitutionCodesRequest struct {
 
 func (x *InstitutionCodesRequest) Reset() {
 	*x = InstitutionCodesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3842,7 @@ func (x *InstitutionCodesRequest) String() string {
 func (*InstitutionCodesRequest) ProtoMessage() {}
 
 func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +3855,7 @@ func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
 }
 
 type InstitutionCodesResponse struct {
@@ -3743,7 +3867,7 @@ type InstitutionCodesResponse struct {
 
 func (x *InstitutionCodesResponse) Reset() {
 	*x = InstitutionCodesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3755,7 +3879,7 @@ func (x *InstitutionCodesResponse) String() string {
 func (*InstitutionCodesResponse) ProtoMessage() {}
 
 func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3768,7 +3892,7 @@ func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *InstitutionCodesResponse) GetCodes() *InstitutionCodes {
@@ -3793,7 +3917,7 @@ type InstitutionCodes struct {
 
 func (x *InstitutionCodes) Reset() {
 	*x = InstitutionCodes{}
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3805,7 +3929,7 @@ func (x *InstitutionCodes) String() string {
 func (*InstitutionCodes) ProtoMessage() {}
 
 func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3818,7 +3942,7 @@ func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodes.ProtoReflect.Descriptor instead.
 func (*InstitutionCodes) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *InstitutionCodes) GetVersion() uint32 {
@@ -3854,7 +3978,7 @@ type InstitutionCode struct {
 
 func (x *InstitutionCode) Reset() {
 	*x = InstitutionCode{}
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3866,7 +3990,7 @@ func (x *InstitutionCode) String() string {
 func (*InstitutionCode) ProtoMessage() {}
 
 func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3879,7 +4003,7 @@ func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCode.ProtoReflect.Descriptor instead.
 func (*InstitutionCode) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *InstitutionCode) GetKinds() []string {
@@ -3908,7 +4032,7 @@ type InstitutionName struct {
 
 func (x *InstitutionName) Reset() {
 	*x = InstitutionName{}
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +4044,7 @@ func (x *InstitutionName) String() string {
 func (*InstitutionName) ProtoMessage() {}
 
 func (x *InstitutionName) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4057,7 @@ func (x *InstitutionName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionName.ProtoReflect.Descriptor instead.
 func (*InstitutionName) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *InstitutionName) GetName() string {
@@ -3958,7 +4082,7 @@ type ProtectionsRequest struct {
 
 func (x *ProtectionsRequest) Reset() {
 	*x = ProtectionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3970,7 +4094,7 @@ func (x *ProtectionsRequest) String() string {
 func (*ProtectionsRequest) ProtoMessage() {}
 
 func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3983,7 +4107,7 @@ func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsRequest.ProtoReflect.Descriptor instead.
 func (*ProtectionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
 }
 
 type ProtectionsResponse struct {
@@ -3996,7 +4120,7 @@ type ProtectionsResponse struct {
 
 func (x *ProtectionsResponse) Reset() {
 	*x = ProtectionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4132,7 @@ func (x *ProtectionsResponse) String() string {
 func (*ProtectionsResponse) ProtoMessage() {}
 
 func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4145,7 @@ func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsResponse.ProtoReflect.Descriptor instead.
 func (*ProtectionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ProtectionsResponse) GetHead() *Head {
@@ -4059,7 +4183,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +4195,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +4208,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Protection) GetId() string {
@@ -4172,7 +4296,7 @@ type KeyringRequest struct {
 
 func (x *KeyringRequest) Reset() {
 	*x = KeyringRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4184,7 +4308,7 @@ func (x *KeyringRequest) String() string {
 func (*KeyringRequest) ProtoMessage() {}
 
 func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4197,7 +4321,7 @@ func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringRequest.ProtoReflect.Descriptor instead.
 func (*KeyringRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
 }
 
 type KeyringResponse struct {
@@ -4217,7 +4341,7 @@ type KeyringResponse struct {
 
 func (x *KeyringResponse) Reset() {
 	*x = KeyringResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4229,7 +4353,7 @@ func (x *KeyringResponse) String() string {
 func (*KeyringResponse) ProtoMessage() {}
 
 func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4242,7 +4366,7 @@ func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringResponse.ProtoReflect.Descriptor instead.
 func (*KeyringResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *KeyringResponse) GetKeys() []*TokenKey {
@@ -4290,7 +4414,7 @@ type TokenKey struct {
 
 func (x *TokenKey) Reset() {
 	*x = TokenKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4302,7 +4426,7 @@ func (x *TokenKey) String() string {
 func (*TokenKey) ProtoMessage() {}
 
 func (x *TokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4315,7 +4439,7 @@ func (x *TokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenKey.ProtoReflect.Descriptor instead.
 func (*TokenKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *TokenKey) GetEpoch() uint32 {
@@ -4359,7 +4483,7 @@ type Override struct {
 
 func (x *Override) Reset() {
 	*x = Override{}
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4371,7 +4495,7 @@ func (x *Override) String() string {
 func (*Override) ProtoMessage() {}
 
 func (x *Override) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4384,7 +4508,7 @@ func (x *Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Override.ProtoReflect.Descriptor instead.
 func (*Override) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Override) GetKind() string {
@@ -4466,7 +4590,7 @@ type OverrideOrigin struct {
 
 func (x *OverrideOrigin) Reset() {
 	*x = OverrideOrigin{}
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4602,7 @@ func (x *OverrideOrigin) String() string {
 func (*OverrideOrigin) ProtoMessage() {}
 
 func (x *OverrideOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4615,7 @@ func (x *OverrideOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideOrigin.ProtoReflect.Descriptor instead.
 func (*OverrideOrigin) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OverrideOrigin) GetAtMs() int64 {
@@ -4524,7 +4648,7 @@ type OverrideBatch struct {
 
 func (x *OverrideBatch) Reset() {
 	*x = OverrideBatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4536,7 +4660,7 @@ func (x *OverrideBatch) String() string {
 func (*OverrideBatch) ProtoMessage() {}
 
 func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4549,7 +4673,7 @@ func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatch.ProtoReflect.Descriptor instead.
 func (*OverrideBatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OverrideBatch) GetOverrides() []*Override {
@@ -4571,7 +4695,7 @@ type OverrideBatchResponse struct {
 
 func (x *OverrideBatchResponse) Reset() {
 	*x = OverrideBatchResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4583,7 +4707,7 @@ func (x *OverrideBatchResponse) String() string {
 func (*OverrideBatchResponse) ProtoMessage() {}
 
 func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4596,7 +4720,7 @@ func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatchResponse.ProtoReflect.Descriptor instead.
 func (*OverrideBatchResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *OverrideBatchResponse) GetChanged() uint32 {
@@ -4621,7 +4745,7 @@ type OverridesRequest struct {
 
 func (x *OverridesRequest) Reset() {
 	*x = OverridesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +4757,7 @@ func (x *OverridesRequest) String() string {
 func (*OverridesRequest) ProtoMessage() {}
 
 func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +4770,7 @@ func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesRequest.ProtoReflect.Descriptor instead.
 func (*OverridesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
 }
 
 type OverridesResponse struct {
@@ -4658,7 +4782,7 @@ type OverridesResponse struct {
 
 func (x *OverridesResponse) Reset() {
 	*x = OverridesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +4794,7 @@ func (x *OverridesResponse) String() string {
 func (*OverridesResponse) ProtoMessage() {}
 
 func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +4807,7 @@ func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesResponse.ProtoReflect.Descriptor instead.
 func (*OverridesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *OverridesResponse) GetOverrides() []*Override {
@@ -4708,7 +4832,7 @@ type NodeStatusRequest struct {
 
 func (x *NodeStatusRequest) Reset() {
 	*x = NodeStatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4720,7 +4844,7 @@ func (x *NodeStatusRequest) String() string {
 func (*NodeStatusRequest) ProtoMessage() {}
 
 func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4733,7 +4857,7 @@ func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*NodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *NodeStatusRequest) GetNode() string {
@@ -4829,7 +4953,7 @@ type NodeStatusResponse struct {
 
 func (x *NodeStatusResponse) Reset() {
 	*x = NodeStatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4841,7 +4965,7 @@ func (x *NodeStatusResponse) String() string {
 func (*NodeStatusResponse) ProtoMessage() {}
 
 func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4854,7 +4978,7 @@ func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*NodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *NodeStatusResponse) GetName() string {
@@ -5115,7 +5239,7 @@ type PaymentStatus struct {
 
 func (x *PaymentStatus) Reset() {
 	*x = PaymentStatus{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5127,7 +5251,7 @@ func (x *PaymentStatus) String() string {
 func (*PaymentStatus) ProtoMessage() {}
 
 func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5140,7 +5264,7 @@ func (x *PaymentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentStatus.ProtoReflect.Descriptor instead.
 func (*PaymentStatus) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PaymentStatus) GetMode() string {
@@ -5198,7 +5322,7 @@ type OwnControls struct {
 
 func (x *OwnControls) Reset() {
 	*x = OwnControls{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5334,7 @@ func (x *OwnControls) String() string {
 func (*OwnControls) ProtoMessage() {}
 
 func (x *OwnControls) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5347,7 @@ func (x *OwnControls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnControls.ProtoReflect.Descriptor instead.
 func (*OwnControls) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *OwnControls) GetMissing() bool {
@@ -5276,7 +5400,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5288,7 +5412,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5301,7 +5425,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 type StatusResponse struct {
@@ -5315,7 +5439,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5327,7 +5451,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5340,7 +5464,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -5403,7 +5527,7 @@ type StatusRow struct {
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5415,7 +5539,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5428,7 +5552,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StatusRow) GetName() string {
@@ -5613,7 +5737,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5625,7 +5749,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5638,7 +5762,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -5669,7 +5793,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5681,7 +5805,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5694,7 +5818,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5726,7 +5850,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5738,7 +5862,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5751,7 +5875,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 type BackupPart struct {
@@ -5763,7 +5887,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5775,7 +5899,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5788,7 +5912,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5809,7 +5933,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5821,7 +5945,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5834,7 +5958,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -5861,7 +5985,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5873,7 +5997,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5886,7 +6010,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5906,7 +6030,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5918,7 +6042,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5931,7 +6055,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5964,7 +6088,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5976,7 +6100,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5989,7 +6113,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -6058,7 +6182,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6070,7 +6194,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6083,7 +6207,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -6103,7 +6227,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6115,7 +6239,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[82]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6128,7 +6252,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -6149,7 +6273,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6161,7 +6285,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[83]
+	mi := &file_risknet_v1_network_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6174,7 +6298,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -6197,7 +6321,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6209,7 +6333,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[84]
+	mi := &file_risknet_v1_network_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6222,7 +6346,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{84}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -6253,7 +6377,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6265,7 +6389,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[85]
+	mi := &file_risknet_v1_network_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6278,7 +6402,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{85}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -6338,7 +6462,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6350,7 +6474,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[86]
+	mi := &file_risknet_v1_network_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6363,7 +6487,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{86}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -6488,7 +6612,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6500,7 +6624,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[87]
+	mi := &file_risknet_v1_network_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6513,7 +6637,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{87}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -6537,7 +6661,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[88]
+	mi := &file_risknet_v1_network_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6549,7 +6673,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[88]
+	mi := &file_risknet_v1_network_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6562,7 +6686,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{88}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6598,7 +6722,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_risknet_v1_network_proto_msgTypes[89]
+	mi := &file_risknet_v1_network_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6610,7 +6734,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[89]
+	mi := &file_risknet_v1_network_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6623,7 +6747,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{89}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Recording) GetHoldsMs() int64 {
@@ -6682,7 +6806,7 @@ type CounterMemory struct {
 
 func (x *CounterMemory) Reset() {
 	*x = CounterMemory{}
-	mi := &file_risknet_v1_network_proto_msgTypes[90]
+	mi := &file_risknet_v1_network_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6694,7 +6818,7 @@ func (x *CounterMemory) String() string {
 func (*CounterMemory) ProtoMessage() {}
 
 func (x *CounterMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[90]
+	mi := &file_risknet_v1_network_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6707,7 +6831,7 @@ func (x *CounterMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CounterMemory.ProtoReflect.Descriptor instead.
 func (*CounterMemory) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{90}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CounterMemory) GetBytes() int64 {
@@ -6911,11 +7035,22 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x15CompareReportsRequest\x12\x1e\n" +
 	"\n" +
 	"comparison\x18\x01 \x01(\fR\n" +
-	"comparison\"x\n" +
+	"comparison\"\xb8\x01\n" +
 	"\x16CompareReportsResponse\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\x04R\x04size\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x121\n" +
-	"\amatches\x18\x03 \x03(\v2\x17.risknet.v1.ReportMatchR\amatches\"e\n" +
+	"\amatches\x18\x03 \x03(\v2\x17.risknet.v1.ReportMatchR\amatches\x12>\n" +
+	"\vdifferences\x18\x04 \x03(\v2\x1c.risknet.v1.ReportDifferenceR\vdifferences\"\x94\x02\n" +
+	"\x10ReportDifference\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12\x16\n" +
+	"\x06status\x18\x02 \x01(\rR\x06status\x12\x18\n" +
+	"\arefusal\x18\x03 \x01(\rR\arefusal\x12\x12\n" +
+	"\x04leaf\x18\x04 \x01(\x04R\x04leaf\x12\x12\n" +
+	"\x04item\x18\x05 \x01(\rR\x04item\x12\"\n" +
+	"\rexpires_at_ms\x18\x06 \x01(\x03R\vexpiresAtMs\x12$\n" +
+	"\x0esource_date_ms\x18\a \x01(\x03R\fsourceDateMs\x12!\n" +
+	"\fends_omitted\x18\b \x01(\bR\vendsOmitted\x12#\n" +
+	"\rpartly_listed\x18\t \x01(\bR\fpartlyListed\"e\n" +
 	"\vReportMatch\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
 	"\x04leaf\x18\x02 \x01(\x04R\x04leaf\x12\x12\n" +
@@ -7350,7 +7485,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -7377,214 +7512,216 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*ExportListingsRequest)(nil),    // 22: risknet.v1.ExportListingsRequest
 	(*CompareReportsRequest)(nil),    // 23: risknet.v1.CompareReportsRequest
 	(*CompareReportsResponse)(nil),   // 24: risknet.v1.CompareReportsResponse
-	(*ReportMatch)(nil),              // 25: risknet.v1.ReportMatch
-	(*FindListingsRequest)(nil),      // 26: risknet.v1.FindListingsRequest
-	(*FindListingsResponse)(nil),     // 27: risknet.v1.FindListingsResponse
-	(*ListChangesRequest)(nil),       // 28: risknet.v1.ListChangesRequest
-	(*ListChangesResponse)(nil),      // 29: risknet.v1.ListChangesResponse
-	(*ListingChange)(nil),            // 30: risknet.v1.ListingChange
-	(*PreviewUndoRequest)(nil),       // 31: risknet.v1.PreviewUndoRequest
-	(*PreviewUndoResponse)(nil),      // 32: risknet.v1.PreviewUndoResponse
-	(*RuleSetsRequest)(nil),          // 33: risknet.v1.RuleSetsRequest
-	(*RuleSetsResponse)(nil),         // 34: risknet.v1.RuleSetsResponse
-	(*StagedRules)(nil),              // 35: risknet.v1.StagedRules
-	(*RuleOff)(nil),                  // 36: risknet.v1.RuleOff
-	(*RuleSet)(nil),                  // 37: risknet.v1.RuleSet
-	(*RuleSourceRequest)(nil),        // 38: risknet.v1.RuleSourceRequest
-	(*RuleSourceResponse)(nil),       // 39: risknet.v1.RuleSourceResponse
-	(*InstitutionsRequest)(nil),      // 40: risknet.v1.InstitutionsRequest
-	(*InstitutionsResponse)(nil),     // 41: risknet.v1.InstitutionsResponse
-	(*Institution)(nil),              // 42: risknet.v1.Institution
-	(*AuthorKey)(nil),                // 43: risknet.v1.AuthorKey
-	(*PolicyRequest)(nil),            // 44: risknet.v1.PolicyRequest
-	(*PolicyResponse)(nil),           // 45: risknet.v1.PolicyResponse
-	(*LivesRequest)(nil),             // 46: risknet.v1.LivesRequest
-	(*LivesResponse)(nil),            // 47: risknet.v1.LivesResponse
-	(*Life)(nil),                     // 48: risknet.v1.Life
-	(*InstitutionCodesRequest)(nil),  // 49: risknet.v1.InstitutionCodesRequest
-	(*InstitutionCodesResponse)(nil), // 50: risknet.v1.InstitutionCodesResponse
-	(*InstitutionCodes)(nil),         // 51: risknet.v1.InstitutionCodes
-	(*InstitutionCode)(nil),          // 52: risknet.v1.InstitutionCode
-	(*InstitutionName)(nil),          // 53: risknet.v1.InstitutionName
-	(*ProtectionsRequest)(nil),       // 54: risknet.v1.ProtectionsRequest
-	(*ProtectionsResponse)(nil),      // 55: risknet.v1.ProtectionsResponse
-	(*Protection)(nil),               // 56: risknet.v1.Protection
-	(*KeyringRequest)(nil),           // 57: risknet.v1.KeyringRequest
-	(*KeyringResponse)(nil),          // 58: risknet.v1.KeyringResponse
-	(*TokenKey)(nil),                 // 59: risknet.v1.TokenKey
-	(*Override)(nil),                 // 60: risknet.v1.Override
-	(*OverrideOrigin)(nil),           // 61: risknet.v1.OverrideOrigin
-	(*OverrideBatch)(nil),            // 62: risknet.v1.OverrideBatch
-	(*OverrideBatchResponse)(nil),    // 63: risknet.v1.OverrideBatchResponse
-	(*OverridesRequest)(nil),         // 64: risknet.v1.OverridesRequest
-	(*OverridesResponse)(nil),        // 65: risknet.v1.OverridesResponse
-	(*NodeStatusRequest)(nil),        // 66: risknet.v1.NodeStatusRequest
-	(*NodeStatusResponse)(nil),       // 67: risknet.v1.NodeStatusResponse
-	(*PaymentStatus)(nil),            // 68: risknet.v1.PaymentStatus
-	(*OwnControls)(nil),              // 69: risknet.v1.OwnControls
-	(*StatusRequest)(nil),            // 70: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 71: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 72: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 73: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 74: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 75: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 76: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 77: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 78: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 79: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 80: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 81: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 82: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 83: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 84: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 85: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 86: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 87: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 88: risknet.v1.CosignResponse
-	(*Recording)(nil),                // 89: risknet.v1.Recording
-	(*CounterMemory)(nil),            // 90: risknet.v1.CounterMemory
-	nil,                              // 91: risknet.v1.OwnControls.SharedSettingsEntry
-	(*Head)(nil),                     // 92: risknet.v1.Head
-	(*Scope)(nil),                    // 93: risknet.v1.Scope
-	(*Exit)(nil),                     // 94: risknet.v1.Exit
-	(*Taken)(nil),                    // 95: risknet.v1.Taken
+	(*ReportDifference)(nil),         // 25: risknet.v1.ReportDifference
+	(*ReportMatch)(nil),              // 26: risknet.v1.ReportMatch
+	(*FindListingsRequest)(nil),      // 27: risknet.v1.FindListingsRequest
+	(*FindListingsResponse)(nil),     // 28: risknet.v1.FindListingsResponse
+	(*ListChangesRequest)(nil),       // 29: risknet.v1.ListChangesRequest
+	(*ListChangesResponse)(nil),      // 30: risknet.v1.ListChangesResponse
+	(*ListingChange)(nil),            // 31: risknet.v1.ListingChange
+	(*PreviewUndoRequest)(nil),       // 32: risknet.v1.PreviewUndoRequest
+	(*PreviewUndoResponse)(nil),      // 33: risknet.v1.PreviewUndoResponse
+	(*RuleSetsRequest)(nil),          // 34: risknet.v1.RuleSetsRequest
+	(*RuleSetsResponse)(nil),         // 35: risknet.v1.RuleSetsResponse
+	(*StagedRules)(nil),              // 36: risknet.v1.StagedRules
+	(*RuleOff)(nil),                  // 37: risknet.v1.RuleOff
+	(*RuleSet)(nil),                  // 38: risknet.v1.RuleSet
+	(*RuleSourceRequest)(nil),        // 39: risknet.v1.RuleSourceRequest
+	(*RuleSourceResponse)(nil),       // 40: risknet.v1.RuleSourceResponse
+	(*InstitutionsRequest)(nil),      // 41: risknet.v1.InstitutionsRequest
+	(*InstitutionsResponse)(nil),     // 42: risknet.v1.InstitutionsResponse
+	(*Institution)(nil),              // 43: risknet.v1.Institution
+	(*AuthorKey)(nil),                // 44: risknet.v1.AuthorKey
+	(*PolicyRequest)(nil),            // 45: risknet.v1.PolicyRequest
+	(*PolicyResponse)(nil),           // 46: risknet.v1.PolicyResponse
+	(*LivesRequest)(nil),             // 47: risknet.v1.LivesRequest
+	(*LivesResponse)(nil),            // 48: risknet.v1.LivesResponse
+	(*Life)(nil),                     // 49: risknet.v1.Life
+	(*InstitutionCodesRequest)(nil),  // 50: risknet.v1.InstitutionCodesRequest
+	(*InstitutionCodesResponse)(nil), // 51: risknet.v1.InstitutionCodesResponse
+	(*InstitutionCodes)(nil),         // 52: risknet.v1.InstitutionCodes
+	(*InstitutionCode)(nil),          // 53: risknet.v1.InstitutionCode
+	(*InstitutionName)(nil),          // 54: risknet.v1.InstitutionName
+	(*ProtectionsRequest)(nil),       // 55: risknet.v1.ProtectionsRequest
+	(*ProtectionsResponse)(nil),      // 56: risknet.v1.ProtectionsResponse
+	(*Protection)(nil),               // 57: risknet.v1.Protection
+	(*KeyringRequest)(nil),           // 58: risknet.v1.KeyringRequest
+	(*KeyringResponse)(nil),          // 59: risknet.v1.KeyringResponse
+	(*TokenKey)(nil),                 // 60: risknet.v1.TokenKey
+	(*Override)(nil),                 // 61: risknet.v1.Override
+	(*OverrideOrigin)(nil),           // 62: risknet.v1.OverrideOrigin
+	(*OverrideBatch)(nil),            // 63: risknet.v1.OverrideBatch
+	(*OverrideBatchResponse)(nil),    // 64: risknet.v1.OverrideBatchResponse
+	(*OverridesRequest)(nil),         // 65: risknet.v1.OverridesRequest
+	(*OverridesResponse)(nil),        // 66: risknet.v1.OverridesResponse
+	(*NodeStatusRequest)(nil),        // 67: risknet.v1.NodeStatusRequest
+	(*NodeStatusResponse)(nil),       // 68: risknet.v1.NodeStatusResponse
+	(*PaymentStatus)(nil),            // 69: risknet.v1.PaymentStatus
+	(*OwnControls)(nil),              // 70: risknet.v1.OwnControls
+	(*StatusRequest)(nil),            // 71: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 72: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 73: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 74: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 75: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 76: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 77: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 78: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 79: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 80: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 81: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 82: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 83: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 84: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 85: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 86: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 87: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 88: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 89: risknet.v1.CosignResponse
+	(*Recording)(nil),                // 90: risknet.v1.Recording
+	(*CounterMemory)(nil),            // 91: risknet.v1.CounterMemory
+	nil,                              // 92: risknet.v1.OwnControls.SharedSettingsEntry
+	(*Head)(nil),                     // 93: risknet.v1.Head
+	(*Scope)(nil),                    // 94: risknet.v1.Scope
+	(*Exit)(nil),                     // 95: risknet.v1.Exit
+	(*Taken)(nil),                    // 96: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	92, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	93, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	92, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	93, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	92, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	93, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	93, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	94, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	21, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	94, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	95, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	95, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	96, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	20, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	19, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	17, // 15: risknet.v1.Listing.sides:type_name -> risknet.v1.Sides
 	18, // 16: risknet.v1.Sides.witnesses:type_name -> risknet.v1.PayeeWitness
-	25, // 17: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
-	16, // 18: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	92, // 19: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
-	30, // 20: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
-	6,  // 21: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
-	37, // 22: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
-	36, // 23: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
-	35, // 24: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
-	37, // 25: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
-	42, // 26: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
-	43, // 27: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
-	48, // 28: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
-	51, // 29: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
-	52, // 30: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
-	53, // 31: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	92, // 32: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
-	56, // 33: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	93, // 34: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
-	59, // 35: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	93, // 36: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
-	51, // 37: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
-	14, // 38: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	93, // 39: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	61, // 40: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
-	60, // 41: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	60, // 42: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	89, // 43: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
-	69, // 44: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
-	90, // 45: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
-	68, // 46: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
-	91, // 47: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
-	72, // 48: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	89, // 49: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
-	69, // 50: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
-	90, // 51: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
-	68, // 52: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
-	83, // 53: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	85, // 54: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	86, // 55: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	93, // 56: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	93, // 57: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 58: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 59: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 60: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 61: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	22, // 62: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	26, // 63: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	28, // 64: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	31, // 65: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
-	23, // 66: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	33, // 67: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	38, // 68: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	40, // 69: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	44, // 70: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	46, // 71: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	54, // 72: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	49, // 73: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 74: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	57, // 75: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	60, // 76: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	60, // 77: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	64, // 78: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	64, // 79: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	83, // 80: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	62, // 81: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	62, // 82: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	66, // 83: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	70, // 84: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	75, // 85: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	77, // 86: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 87: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	73, // 88: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	79, // 89: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	81, // 90: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	87, // 91: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	83, // 92: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	84, // 93: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 94: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 95: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 96: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 97: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 98: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	27, // 99: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	29, // 100: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	32, // 101: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
-	24, // 102: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	34, // 103: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	39, // 104: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	41, // 105: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	45, // 106: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	47, // 107: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	55, // 108: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	50, // 109: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 110: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	58, // 111: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	65, // 112: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	65, // 113: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	65, // 114: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	65, // 115: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	85, // 116: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	63, // 117: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	63, // 118: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	67, // 119: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	71, // 120: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	76, // 121: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	78, // 122: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 123: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	74, // 124: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	80, // 125: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	82, // 126: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	88, // 127: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	85, // 128: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	85, // 129: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	94, // [94:130] is the sub-list for method output_type
-	58, // [58:94] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	26, // 17: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
+	25, // 18: risknet.v1.CompareReportsResponse.differences:type_name -> risknet.v1.ReportDifference
+	16, // 19: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
+	93, // 20: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	31, // 21: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
+	6,  // 22: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
+	38, // 23: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
+	37, // 24: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
+	36, // 25: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
+	38, // 26: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
+	43, // 27: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
+	44, // 28: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
+	49, // 29: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
+	52, // 30: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
+	53, // 31: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
+	54, // 32: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
+	93, // 33: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	57, // 34: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
+	94, // 35: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	60, // 36: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
+	94, // 37: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	52, // 38: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
+	14, // 39: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
+	94, // 40: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	62, // 41: risknet.v1.Override.origin:type_name -> risknet.v1.OverrideOrigin
+	61, // 42: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	61, // 43: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	90, // 44: risknet.v1.NodeStatusResponse.recording:type_name -> risknet.v1.Recording
+	70, // 45: risknet.v1.NodeStatusResponse.own_controls:type_name -> risknet.v1.OwnControls
+	91, // 46: risknet.v1.NodeStatusResponse.counters:type_name -> risknet.v1.CounterMemory
+	69, // 47: risknet.v1.NodeStatusResponse.payments:type_name -> risknet.v1.PaymentStatus
+	92, // 48: risknet.v1.OwnControls.shared_settings:type_name -> risknet.v1.OwnControls.SharedSettingsEntry
+	73, // 49: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	90, // 50: risknet.v1.StatusRow.recording:type_name -> risknet.v1.Recording
+	70, // 51: risknet.v1.StatusRow.own_controls:type_name -> risknet.v1.OwnControls
+	91, // 52: risknet.v1.StatusRow.counters:type_name -> risknet.v1.CounterMemory
+	69, // 53: risknet.v1.StatusRow.payments:type_name -> risknet.v1.PaymentStatus
+	84, // 54: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	86, // 55: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	87, // 56: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	94, // 57: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	94, // 58: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 59: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 60: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 61: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 62: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	22, // 63: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	27, // 64: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	29, // 65: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	32, // 66: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	23, // 67: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	34, // 68: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	39, // 69: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	41, // 70: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	45, // 71: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	47, // 72: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	55, // 73: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	50, // 74: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 75: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	58, // 76: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	61, // 77: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	61, // 78: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	65, // 79: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	65, // 80: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	84, // 81: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	63, // 82: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	63, // 83: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	67, // 84: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	71, // 85: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	76, // 86: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	78, // 87: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 88: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	74, // 89: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	80, // 90: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	82, // 91: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	88, // 92: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	84, // 93: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	85, // 94: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 95: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 96: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 97: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 98: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 99: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	28, // 100: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	30, // 101: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	33, // 102: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	24, // 103: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	35, // 104: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	40, // 105: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	42, // 106: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	46, // 107: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	48, // 108: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	56, // 109: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	51, // 110: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 111: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	59, // 112: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	66, // 113: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	66, // 114: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	66, // 115: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	66, // 116: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	86, // 117: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	64, // 118: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	64, // 119: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	68, // 120: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	72, // 121: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	77, // 122: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	79, // 123: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 124: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	75, // 125: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	81, // 126: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	83, // 127: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	89, // 128: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	86, // 129: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	86, // 130: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	95, // [95:131] is the sub-list for method output_type
+	59, // [59:95] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -7594,16 +7731,16 @@ func file_risknet_v1_network_proto_init() {
 	}
 	file_risknet_v1_common_proto_init()
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[26].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[67].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[72].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[27].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[68].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[73].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   92,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

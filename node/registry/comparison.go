@@ -25,5 +25,12 @@ func (s *Service) CompareReports(_ context.Context, req *apiv1.CompareReportsReq
 	for _, m := range result.Matches {
 		response.Matches = append(response.Matches, &apiv1.ReportMatch{Index: uint32(m.Index), Leaf: m.Listing.Leaf, Item: uint32(m.Listing.Item), Extends: m.Extends})
 	}
+	for _, d := range result.Differences {
+		response.Differences = append(response.Differences, &apiv1.ReportDifference{
+			Index: uint32(d.Index), Status: uint32(d.Status), Refusal: uint32(d.Refusal), EndsOmitted: d.EndsOmitted,
+			Leaf: d.Listing.Leaf, Item: uint32(d.Listing.Item), ExpiresAtMs: d.Expiry, SourceDateMs: d.SourceDate,
+			PartlyListed: d.IsPartlyListed,
+		})
+	}
 	return response, nil
 }
