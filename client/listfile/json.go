@@ -154,7 +154,12 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
-		keep = r.fillRow(row, cellAt)
+		if keep = r.fillRow(row, cellAt); keep && r.onlyRemoved {
+			for _, key := range slices.Concat(r.layout.titles, r.Unused) {
+				text, _ := scalarText(object[key])
+				r.watchNoticeCell(key, text)
+			}
+		}
 		r.setRowZone(row, cellAt)
 		return keep
 	case r.options.isUnitOrZone(unknownKey):

@@ -48,6 +48,9 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 		return row, true, nil
 	}
 	keep = r.fillRow(&row, cellAt)
+	for col := 0; keep && r.onlyRemoved && col < len(r.layout.titles); col++ {
+		r.watchNoticeCell(r.layout.titles[col], cellAt(col))
+	}
 	r.setRowZone(&row, cellAt)
 	if r.lines.rows != nil && r.lines.rows.book.countsFrom1904 {
 		r.convert1904Dates(row.Cells)

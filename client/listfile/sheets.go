@@ -146,6 +146,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		}
 		rows.skipCounts = r.skipCounts
 		rows.unknownStatuses = r.unknownStatuses
+		rows.notice = r.notice
 		r.laterSheets = append(r.laterSheets, sheet)
 		r.OtherSheets = slices.DeleteFunc(r.OtherSheets, func(other string) bool { return other == name })
 	}

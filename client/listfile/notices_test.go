@@ -1,0 +1,85 @@
+package listfile
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func openBlacklist(t *testing.T, text string, o RowOptions) (r *RowReader, rows []Row) {
+	t.Helper()
+	o.Format, o.Guess, o.Fields = FormatCSV, true, strings.Fields("merchant note advice delisted expires")
+	r, err := NewRowReader(strings.NewReader(text), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for row, err := r.Next(); err == nil; row, err = r.Next() {
+		rows = append(rows, row)
+	}
+	return r, rows
+}
+
+func TestMixedNoticesAreRefused(t *testing.T) {
+	for columns, isRefused := range map[string]bool{ // the titles and two rows
+		"审核结果|通过|不通过":                            true,
+		"审核结果（必填）|通过|":                           true,
+		"复核意见|同意|驳回":                             true,
+		"结论|成立|不成立":                              true,
+		"是否同意|是|否":                               true,
+		"审批状态|已批准|已驳回":                           true,
+		"Review Result|approved|rejected":        true,
+		"decision|granted|denied":                true,
+		"解除日期,审核结果|2026-01-05,通过|2026-01-05,不通过": true,
+		"备注|解除|维持":                               true,
+		"remark|2026-01-05|":                     true,
+		"处置|解除|维持":                               true,
+		"审核结果|通过| 通过":                            false,
+		"解除日期,审核结果|2026-01-05,通过|,不通过":           false,
+		"解除日期,备注|2026-01-05,误报|2026-01-05,已整改":   false,
+		"审核人,审核日期,决定书编号|张三,2026-01-05,1|李四,2026-01-06,2":          false,
+		"decision date,decision reason|2026-01-05,a|2026-01-06,b": false,
+		"分公司,解除原因,备注|杭州,已整改,材料齐全|宁波,误报,已回访":                       false,
+	} {
+		lines := strings.Split(columns, "|")
+		text := "商户号," + lines[0] + "\n0102/A," + lines[1] + "\n0102/B," + lines[2] + "\n"
+		r, _ := openBlacklist(t, text, RowOptions{OnlyRemoved: true})
+		if err := r.RefuseMixedNotice(); (err != nil) != isRefused {
+			t.Errorf("%s: got %v", columns, err)
+		}
+		titles := strings.Split(lines[0], ",")
+		r, _ = openBlacklist(t, text, RowOptions{OnlyRemoved: true, Columns: []Column{{Name: titles[len(titles)-1], Field: "-"}}})
+		if err := r.RefuseMixedNotice(); err != nil {
+			t.Errorf("%s, without the last column: %v", columns, err)
+		}
+	}
+	r, _ := openBlacklist(t, `{"merchant":"0102/A","verdict":"ok"}`+"\n"+`{"merchant":"0102/B"}`+"\n", RowOptions{OnlyRemoved: true})
+	if r.RefuseMixedNotice() == nil {
+		t.Error("a verdict in JSON is not noticed")
+	}
+}
+
+func TestNeverIsNoDateOfRemoval(t *testing.T) {
+	never := []string{
+		"0", "0.0", "0000-00-00 00:00:00", "1970-01-01 08:00:00", "1970-01-01T00:00:00Z", "1970/1/1 8:00", "1969-12-31 19:00:00", "19700101", "1970年1月1日",
+		"01/01/1970", "1900-01-01", "1899-12-30", "0001-01-01T00:00:00Z", "1753-01-01 00:00:00.000", "1/1/1900", "19000101000000", "25569", "-28800",
+	}
+	for _, hours := range []int{-5, 0, 8} {
+		o := RowOptions{Zone: time.FixedZone("", hours*3600)}
+		for _, title := range []string{"删除时间", "deleted"} {
+			for _, cell := range never {
+				text := "merchant," + title + "\n0102/A," + cell + "\n"
+				o.OnlyRemoved = false
+				if r, rows := openBlacklist(t, text, o); len(rows) != 1 || strings.Join(rows[0].Cells, "") != "0102/A" || len(r.UnknownStatusValues) > 0 {
+					t.Errorf("%s %q in UTC%+d: an import reads %v", title, cell, hours, rows)
+				}
+				o.OnlyRemoved = true
+				if _, rows := openBlacklist(t, text+"0102/B,1971-01-01\n", o); len(rows) != 1 || rows[0].Cells[0] != "0102/B" {
+					t.Errorf("%s %q in UTC%+d: a lift reads %v", title, cell, hours, rows)
+				}
+			}
+		}
+	}
+	if _, rows := openBlacklist(t, "merchant,expires\n0102/A,1970-01-01\n", RowOptions{}); rows[0].Cells[1] == "" {
+		t.Error("an expiry in 1970 is read as no date")
+	}
+}
