@@ -108,25 +108,13 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		}
 	}
 	parts = run.addAccountCard(report, parts)
-	if last := &parts[len(parts)-1]; last.isAddedCard {
-		subjects = append(subjects, last.subject)
-	}
 	if err := run.buildCase(report, parts); err != nil {
 		if exportErr, ok := errors.AsType[*exportError](err); ok {
 			return exportErr.error
 		}
 		return run.reject(row, err)
 	}
-	// run.To is nil in a dry run.
-	switch {
-	case isRepeated && (rows.IgnoresDuplicates() || run.To == nil):
-		run.count(&run.result.Unchanged)
-	case run.To == nil:
-		return run.countDryRun(report, subjects...)
-	default:
-		return run.enqueueRecord(row, report, parts)
-	}
-	return nil
+	return run.acceptRecord(rows, row, report, parts, isRepeated)
 }
 
 // exportError is a failure to download the ended listings from the node. It aborts the import.
@@ -174,12 +162,9 @@ func (run *importRun) recordCase(report *Report, parts []casePart) (isRepeated b
 	return isRepeated
 }
 
-// outcomesByRecord returns one outcome per record of the command, merging the outcomes within each
-// case.
-func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (rows []Row, recordOutcomes []*apiv1.Outcome) {
-	if !slices.ContainsFunc(c.items, continuesCase) {
-		return c.sourceRows, outcomes
-	}
+// outcomesByRecord returns the first index and the outcome of each record of the command, merging the
+// outcomes within each case.
+func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (starts []int, recordOutcomes []*apiv1.Outcome) {
 	for start := 0; start < len(c.items); {
 		end := reportEnd(c.items, start)
 		merged := outcomes[start]
@@ -196,11 +181,11 @@ func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (rows []Row
 		if suspended && !merged.Suspended {
 			merged = &apiv1.Outcome{Status: merged.Status, Refusal: merged.Refusal, Listing: merged.Listing, Suspended: true}
 		}
-		rows = append(rows, c.sourceRows[start])
+		starts = append(starts, start)
 		recordOutcomes = append(recordOutcomes, merged)
 		start = end
 	}
-	return rows, recordOutcomes
+	return starts, recordOutcomes
 }
 
 func continuesCase(item risk.Item) bool { return item.Op == risk.ItemAddIdentifier }

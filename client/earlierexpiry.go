@@ -22,6 +22,7 @@ func (run *importRun) fitExpiry(parts []casePart, tokens [][]risk.TokenLookup) e
 			latest = max(latest, r[0].expiry)
 		}
 	}
+	parts[0].expirySource.ListingExpiry = latest
 	item := &parts[0].item
 	isDefault := run.HasDefaultExpiry && item.Expiry == run.Template.Item.Expiry // a column can set another
 	if isDefault && latest > item.Expiry {
@@ -67,9 +68,7 @@ func (run *importRun) findReportsForExpiry(parts []casePart, tokens [][]risk.Tok
 		return continuedReports(matches, parts), err
 	}
 	if tokens == nil {
-		for i := range parts {
-			tokens = append(tokens, []risk.TokenLookup{parts[i].token})
-		}
+		tokens = keyTokens(parts)
 	}
 	index, err := run.lookupEarlierListings(parts, tokens)
 	if err != nil {

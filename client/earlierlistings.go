@@ -23,6 +23,7 @@ type earlierListing struct {
 	advice     risk.Advice
 	decision   decided.Decision
 	ruling     string // see package rulingstate; always None before protocol 11
+	complaint  string // the ID of the newest one
 	isVictim   bool
 	isCurrent  bool
 }
@@ -52,6 +53,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
 		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs, sourceDate: l.SourceDateMs,
 		decision: decided.Of(l, now), isVictim: l.Role == risk.CaseRoleVictim.String(), isCurrent: !decided.HasEnded(l, now),
+		complaint: l.Complaint,
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
 		e.source = current
@@ -140,6 +142,24 @@ func (run *importRun) lookupOwnListings(parts []casePart, tokens [][]risk.TokenL
 		}
 	}
 	return nil
+}
+
+// allTokens returns each identifier's tokens, the newest first.
+func (run *importRun) allTokens(parts []casePart) [][]risk.TokenLookup {
+	tokens := make([][]risk.TokenLookup, len(parts))
+	for i := range parts {
+		tokens[i] = append([]risk.TokenLookup{parts[i].token}, run.Keys.ring.ReplacedTokens(parts[i].subject)...)
+	}
+	return tokens
+}
+
+// keyTokens returns the token with which each identifier is sent. A node finds listings by the token alone.
+func keyTokens(parts []casePart) [][]risk.TokenLookup {
+	tokens := make([][]risk.TokenLookup, len(parts))
+	for i := range parts {
+		tokens[i] = []risk.TokenLookup{{Token: parts[i].key.token}}
+	}
+	return tokens
 }
 
 // storedForms returns a token, and the [risk.Mark] that replaces it some time after a clearing.

@@ -231,6 +231,7 @@ func (run *importRun) sendExtension(buffer *importBuffer, command *risk.Extend, 
 			buffer.notExtended = append(buffer.notExtended, l.record)
 		case outcome.Status == risk.Extended.String() && !isRepeated:
 			run.result.Extended++
+			run.changes.Extended++
 		default:
 			run.result.Unchanged++
 		}

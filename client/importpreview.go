@@ -196,14 +196,15 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 	dryRun.Standing = nil
 	dryRun.Sync = false
 	dryRun.Own = nil
+	dryRun.Effects = nil
 	dryRun.Reject = nil
 	dryRun.Progress = nil
 	dryRun.Stage = nil
-	dryRun.onRecord = func(report *Report, subjects []token.Subject) error {
+	dryRun.onRecord = func(report *Report, parts []casePart) error {
 		if !report.canStopPayments() {
 			return nil
 		}
-		for _, batch := range s.add(subjects) {
+		for _, batch := range s.add(parts) {
 			send(batch)
 		}
 		return groupCtx.Err()
@@ -225,21 +226,22 @@ func (r *Report) canStopPayments() bool {
 }
 
 // add appends a record's identifiers to the batches, and returns any batches that are now full.
-func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
-	tokens := s.keys.findingTokens(subjects[0]) // includes older keys, to match older payments
-	first := recordIdentity{subjects[0].Kind, tokens[0].Token}
+func (s *forecastSearch) add(parts []casePart) (full []*tokenBatch) {
+	tokens := s.keys.findingTokens(parts[0].subject) // includes older keys, to match older payments
+	first := recordIdentity{parts[0].subject.Kind, tokens[0].Token}
 	if s.seenRecords[first] {
 		return nil
 	}
 	s.seenRecords[first] = true
 	if s.forecast.Subjects == 0 {
-		s.forecast.Kind = subjects[0].Kind
-	} else if s.forecast.Kind != subjects[0].Kind {
+		s.forecast.Kind = parts[0].subject.Kind
+	} else if s.forecast.Kind != parts[0].subject.Kind {
 		s.forecast.Kind = 0
 	}
 	s.forecast.Subjects++
 	subjectNumber := s.forecast.Subjects
-	for i, subject := range subjects {
+	for i := range parts {
+		subject := parts[i].subject
 		if i > 0 {
 			tokens = s.keys.findingTokens(subject)
 		}
@@ -352,6 +354,13 @@ func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison
 			Extends: match.Extends,
 		})
 	}
+	for _, d := range response.GetDifferences() {
+		result.Differences = append(result.Differences, risk.Difference{
+			Index: int(d.Index), Status: risk.Status(d.Status), Refusal: risk.Refusal(d.Refusal),
+			Listing: risk.ListingID{Leaf: d.Leaf, Item: uint16(d.Item)}, Expiry: d.ExpiresAtMs, SourceDate: d.SourceDateMs,
+			EndsOmitted: d.EndsOmitted, IsPartlyListed: d.PartlyListed,
+		})
+	}
 	return result, err
 }
 
@@ -429,14 +438,15 @@ func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 	if run.mustHoldRecords() {
 		return run.hold(command, isLast)
 	}
-	if run.Comparer == nil && len(run.comparing) == 0 && run.recordBuffer == nil || isLast && run.submitted == 0 {
+	if run.To == nil || run.Comparer == nil && len(run.comparing) == 0 && run.recordBuffer == nil || isLast && run.submitted == 0 {
 		return run.sendUnbuffered(command)
 	}
 	compared := &comparedCommand{pendingCommand: command, done: make(chan struct{})}
 	run.comparing = append(run.comparing, compared)
 	run.submitted++
 	comparer := run.Comparer
-	if comparer != nil && len(command.items) > 0 && (run.misses < sampleEvery || run.submitted%sampleEvery == 0) {
+	mayHaveCleared := run.node != nil && slices.ContainsFunc(command.items, continuesCase) // see omitCleared
+	if comparer != nil && len(command.items) > 0 && (mayHaveCleared || run.misses < sampleEvery || run.submitted%sampleEvery == 0) {
 		go func() {
 			defer close(compared.done)
 			compared.result, compared.err = comparer.CompareReports(run.ctx, run.comparisonOf(command))
@@ -465,8 +475,8 @@ func (run *importRun) finishComparisons(maxPending int) error {
 			run.Comparer = nil
 			command.result = risk.ComparisonResult{}
 		}
-		matches := run.usableMatches(&command.result)
-		if err := run.correctExpiries(command.pendingCommand, matches); err != nil {
+		matches, err := run.correctRecords(command.pendingCommand, &command.result)
+		if err != nil {
 			return err
 		}
 		if run.recordBuffer == nil && len(matches) >= minListingsPerExtend {
@@ -485,9 +495,15 @@ func (run *importRun) finishComparisons(maxPending int) error {
 	return run.ctx.Err()
 }
 
-// usableMatches returns the matches by item index. It drops listings that were created after the
-// ledger had comparedLedgerSize entries, because every Extend command refers to that ledger state.
-func (run *importRun) usableMatches(result *risk.ComparisonResult) map[int]risk.Match {
+// comparedRecords is the result of a comparison by item index. A record in neither map is not known.
+type comparedRecords struct {
+	matches     map[int]risk.Match
+	differences map[int]*risk.Difference
+}
+
+// indexComparison drops the matches of listings that were created after the ledger had
+// comparedLedgerSize entries, because every Extend command refers to that ledger state.
+func (run *importRun) indexComparison(result *risk.ComparisonResult) comparedRecords {
 	if result.Size > 0 && (run.comparedLedgerSize == 0 || result.Size < run.comparedLedgerSize) {
 		run.comparedLedgerSize, run.comparedTime = result.Size, result.Time
 	}
@@ -497,7 +513,11 @@ func (run *importRun) usableMatches(result *risk.ComparisonResult) map[int]risk.
 			matches[match.Index] = match
 		}
 	}
-	return matches
+	differences := make(map[int]*risk.Difference, len(result.Differences))
+	for i, d := range result.Differences {
+		differences[d.Index] = &result.Differences[i]
+	}
+	return comparedRecords{matches, differences}
 }
 
 // startBuffering starts buffering in a temporary file. If that fails, the rest of the file is sent as

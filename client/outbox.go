@@ -225,6 +225,10 @@ func (run *importRun) send(command *pendingCommand) {
 	if len(command.items) == 0 {
 		return
 	}
+	if run.preview != nil {
+		run.group.Go(func() error { return run.predictOutcomes(command) })
+		return
+	}
 	for _, key := range command.keys {
 		run.waitForCommandAbout(key)
 	}
@@ -283,17 +287,18 @@ func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Rece
 		return problem.Errorf("import: the node returned %d outcomes for %d lines; run the import again",
 			len(receipt.Outcomes), len(command.items))
 	}
-	lines, outcomes := command.outcomesByRecord(receipt.Outcomes)
+	starts, outcomes := command.outcomesByRecord(receipt.Outcomes)
 	for i, outcome := range outcomes {
 		if outcome.Status == risk.Refused.String() {
-			if err := run.reject(lines[i], refusal(outcome.Refusal)); err != nil {
+			if err := run.reject(command.sourceRows[starts[i]], refusal(outcome.Refusal)); err != nil {
 				return err
 			}
 		}
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	for _, outcome := range outcomes {
+	for i, outcome := range outcomes {
+		run.countChange(command, starts[i], outcome.Status)
 		if outcome.Suspended {
 			run.result.Suspended++
 		}
@@ -321,6 +326,11 @@ func (run *importRun) reject(row Row, reason error) error {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	run.result.Rejected++
+	return run.notifyReject(row, reason)
+}
+
+// notifyReject passes a rejected record to [Importer.Reject]. The caller holds run.mu.
+func (run *importRun) notifyReject(row Row, reason error) error {
 	if run.Reject == nil {
 		return nil
 	}
@@ -357,6 +367,13 @@ func (c *pendingCommand) parts(start, end int) (parts []casePart) {
 		parts = append(parts, casePart{key: c.keys[i], item: c.items[i], body: c.bodies[i], expirySource: c.expirySources[i]})
 	}
 	return parts
+}
+
+func (c *pendingCommand) countRecords() (n int) {
+	for start := 0; start < len(c.items); start = reportEnd(c.items, start) {
+		n++
+	}
+	return n
 }
 
 // remove removes the items from start to end.

@@ -254,7 +254,7 @@ func (m listingMoves) newest(key listingKey) listingKey {
 // before this step, both listings remain. A later import that contains the subject and adds any
 // listing lifts the old one.
 func (run *importRun) liftMoved(ctx context.Context) error {
-	if len(run.moves) == 0 && !run.replacesUnnamedCases() || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
+	if run.To == nil || len(run.moves) == 0 && !run.replacesUnnamedCases() || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil
 	}
 	current := map[listingKey]bool{}

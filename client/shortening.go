@@ -17,6 +17,8 @@ type expirySource struct {
 	IsDefault  bool  // nobody chose the expiry, so it never shortens a listing
 	IsExplicit bool  // it was chosen for this record, so it shortens a listing that is not newer
 	AsOf       int64 // the date of the file or the row; zero means now
+
+	ListingExpiry int64 // of the listing that the record updates or replaces; zero if there is none, or it is not needed
 }
 
 // expiryCorrections is the state of these corrections in an [importRun]. Only the reading goroutine uses it.
@@ -32,7 +34,7 @@ type expiryCorrections struct {
 const maxExpiryLookups = 100
 
 func (run *importRun) correctsExpiries() bool {
-	return run.CorrectsExpiry && run.node != nil && run.To != nil
+	return run.CorrectsExpiry && run.node != nil
 }
 
 func (run *importRun) isSingleReport() bool {
@@ -51,7 +53,7 @@ func (run *importRun) recordExpiry(report *Report, parts []casePart) {
 		return
 	}
 	if report.hasExpiry || run.isSingleReport() && !run.HasDefaultExpiry {
-		parts[0].expirySource = expirySource{IsExplicit: true, AsOf: report.Item.SourceDate}
+		parts[0].expirySource.IsExplicit, parts[0].expirySource.AsOf = true, report.Item.SourceDate
 	} else {
 		parts[0].expirySource.IsDefault = run.HasDefaultExpiry && report.Delisted == 0
 	}
@@ -79,30 +81,54 @@ func (run *importRun) comparisonOf(command *pendingCommand) *risk.Comparison {
 	return c
 }
 
-// sendUnbuffered sends a command as reports. The comparison only saves lookups, so its error does not matter.
+// sendUnbuffered sends a command as reports.
 func (run *importRun) sendUnbuffered(command *pendingCommand) error {
 	var result risk.ComparisonResult
-	if run.correctsExpiries() && run.Comparer != nil && !run.isSingleReport() && len(command.items) > 0 {
-		result, _ = run.Comparer.CompareReports(run.ctx, run.comparisonOf(command))
+	if run.node != nil && !run.isSingleReport() {
+		result = run.tryComparison(command)
 	}
-	if err := run.correctExpiries(command, run.usableMatches(&result)); err != nil {
+	if _, err := run.correctRecords(command, &result); err != nil {
 		return err
 	}
 	run.send(command)
 	return nil
 }
 
+// tryComparison returns an empty result if the comparison fails, because a result only saves lookups and reports.
+func (run *importRun) tryComparison(command *pendingCommand) (result risk.ComparisonResult) {
+	if run.Comparer != nil && len(command.items) > 0 {
+		result, _ = run.Comparer.CompareReports(run.ctx, run.comparisonOf(command))
+	}
+	return result
+}
+
+// correctRecords corrects the identifiers and expiries of a compared command, and returns its matches by item index.
+func (run *importRun) correctRecords(command *pendingCommand, result *risk.ComparisonResult) (map[int]risk.Match, error) {
+	compared := run.indexComparison(result)
+	hasChanged, err := run.omitCleared(command, compared)
+	if err != nil {
+		return nil, err
+	}
+	if hasChanged {
+		compared = run.indexComparison(new(run.tryComparison(command)))
+	}
+	if !run.correctsExpiries() {
+		return compared.matches, nil
+	}
+	return compared.matches, run.correctExpiries(command, compared.matches, compared.differences)
+}
+
 // correctExpiries moves the records that shorten a listing from command to run.shortening, and keeps the others
 // from shortening one. It updates the indexes in matches.
-func (run *importRun) correctExpiries(command *pendingCommand, matches map[int]risk.Match) error {
+func (run *importRun) correctExpiries(command *pendingCommand, matches map[int]risk.Match, differences map[int]*risk.Difference) error {
 	shortening := &pendingCommand{}
 	for start, end := 0, 0; start < len(command.items); start = end {
 		end = reportEnd(command.items, start)
 		formerStart := start + len(shortening.items)
 		match, isMatched := matches[formerStart]
 		source := command.expirySources[start]
-		if source.IsExplicit && !match.Extends || source.IsDefault && !isMatched {
-			shortens, err := run.correctExpiry(command, start, end)
+		if source.IsExplicit && !match.Extends || !isMatched {
+			shortens, err := run.correctExpiry(command, start, end, differences[formerStart])
 			if err != nil {
 				return err
 			}
@@ -127,18 +153,22 @@ func (run *importRun) correctExpiries(command *pendingCommand, matches map[int]r
 }
 
 // correctExpiry reports whether a record shortens its listing. If the record ends earlier but must not shorten
-// the listing, it gets the listing's expiry.
-func (run *importRun) correctExpiry(command *pendingCommand, start, end int) (shortens bool, err error) {
+// the listing, it gets the listing's expiry. d is nil if the node has not said what the record would update.
+func (run *importRun) correctExpiry(command *pendingCommand, start, end int, d *risk.Difference) (shortens bool, err error) {
 	parts := command.parts(start, end)
-	listing, err := run.findLongestListing(parts)
+	listing, err := run.findLongestListing(parts, d)
 	if err != nil || listing == nil || listing.expiry <= parts[0].item.Expiry {
 		return false, err
 	}
-	if source := parts[0].expirySource; source.IsExplicit {
-		if source.AsOf == 0 || source.AsOf >= listing.sourceDate {
-			return true, nil
-		}
+	source := &command.expirySources[start]
+	source.ListingExpiry = listing.expiry
+	switch {
+	case source.IsExplicit && (source.AsOf == 0 || source.AsOf >= listing.sourceDate):
+		return true, nil
+	case source.IsExplicit:
 		run.count(&run.result.Kept)
+	case !source.IsDefault: // the network decides
+		return false, nil
 	}
 	err = run.inheritExpiry(parts, listing.expiry)
 	for i := range parts {
@@ -148,11 +178,11 @@ func (run *importRun) correctExpiry(command *pendingCommand, start, end int) (sh
 }
 
 // findLongestListing returns the current listing with the latest expiry that a record would update, or nil.
-func (run *importRun) findLongestListing(parts []casePart) (longest *earlierListing, err error) {
-	tokens := make([][]risk.TokenLookup, len(parts))
-	for i := range parts {
-		tokens[i] = []risk.TokenLookup{{Token: parts[i].key.token}} // a node finds listings by the token alone
+func (run *importRun) findLongestListing(parts []casePart, d *risk.Difference) (longest *earlierListing, err error) {
+	if d != nil {
+		return &earlierListing{expiry: d.Expiry, sourceDate: d.SourceDate}, nil
 	}
+	tokens := keyTokens(parts)
 	index := run.longListings
 	if run.expiryLookups++; run.expiryLookups <= maxExpiryLookups || run.Past == nil {
 		index, err = run.lookupEarlierListings(parts, tokens)
@@ -192,7 +222,9 @@ func (run *importRun) sendShortening(command *pendingCommand) error {
 		end = reportEnd(command.items, start)
 		parts := command.parts(start, end)
 		if run.hasLaterRow(parts) {
-			run.count(&run.result.Unchanged)
+			if run.To != nil { // a dry run has counted the record
+				run.count(&run.result.Unchanged)
+			}
 			continue
 		}
 		original.add(command.sourceRows[start], parts)
@@ -204,7 +236,7 @@ func (run *importRun) sendShortening(command *pendingCommand) error {
 		}
 		changed.add(command.sourceRows[start], parts)
 	}
-	if run.Past == nil || len(changed.items) == 0 { // without Past, the caller accepts only one command
+	if run.To == nil || run.Past == nil || len(changed.items) == 0 { // without Past, the caller accepts only one command
 		run.send(changed)
 		return nil
 	}

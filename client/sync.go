@@ -253,7 +253,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			found.hasUnnamed = true
 		}
 		if l.CaseId != "" && !isSingleAccount(l) {
-			isNewCase, err := cases.add(l, key, listed, known)
+			isNewCase, err := cases.add(l, key, listed || !known && run.preview.isInShrinkingCase(l), known)
 			if isNewCase {
 				found.current++
 			}

@@ -1,8 +1,31 @@
 // Package effects describes what an import does to an institution's listings.
 package effects
 
+import "github.com/risknet/risknet/risk"
+
 // Import collects the effects of one import. Read it after the import has returned.
 type Import struct {
+	// Changes is nil if the import stopped early, or if a dry run could not compare every record with the listings.
+	Changes *Changes
+	// Cleared lists the identifiers that were left out of their records, because their listings had been cleared.
+	Cleared []Cell
 	// Terminations lists the IDs of the terminations that a sync kept, although the file lacks their merchants.
 	Terminations []string
+}
+
+// Changes counts each record once, unless its source has removed it. Lifted counts listings.
+type Changes struct {
+	New           int `json:"new"`
+	Unchanged     int `json:"unchanged"`
+	Extended      int `json:"extended"`
+	Changed       int `json:"changed"`
+	EndingEarlier int `json:"ending_earlier"` // the content may change too
+	Rejected      int `json:"rejected"`
+	Lifted        int `json:"lifted"`
+}
+
+// Cell is the position of an identifier in a file.
+type Cell struct {
+	Line int
+	Kind risk.Kind
 }

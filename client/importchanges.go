@@ -1,0 +1,79 @@
+package client
+
+import (
+	"slices"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/risk"
+)
+
+// A preview is a dry run that prepares its commands as the import does, and has a node compare them instead of
+// sending them. The outcomes count only in [Importer.Effects], so the [ImportResult] is that of any dry run.
+// importRun.mu guards its fields.
+type preview struct {
+	uncompared     int             // records for which the node has predicted nothing
+	repeatedLines  map[int]bool    // records whose subjects an earlier record has listed
+	shrinkingCases map[string]bool // one listing of each case in which a report ends the omitted identifiers
+}
+
+// predictOutcomes is like countOutcomes, for a command that is not sent. If the comparison fails, as on an older
+// node, the dry run continues without figures.
+func (run *importRun) predictOutcomes(command *pendingCommand) error {
+	result, _ := run.Comparer.CompareReports(run.ctx, &risk.Comparison{Reporter: run.Reporter, Items: command.items, Bodies: command.bodies})
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	run.preview.uncompared += command.countRecords() - len(result.Matches) - len(result.Differences)
+	for _, match := range result.Matches {
+		if match.Extends {
+			result.Differences = append(result.Differences, risk.Difference{Index: match.Index, Status: risk.Extended})
+		}
+	}
+	for _, d := range result.Differences {
+		row := command.sourceRows[d.Index]
+		switch {
+		case d.Status == risk.Refused:
+			run.changes.Rejected++
+			if err := run.notifyReject(row, refusal(d.Refusal.String())); err != nil {
+				return err
+			}
+		case d.Status == risk.Revised || !run.preview.repeatedLines[row.Line]:
+			run.countChange(command, d.Index, d.Status.String())
+		}
+		if d.EndsOmitted {
+			run.preview.shrinkingCases[d.Listing.String()] = true
+		}
+	}
+	return nil
+}
+
+// isInShrinkingCase reports whether a report would end the listing, if the file lacks it, before a sync could.
+func (p *preview) isInShrinkingCase(l *apiv1.Listing) bool {
+	return p != nil && slices.ContainsFunc(l.Identifiers, func(m *apiv1.CaseListing) bool { return p.shrinkingCases[m.Listing] })
+}
+
+// countChange counts the outcome of the record that starts at this index. The caller holds run.mu.
+func (run *importRun) countChange(command *pendingCommand, start int, status string) {
+	switch {
+	case status == risk.Unchanged.String() || status == risk.Refused.String():
+	case status == risk.Extended.String():
+		run.changes.Extended++
+	case command.items[start].Expiry < command.expirySources[start].ListingExpiry:
+		run.changes.EndingEarlier++
+	case status == risk.Created.String():
+		run.changes.New++
+	default:
+		run.changes.Changed++
+	}
+}
+
+// finishChanges adds the counts that follow from the result, and publishes them if every record has an outcome.
+func (run *importRun) finishChanges() {
+	if run.To == nil && (run.preview == nil || run.preview.uncompared > 0) {
+		return
+	}
+	c, r := &run.changes, &run.result
+	c.Rejected += r.Rejected
+	c.Lifted = r.Lifted
+	c.Unchanged = r.Read - r.Ended - c.New - c.Extended - c.Changed - c.EndingEarlier - c.Rejected
+	run.Effects.Changes = c
+}
