@@ -288,3 +288,14 @@ func TestThirtySessionsWorkAtOnce(t *testing.T) {
 	working.Wait()
 	wantInTrail(site, 30, `"act":"exception.add","step":"done"`)
 }
+
+func TestTheApproverSeesWhatAnUploadShortens(t *testing.T) {
+	site, officer, approver := startTeam(t)
+	file := func(days int) string {
+		return "merchant,expires\n0102/A-1," + inDays(40) + "\n0102/A-2," + inDays(days) + "\n0102/A-3," + inDays(days) + "\n"
+	}
+	release(approver, report(officer, "file", file(40)), "To be listed</dt><dd><bdi>3<")
+	release(approver, report(officer, "file", file(40)), "Already listed</dt><dd><bdi>3<", "Ending earlier</dt><dd><bdi>0<")
+	release(approver, report(officer, "file", file(2)), "Already listed</dt><dd><bdi>1<", "Ending earlier</dt><dd><bdi>2<")
+	wantInTrail(site, 1, `"ending_earlier":"2"`)
+}

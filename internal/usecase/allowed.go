@@ -46,7 +46,7 @@ func keysInForce(groups []*apiv1.OwnListGroup) iter.Seq[kindAndToken] {
 
 // privateListsOf returns the imports that give advice about a subject, even if an exception hides them.
 func privateListsOf(ctx context.Context, node *client.Client, subject *apiv1.Subject) (found []*apiv1.OwnList, err error) {
-	entries, err := findListEntries(ctx, node, subject)
+	entries, err := findListEntries(ctx, node, wantedEntries{}.add("", subject))
 	for _, entry := range entries {
 		if listname.InAdvice(entry.List.Advice) == "" {
 			found = append(found, entry.List)

@@ -41,7 +41,7 @@ type Import struct {
 	// IsConfirmed says that the list is right, even if it is unusual.
 	IsConfirmed bool
 	DryRun      bool
-	// IsOffline lets a dry run do without a node. If there is one, it only compares the list with payments.
+	// IsOffline lets a dry run do without a node. If one is usable, the dry run is not offline after all.
 	IsOffline bool
 }
 
@@ -84,7 +84,10 @@ func (r Import) Plan(ctx context.Context, node ImportNode) (*ImportPlan, error) 
 	if err := p.openRows(); err != nil {
 		return nil, err
 	}
-	if !r.IsOffline && !r.OnlyHere {
+	if r.IsOffline && node != nil {
+		p.request.IsOffline = p.prepareWithNode(ctx, p.newImporter(ImportWatcher{})) != nil
+	}
+	if !p.request.IsOffline && !r.OnlyHere {
 		if err := p.fitNetwork(ctx); err != nil {
 			return nil, err
 		}
@@ -215,6 +218,8 @@ type ImportWatcher struct {
 // ImportResult is valid after an error too.
 type ImportResult struct {
 	client.ImportResult
+	// Changes is nil for an own list; see also [effects.Import].
+	Changes  *effects.Changes
 	Warnings Warnings
 	// HeldBack says why entries that are no longer in the file have not ended. If the size guard is the
 	// reason, nothing has changed. Otherwise the rest of the import is done.
@@ -246,7 +251,12 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	result, err := p.runUrgently(ctx, importer, author)
 	result.Warnings = append(result.Warnings, *silence...)
 	result.Warnings.addSkippedVictims(int(p.victims.skipped.Load()))
+	result.Changes = importer.Effects.Changes
+	if err == nil && p.request.DryRun && p.node != nil && result.Changes == nil {
+		result.Warnings.add(WarnNotCompared, i18n.Textf("the records were not compared with your listings, which needs an up-to-date node"))
+	}
 	result.Warnings.addKeptTerminations(importer.Effects.Terminations)
+	p.warnOfClearedCells(&result.Warnings, importer.Effects.Cleared)
 	p.recordComparison(ctx, &result)
 	if err == nil && result.HeldBack == nil && result.Ended+result.Rejected == result.Read {
 		result.HeldBack = p.reviewNotice(ctx, &result)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -29,6 +30,7 @@ const (
 	WarnStaySuspended WarningKind = "stay suspended"
 	WarnAdviceKept    WarningKind = "advice kept"
 	WarnCardsLeftOut  WarningKind = "cards left out"
+	WarnCleared       WarningKind = "cleared identifier"
 	WarnNotesCut      WarningKind = "notes cut"
 	WarnWouldBeHeld   WarningKind = "sync would be held back"
 )
@@ -101,6 +103,16 @@ func (w *Warnings) addRowsLeftOut(rows *client.RowReader) {
 		w.addWithRemedy(WarnMissingFile, i18n.Textf("%s is missing", name), problem.Remedy(
 			"it contains further identifiers, so pass sdn.csv, alt.csv and sdn_comments.csv together",
 			"it contains further identifiers, so import sdn.csv, alt.csv and sdn_comments.csv with risknet list import"))
+	}
+}
+
+func (p *ImportPlan) warnOfClearedCells(w *Warnings, cells []effects.Cell) {
+	for _, cell := range cells {
+		title := cell.Kind.String()
+		if i := slices.IndexFunc(p.Rows.Columns, func(c client.Column) bool { return c.Field == title }); i >= 0 {
+			title = p.Rows.Columns[i].Name
+		}
+		w.add(WarnCleared, i18n.Textf("line %d, column %q: left out, because its listing was cleared; to list it again, report it alone with new evidence", cell.Line, title))
 	}
 }
 

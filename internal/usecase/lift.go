@@ -60,6 +60,8 @@ type LiftPlan struct {
 	Skipped []SkippedRemoval
 	// Rows says how the file was read. It is nil without a file.
 	Rows *client.RowReader
+	// Removed lists the identifiers that the file removes, whether or not they have a shared listing.
+	Removed map[risk.Kind][]string
 
 	note string
 }

@@ -14,12 +14,17 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/listing/decided"
+	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
-const defaultDays = 30
+const (
+	defaultDays  = 30
+	flagDays     = 20 // for --expires
+	extendedDays = 350
+)
 
 // lister imports lists of merchants. Its imports have one time, so that their expiries are whole days apart.
 type lister struct {
@@ -59,6 +64,57 @@ func (l *lister) apply(request usecase.Import) usecase.ImportResult {
 	return applyImport(l.t, l.c, l.author, request)
 }
 
+// applyAsPreviewed verifies that a dry run changes nothing, and predicts the figures of the import.
+func (l *lister) applyAsPreviewed(request usecase.Import) usecase.ImportResult {
+	l.t.Helper()
+	request.DryRun = true
+	dry := l.apply(request)
+	request.DryRun = false
+	result := l.apply(request)
+	if dry.Size != 0 || dry.Changes == nil || result.Changes == nil || *dry.Changes != *result.Changes {
+		l.t.Fatalf("the dry run has predicted %+v, but the import has counted %+v", dry.Changes, result.Changes)
+	}
+	return result
+}
+
+func (l *lister) wantChanges(result usecase.ImportResult, want effects.Changes) {
+	l.t.Helper()
+	if result.Changes == nil || *result.Changes != want {
+		l.t.Fatalf("got the changes %+v, want %+v", result.Changes, want)
+	}
+}
+
+func (l *lister) extend(listing *apiv1.Listing) {
+	l.t.Helper()
+	plan, err := usecase.ExtendListing{Listing: listing, Until: l.now.Add(extendedDays * 24 * time.Hour)}.Plan(l.t.Context(), l.c)
+	must(l.t, err)
+	must(l.t, plan.Apply(l.t.Context(), l.author))
+}
+
+// loseAppeal concedes a complaint about each current listing of an identifier.
+func (l *lister) loseAppeal(kind risk.Kind, value string, ground risk.Ground) {
+	l.t.Helper()
+	for _, listing := range l.currentOf(kind, value) {
+		id, err := risk.ParseItemID(listing.Id)
+		must(l.t, err)
+		_, complaint := client.NewComplaintReceipt()
+		filing := risk.Filing{Listing: id, Complaint: complaint, Ground: ground}
+		_, err = client.Complain(l.t.Context(), l.author, []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
+		must(l.t, err)
+		answer := risk.ComplaintAnswer{Complaint: complaint, Act: risk.Concede}
+		_, err = client.AnswerComplaints(l.t.Context(), l.author, []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+		must(l.t, err)
+	}
+	l.wantUnlisted(kind, value)
+}
+
+func (l *lister) wantUnlisted(kind risk.Kind, value string) {
+	l.t.Helper()
+	if listings := l.currentOf(kind, value); len(listings) > 0 {
+		l.t.Fatalf("%s is listed: %v", value, listings)
+	}
+}
+
 func (l *lister) lift(lines ...string) *usecase.LiftPlan {
 	l.t.Helper()
 	input := l.file("notice.csv", lines...).Input
@@ -86,7 +142,14 @@ func (l *lister) all(merchant string) []*apiv1.Listing {
 
 func (l *lister) current(merchant string) []*apiv1.Listing {
 	l.t.Helper()
-	return slices.DeleteFunc(l.all(merchant), func(listing *apiv1.Listing) bool { return decided.HasEnded(listing, time.Now()) })
+	return l.currentOf(risk.KindMerchant, merchant)
+}
+
+func (l *lister) currentOf(kind risk.Kind, value string) []*apiv1.Listing {
+	l.t.Helper()
+	listings, err := l.c.Listings(l.t.Context(), kind, value, 0)
+	must(l.t, err)
+	return slices.DeleteFunc(listings, func(listing *apiv1.Listing) bool { return decided.HasEnded(listing, time.Now()) })
 }
 
 // want verifies in how many days each of a merchant's current listings ends.
@@ -117,43 +180,67 @@ type modelRow struct {
 	isRemoved bool
 }
 
-type listModel map[modelKey]modelListing
+type modelFile struct {
+	isSync, isOld, hasExpiresFlag bool
+	endingEarlier                 int
+}
+
+type listModel struct {
+	listings  map[modelKey]modelListing
+	merchants []string
+	phones    map[string]string // of the merchants whose rows have two identifiers
+	isCleared map[string]bool   // by merchant; its phone's holder has won an appeal
+}
 
 // applyRow applies a row, or its absence. It reports whether an undo reverts the change.
-func (m listModel) applyRow(key modelKey, row *modelRow, isSync, isOld bool) (canUndo bool) {
-	listing, isListed := m[key]
-	mayEnd := !isOld || listing.isFromOldFile
+func (m *listModel) applyRow(key modelKey, row *modelRow, file *modelFile) (canUndo bool) {
+	listing, isListed := m.listings[key]
+	mayEnd := !file.isOld || listing.isFromOldFile
 	if row == nil || row.isRemoved || row.days < 0 {
-		if isListed && (row != nil && row.isRemoved || isSync && mayEnd) {
-			delete(m, key)
+		if isListed && (row != nil && row.isRemoved || file.isSync && mayEnd) {
+			delete(m.listings, key)
 			return true
 		}
 		return false
 	}
-	next := modelListing{days: row.days, note: row.note, isFromOldFile: isOld && (!isListed || listing.isFromOldFile)}
-	if row.days == 0 {
-		next.days = defaultDays
+	next := modelListing{days: row.days, note: row.note, isFromOldFile: file.isOld && (!isListed || listing.isFromOldFile)}
+	mayShorten := mayEnd
+	switch {
+	case row.days == 0 && file.hasExpiresFlag:
+		next.days, mayShorten = flagDays, next.note != listing.note
+	case row.days == 0:
+		next.days, mayShorten = defaultDays, false
 	}
-	shortens := next.days < listing.days && row.days > 0 && mayEnd
-	extends := next.days > listing.days && !isOld
+	shortens := next.days < listing.days && mayShorten
+	extends := next.days > listing.days && !file.isOld
 	if isListed && !shortens && !extends {
 		next.days = listing.days
 	}
+	if shortens {
+		file.endingEarlier++
+	}
 	canUndo = !isListed || shortens || next.note != listing.note
 	if canUndo || extends {
-		m[key] = next
+		m.listings[key] = next
 	}
 	return canUndo
 }
 
 // playFile imports a random file of one list, and sometimes undoes it.
-func (m listModel) playFile(l *lister, random *rand.Rand, merchants []string) {
+func (m *listModel) playFile(l *lister, random *rand.Rand) {
 	list := []string{"fraud.csv", "20270103.csv"}[random.IntN(2)]
-	isSync, isOld := random.IntN(2) == 0, random.IntN(5) == 0
-	lines, before := []string{"merchant,expires,note,delisted"}, maps.Clone(m)
+	file := &modelFile{isSync: random.IntN(2) == 0, isOld: random.IntN(5) == 0, hasExpiresFlag: random.IntN(3) == 0}
+	join := func(merchant, phone string, rest ...string) string {
+		if list == "fraud.csv" {
+			merchant, phone = phone, merchant
+		}
+		return strings.Join(append([]string{merchant, phone}, rest...), ",")
+	}
+	lines, before := []string{join("merchant", "phone", "expires", "note", "delisted")}, maps.Clone(m.listings)
 	var reverted []modelKey
-	for _, merchant := range merchants {
+	for _, merchant := range m.merchants {
 		var row *modelRow
+		key := modelKey{list, merchant}
 		if random.IntN(6) > 0 {
 			row = &modelRow{days: []int{0, 0, -2, 3, 10, 100, 300, 300}[random.IntN(8)], note: []string{"a", "a", "a", "b"}[random.IntN(4)]}
 			var expires, delisted string
@@ -163,21 +250,29 @@ func (m listModel) playFile(l *lister, random *rand.Rand, merchants []string) {
 			if row.isRemoved = row.days >= 0 && random.IntN(8) == 0; row.isRemoved {
 				delisted = l.now.Format(time.DateOnly)
 			}
-			lines = append(lines, strings.Join([]string{merchant, expires, row.note, delisted}, ","))
+			phone := m.phones[merchant]
+			if _, isListed := m.listings[key]; m.isCleared[merchant] && !isListed { // it would be a new case
+				phone = ""
+			}
+			lines = append(lines, join(merchant, phone, expires, row.note, delisted))
 		}
-		if key := (modelKey{list, merchant}); m.applyRow(key, row, isSync, isOld) {
+		if m.applyRow(key, row, file) {
 			reverted = append(reverted, key)
 		}
 	}
 	request := l.file(list, lines...)
-	request.Sync, request.Anyway, request.Input.Options.Format = isSync, true, client.FormatCSV
-	if isOld {
+	request.Sync, request.Anyway, request.Input.Options.Format = file.isSync, true, client.FormatCSV
+	request.Input.ModTime = time.Now().Add(time.Duration(l.files) * time.Millisecond) // after any extension
+	if file.isOld {
 		request.Input.ModTime = l.now.Add(-2 * time.Hour)
 	}
-	l.t.Logf("%s (sync %v, old %v): %q", list, isSync, isOld, lines[1:])
-	result := l.apply(request)
-	if result.CanUndo != (len(reverted) > 0) {
-		l.t.Fatalf("CanUndo is %v, but the model has changed %v", result.CanUndo, reverted)
+	if request.HasChosenExpiry = file.hasExpiresFlag; file.hasExpiresFlag {
+		must(l.t, request.Template.Set("expires", l.inDays(flagDays)))
+	}
+	l.t.Logf("%s %+v: %q", list, *file, lines[1:])
+	result := l.applyAsPreviewed(request)
+	if result.CanUndo != (len(reverted) > 0) || result.Changes.EndingEarlier != file.endingEarlier {
+		l.t.Fatalf("got %+v and CanUndo %v, but the model has changed %v", result.Changes, result.CanUndo, reverted)
 	}
 	if !result.CanUndo || random.IntN(4) > 0 {
 		return
@@ -185,14 +280,38 @@ func (m listModel) playFile(l *lister, random *rand.Rand, merchants []string) {
 	l.t.Log("undo")
 	l.undo(result)
 	for _, key := range reverted {
-		if m[key] = before[key]; m[key].days == 0 {
-			delete(m, key)
+		if m.listings[key] = before[key]; m.listings[key].days == 0 {
+			delete(m.listings, key)
 		}
 	}
 }
 
-func (m listModel) keysOf(merchant string) []modelKey {
-	return slices.DeleteFunc(slices.Collect(maps.Keys(m)), func(key modelKey) bool { return key.merchant != merchant })
+// playStep imports a file, or else lifts, extends or appeals a merchant's listing.
+func (m *listModel) playStep(l *lister, random *rand.Rand) {
+	merchant := m.merchants[random.IntN(len(m.merchants))]
+	keys := m.keysOf(merchant)
+	isCase := m.phones[merchant] != "" && !m.isCleared[merchant]
+	switch choice := random.IntN(16); {
+	case choice < 2:
+		l.t.Log("lift", merchant)
+		if l.lift(merchant); len(keys) == 1 {
+			delete(m.listings, keys[0])
+		}
+	case choice < 6 && !isCase && len(keys) == 1 && m.listings[keys[0]].days < extendedDays:
+		l.t.Log("extend", merchant)
+		l.extend(l.current(merchant)[0])
+		m.listings[keys[0]] = modelListing{days: extendedDays, note: m.listings[keys[0]].note}
+	case choice < 5 && isCase && len(keys) > 0:
+		l.t.Log("appeal", merchant)
+		l.loseAppeal(risk.KindPhone, m.phones[merchant], risk.NotMe)
+		m.isCleared[merchant] = true
+	default:
+		m.playFile(l, random)
+	}
+}
+
+func (m *listModel) keysOf(merchant string) []modelKey {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(m.listings)), func(key modelKey) bool { return key.merchant != merchant })
 }
 
 func TestListEndsAgreeWithTheModel(t *testing.T) {
@@ -200,26 +319,25 @@ func TestListEndsAgreeWithTheModel(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			l := newLister(t, startNetwork(t, 1), "hub")
-			random, model := rand.New(rand.NewPCG(seed, 0)), listModel{}
-			merchants := []string{"0102/A", "0102/B", "0102/C", "0102/D"} // too few for the guard against another list
+			random := rand.New(rand.NewPCG(seed, 0))
+			model := &listModel{
+				listings: map[modelKey]modelListing{}, isCleared: map[string]bool{},
+				merchants: []string{"0102/A", "0102/B", "0102/C", "0102/D"}, // too few for the guard against another list
+				phones:    map[string]string{"0102/C": "13800138003", "0102/D": "13800138004"},
+			}
 			// The network takes no further listing of a subject that has eight, ended ones included.
 			isFull := func(merchant string) bool { return len(l.all(merchant)) > risk.MaxParallelListings }
-			for step := 0; step < 80 && !slices.ContainsFunc(merchants, isFull); step++ {
-				if merchant := merchants[random.IntN(len(merchants))]; random.IntN(8) == 0 {
-					t.Log("lift", merchant)
-					l.lift(merchant)
-					if keys := model.keysOf(merchant); len(keys) == 1 {
-						delete(model, keys[0])
-					}
-				} else {
-					model.playFile(l, random, merchants)
-				}
-				for _, merchant := range merchants {
+			for step := 0; step < 80 && !slices.ContainsFunc(model.merchants, isFull); step++ {
+				model.playStep(l, random)
+				for _, merchant := range model.merchants {
 					var days []int
 					for _, key := range model.keysOf(merchant) {
-						days = append(days, model[key].days)
+						days = append(days, model.listings[key].days)
 					}
 					l.want(merchant, days...)
+					if model.isCleared[merchant] {
+						l.wantUnlisted(risk.KindPhone, model.phones[merchant])
+					}
 				}
 			}
 		})
@@ -246,7 +364,8 @@ func TestShortening(t *testing.T) {
 			return lines
 		}
 		l.apply(l.sync("long.csv", table(300)...))
-		corrected := l.apply(l.sync("long.csv", table(3)...))
+		corrected := l.applyAsPreviewed(l.sync("long.csv", table(3)...))
+		l.wantChanges(corrected, effects.Changes{Unchanged: corrected.Read - 154, EndingEarlier: 154})
 		if corrected.Revised != 154 || corrected.Unchanged != corrected.Read-154 {
 			t.Errorf("the correction: %+v", corrected.ImportResult)
 		}
@@ -438,4 +557,21 @@ func TestNoticeLiftsOnlyItsRemovals(t *testing.T) {
 	l.want("0102/STAYS", defaultDays)
 	l.lift("商户号,商户名称,解除原因", "0102/STAYS,某某便利店,已整改", "0102/OTHER,某某超市,误报")
 	l.want("0102/STAYS")
+}
+
+func TestNoticeLeavesLaterListings(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	day := func(days int) string { return l.now.AddDate(0, 0, days).Format(time.DateOnly) }
+	for _, title := range []string{"解除日期", "deleted"} {
+		l.apply(l.file("fraud.csv", "merchant,occurred_to",
+			"0102/REPORTEDLATER,", "0102/FRAUDLATER,"+day(-2), "0102/LATENOTICE,"+day(-9), "0102/SAMEDAY,"+day(-3), "0102/TODAY,"+day(0)))
+		plan := l.lift("商户号,"+title,
+			"0102/REPORTEDLATER,"+day(-300), "0102/FRAUDLATER,"+day(-4), "0102/LATENOTICE,"+day(-6), "0102/SAMEDAY,"+day(-3), "0102/TODAY,"+day(0))
+		if len(plan.IDs) != 3 || len(plan.Skipped) != 2 || plan.Skipped[1].Line != 3 || len(plan.Skipped[1].Listings) != 1 {
+			t.Errorf("%s: lifted %v and skipped %v", title, plan.IDs, plan.Skipped)
+		}
+		l.want("0102/REPORTEDLATER", defaultDays)
+		l.want("0102/FRAUDLATER", defaultDays)
+	}
 }

@@ -1,10 +1,11 @@
 package usecase
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"math"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -21,18 +22,23 @@ type OwnEntry struct {
 	List        *apiv1.OwnList  // nil for an exception
 	Exception   *apiv1.Override // nil for a list
 	ExpiresAtMs int64
+	Value       string // the identifier
 	// Matched has a scope if the entry is for an IP range or a domain that contains the identifier.
 	Matched *apiv1.AskedToken
 }
 
-// FindOwnEntries returns the institution's entries in force for an identifier, exceptions first. It returns
+// FindOwnEntries returns the institution's entries in force for identifiers, exceptions first. It returns
 // none if the caller may not read private lists, or if the node is too old to have them.
-func FindOwnEntries(ctx context.Context, node *client.Client, kind risk.Kind, value string) (found []OwnEntry, err error) {
-	subject, err := node.MatchingSubject(ctx, kind, value)
-	if err != nil {
-		return nil, err
+func FindOwnEntries(ctx context.Context, node *client.Client, kind risk.Kind, values ...string) (found []OwnEntry, err error) {
+	wanted := wantedEntries{}
+	for _, value := range values {
+		subject, err := node.MatchingSubject(ctx, kind, value)
+		if err != nil {
+			return nil, err
+		}
+		wanted.add(value, subject)
 	}
-	listed, err := findListEntries(ctx, node, subject)
+	listed, err := findListEntries(ctx, node, wanted)
 	if code := status.Code(err); code == codes.PermissionDenied || code == codes.Unimplemented {
 		return nil, nil
 	}
@@ -41,22 +47,33 @@ func FindOwnEntries(ctx context.Context, node *client.Client, kind risk.Kind, va
 	}
 	exceptions, _, err := node.OverridesWithoutListing(ctx, math.MaxInt)
 	for _, e := range exceptions {
-		isCovered := func(t *apiv1.AskedToken) bool {
-			return isExceptionFor(e, &apiv1.Subject{Tokens: []*apiv1.AskedToken{t}})
-		}
-		if i := slices.IndexFunc(subject.Tokens, isCovered); i >= 0 {
-			found = append(found, OwnEntry{Exception: e, ExpiresAtMs: e.ExpiresAtMs, Matched: subject.Tokens[i]})
+		if i := slices.IndexFunc(e.Tokens, func(t *apiv1.AskedListing) bool { return wanted[string(t.Token)].Matched != nil }); i >= 0 {
+			entry := wanted[string(e.Tokens[i].Token)]
+			entry.Exception, entry.ExpiresAtMs = e, e.ExpiresAtMs
+			found = append(found, entry)
 		}
 	}
 	return append(found, listed...), err
 }
 
-// findListEntries returns one entry for each token of the subject that an import has, even if an exception hides it.
-// It reads the imports' tokens itself, because a node of v0.7.0 ignores the filter.
-func findListEntries(ctx context.Context, node *client.Client, subject *apiv1.Subject) (found []OwnEntry, err error) {
+// wantedEntries has the value and the match of the entries to find, by token.
+type wantedEntries map[string]OwnEntry
+
+func (w wantedEntries) add(value string, subject *apiv1.Subject) wantedEntries {
+	for _, t := range slices.Backward(subject.Tokens) { // the exact token takes precedence
+		w[string(t.Token)] = OwnEntry{Value: value, Matched: t}
+	}
+	return w
+}
+
+// findListEntries returns the wanted entries of each import, even if an exception hides them. It reads the imports'
+// tokens itself, because a node of v0.7.0 ignores the filter.
+func findListEntries(ctx context.Context, node *client.Client, wanted wantedEntries) (found []OwnEntry, err error) {
 	request := &apiv1.ListOwnListsRequest{}
-	for _, t := range subject.Tokens {
-		request.Tokens = append(request.Tokens, t.Token)
+	if len(wanted) <= 2*risk.MaxTokenLookups { // the limit of the node's filter
+		for token := range wanted {
+			request.Tokens = append(request.Tokens, []byte(token))
+		}
 	}
 	var response *apiv1.OwnListsResponse
 	err = node.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -68,25 +85,25 @@ func findListEntries(ctx context.Context, node *client.Client, subject *apiv1.Su
 		if err != nil {
 			return nil, err
 		}
-		for _, t := range subject.Tokens {
-			if expiry := lastExpiryOf(t.Token, groups); expiry > wallclock.Now().UnixMilli() {
-				found = append(found, OwnEntry{List: list, ExpiresAtMs: expiry, Matched: t})
+		var entries []OwnEntry
+		for _, group := range groups {
+			for token := range slices.Chunk(group.Tokens, len(risk.Token{})) {
+				if entry, isWanted := wanted[string(token)]; isWanted && group.ExpiresAtMs > wallclock.Now().UnixMilli() {
+					entry.List, entry.ExpiresAtMs = list, group.ExpiresAtMs
+					entries = append(entries, entry)
+				}
 			}
 		}
+		// Two spellings of an identifier are one entry, which has the later expiry.
+		slices.SortFunc(entries, func(a, b OwnEntry) int {
+			return cmp.Or(compareSubjects(a, b), cmp.Compare(b.ExpiresAtMs, a.ExpiresAtMs))
+		})
+		found = append(found, slices.CompactFunc(entries, func(a, b OwnEntry) bool { return compareSubjects(a, b) == 0 })...)
 	}
-	// Two spellings of an identifier are one entry.
-	isSame := func(a, b OwnEntry) bool { return a.List == b.List && a.Matched.Scope == nil && b.Matched.Scope == nil }
-	return slices.CompactFunc(found, isSame), err
+	return found, err
 }
 
-// lastExpiryOf returns zero if no group has the token.
-func lastExpiryOf(token []byte, groups []*apiv1.OwnListGroup) (expiresAtMs int64) {
-	for _, group := range groups {
-		for other := range slices.Chunk(group.Tokens, len(risk.Token{})) {
-			if bytes.Equal(other, token) {
-				expiresAtMs = max(expiresAtMs, group.ExpiresAtMs)
-			}
-		}
-	}
-	return expiresAtMs
+// compareSubjects orders entries by identifier, and then by the IP range or domain that contains it.
+func compareSubjects(a, b OwnEntry) int {
+	return cmp.Or(strings.Compare(a.Value, b.Value), cmp.Compare(a.Matched.Scope.GetLength(), b.Matched.Scope.GetLength()))
 }

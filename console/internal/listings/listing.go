@@ -170,6 +170,7 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend a listing", Texts: []string{
 		pc.Translate("%s, listing %s: %s.", pc.SubjectLabel("", listing.Kind), listing.Id, pc.RiskTypeName(listing.Code)),
 		pc.Translate("The listing expires on %s. If you extend it, it stays in force at all institutions until the date you choose. Its content does not change.", web.FormatTime(listing.ExpiresAtMs)),
+		pc.Translate("If the listing comes from a file with an expiry date, change that row too. Otherwise the next upload shortens the listing again."),
 	}, Fields: []web.Field{{
 		Name:  "until",
 		Label: "Last day of the listing",

@@ -56,8 +56,7 @@ func (h *Handlers) attachReport(pc *web.Page, plan *web.Plan, r *report) (err er
 
 func describeImport(l web.Locale, plan *web.Plan, tried *importResult) {
 	plan.Add(l.Translate("Lines read"), strconv.Itoa(tried.Read))
-	plan.Add(l.Translate("To be listed"), strconv.Itoa(tried.Accepted))
-	plan.Add(l.Translate("Skipped because of errors"), strconv.Itoa(tried.Rejected))
+	plan.Facts = append(plan.Facts, importCounts(l, tried, false)...)
 	plan.Lines = importNotes(l, tried)
 }
 
@@ -86,9 +85,11 @@ func (r *report) copyForProposal() (upload *team.Upload, err error) {
 
 func importDetails(result any) trail.Details {
 	r := result.(*importResult)
+	c := r.changesOrCounts()
 	return trail.Details{
-		"listed": strconv.Itoa(r.Accepted), "unchanged": strconv.Itoa(r.Unchanged), "changed": strconv.Itoa(r.Changed()),
-		"rejected": strconv.Itoa(r.Rejected), "range": r.LedgerRange(),
+		"listed": strconv.Itoa(r.Accepted), "unchanged": strconv.Itoa(c.Unchanged), "changed": strconv.Itoa(r.Changed()),
+		"extended": strconv.Itoa(c.Extended), "revised": strconv.Itoa(c.Changed), "ending_earlier": strconv.Itoa(c.EndingEarlier),
+		"rejected": strconv.Itoa(c.Rejected), "lifted": strconv.Itoa(c.Lifted), "range": r.LedgerRange(),
 	}
 }
 

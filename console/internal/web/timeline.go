@@ -111,6 +111,7 @@ var detailLabels = map[string]Phrase{
 	"partner": Phrase("Partner"), "currency": Phrase("Currency"), "amount": Phrase("Amount"),
 	"set": Phrase("Rule set"), "new_set": Phrase("Rule set"), trail.DetailTask: Phrase("Task"), trail.DetailRoles: Phrase("{detail}Roles"),
 	"listed": Phrase("Newly listed"), "unchanged": Phrase("Already listed"), "changed": Phrase("Changed or extended"),
+	"extended": Phrase("{import}Extended"), "revised": Phrase("{import}Changed"), "ending_earlier": Phrase("Ending earlier"), "lifted": Phrase("{import}Lifted"),
 	"rejected": Phrase("Skipped because of errors"), "undone": Phrase("Listings undone"),
 	"not_undone": Phrase("Listings that cannot be undone"), trail.DetailRange: Phrase("Ledger entries"),
 	"ground": Phrase("What is wrong"), "seen": "", "after": "", "said": "",

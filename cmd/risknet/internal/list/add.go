@@ -23,7 +23,8 @@ someone else's list, use "risknet list import".
 
 If only one institution has listed an identifier, the strictest advice for its payments is step_up
 (verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
-Your nodes then deny them until the listing expires or is lifted.
+Your nodes then deny them until the listing expires or is lifted. The listing is still shared: to
+keep it private, use --only-here instead.
 
 --here does not apply to victims, who only receive a warning. A counterfeit, stolen or undelivered
 card (code 1003, 1004 or 1005) is an exception, because the fraudster is using the card.
@@ -46,7 +47,7 @@ JSON: the same as for "risknet list import".`,
 	o.request.Source = client.SingleReportsSource
 	kind := cli.KindFlag(cmd, "kind of the identifier")
 	flags := cmd.Flags()
-	flags.BoolVar(&o.request.DryRun, "dry-run", false, "validate the identifier, but report nothing")
+	flags.BoolVar(&o.request.DryRun, "dry-run", false, "show what the report would change, but report nothing")
 	flags.BoolVar(&o.request.Anyway, "yes", false, "do not ask for confirmation")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {

@@ -44,11 +44,13 @@ func newListLiftCommand() *cobra.Command {
 		Long: `Lifts listings before they expire. Pass the ids of the listings, or pass --kind and an identifier to
 lift your own listings of that identifier. Identifiers that were reported together, on one line of a
 file, form a case. Lifting one listing lifts its whole case, unless you add --alone.
+If the identifier has other listings, its terminations stay in force.
 
 With --kind, --file takes one identifier per line, or a table such as a notice of removal. If the
 table has a status or a date of removal, only its removed rows count. The command skips subjects
-that are under a complaint or on several of your lists, shows a preview, and needs a confirmation
-or --yes.
+that are under a complaint or on several of your lists, terminations, and listings that are newer
+than the removal. It refuses a table whose rows have different verdicts. It shows a preview, and
+needs a confirmation or --yes.
 
 When run interactively, the command asks for confirmation if it would lift more than 20 listings, if
 your listings of the identifier come from several imports, or if your other listings would then no
@@ -118,6 +120,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
+		defer noteRemainingEntries(cmd, c, plan.Removed)
 		if err := shared.NoteAndConfirmSilence(cmd, o.yes, plan.Warnings); err != nil {
 			return err
 		}

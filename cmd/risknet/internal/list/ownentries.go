@@ -2,6 +2,8 @@ package list
 
 import (
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/format/listname"
 	"github.com/risknet/risknet/internal/problem"
@@ -28,12 +31,12 @@ type ownEntryJSON struct {
 	description, removal string // for a person
 }
 
-func findOwnEntries(cmd *cobra.Command, c *client.Client, kind risk.Kind, value string) (out []ownEntryJSON, err error) {
-	entries, err := usecase.FindOwnEntries(cmd.Context(), c, kind, value)
+func findOwnEntries(cmd *cobra.Command, c *client.Client, kind risk.Kind, values ...string) (out []ownEntryJSON, err error) {
+	entries, err := usecase.FindOwnEntries(cmd.Context(), c, kind, values...)
 	for _, entry := range entries {
-		e := ownEntryJSON{ExpiresAt: cli.TimeText(entry.ExpiresAtMs), Matched: value}
+		e := ownEntryJSON{ExpiresAt: cli.TimeText(entry.ExpiresAtMs), Matched: entry.Value}
 		if s := entry.Matched.Scope; s.GetLength() > 0 || s.GetFamily() > 0 {
-			e.Matched = matchedRange(kind, value, risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String())
+			e.Matched = matchedRange(kind, entry.Value, risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String())
 		}
 		if until := cli.LocalTime(entry.ExpiresAtMs); entry.List != nil {
 			e.describeList(entry.List, until)
@@ -97,6 +100,22 @@ func noteOwnEntries(cmd *cobra.Command, c *client.Client, kind risk.Kind, value,
 	for _, e := range entries {
 		if e.Import == "" || e.Import != exceptImport {
 			e.print(cmd.ErrOrStderr())
+		}
+	}
+}
+
+// noteRemainingEntries names the entries that still cover the subjects of a notice of removal.
+func noteRemainingEntries(cmd *cobra.Command, c *client.Client, removed map[risk.Kind][]string) {
+	for _, kind := range slices.Sorted(maps.Keys(removed)) {
+		entries, err := findOwnEntries(cmd, c, kind, removed[kind]...)
+		if err != nil {
+			cli.Note(cmd, "your private lists were not searched: %v", usecase.CauseText(err))
+		}
+		for _, e := range entries {
+			if e.Advice != risk.Allow.String() {
+				e.description = strings.Replace(e.description, e.Matched, mask.Text(e.Matched), 1) // a job's output is logged
+				e.print(cmd.ErrOrStderr())
+			}
 		}
 	}
 }

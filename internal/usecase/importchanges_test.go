@@ -1,0 +1,185 @@
+//go:build guides
+
+package usecase_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/listing/effects"
+	"github.com/risknet/risknet/internal/usecase"
+	"github.com/risknet/risknet/risk"
+)
+
+// watchedNode counts an import's exports, and can answer comparisons as a node of v0.8.0 does.
+type watchedNode struct {
+	*client.Client
+	isOld   bool
+	exports int
+}
+
+func (n *watchedNode) PrepareImport(ctx context.Context, im *client.Importer, reporter risk.ID) error {
+	err := n.Client.PrepareImport(ctx, im, reporter)
+	im.Past, im.Comparer = n, n
+	return err
+}
+
+func (n *watchedNode) ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error {
+	n.exports++
+	return n.Client.ExportByReporter(ctx, reporter, ended, each)
+}
+
+func (n *watchedNode) CompareReports(ctx context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
+	result, err := n.Client.CompareReports(ctx, c)
+	if n.isOld {
+		result.Differences = nil
+	}
+	return result, err
+}
+
+func (l *lister) applyAt(node *watchedNode, request usecase.Import) usecase.ImportResult {
+	l.t.Helper()
+	plan, err := request.Plan(l.t.Context(), node)
+	must(l.t, err)
+	result, err := plan.Apply(l.t.Context(), l.author, usecase.ImportWatcher{})
+	must(l.t, err)
+	return result
+}
+
+func TestPreview(t *testing.T) {
+	t.Parallel()
+	n := startNetwork(t, 1)
+	run := func(name string, test func(t *testing.T, l *lister)) {
+		t.Run(name, func(t *testing.T) { test(t, newLister(t, n, "hub")) })
+	}
+
+	run("counts each kind of change, and keeps the counts of a dry run", func(t *testing.T, l *lister) {
+		row := func(name string, days int, note string) string {
+			return "0102/" + name + "," + l.inDays(days) + "," + note
+		}
+		const titles = "merchant,expires,note"
+		l.apply(l.sync("all.csv", titles, row("SAME", 9, "a"), row("LATER", 9, "a"), row("NOTE", 9, "a"), row("EARLIER", 9, "a"), row("GONE", 9, "a"), row("WRONG", 9, "a")))
+		l.loseAppeal(risk.KindMerchant, "0102/WRONG", risk.WrongFacts)
+		request := l.sync("all.csv", titles, row("SAME", 9, "a"), row("LATER", 20, "a"), row("NOTE", 9, "b"), row("EARLIER", 3, "a"),
+			row("NEW", 9, "a"), row("NEW", 9, "a"), row("WRONG", 9, "a"))
+		want := effects.Changes{New: 1, Unchanged: 2, Extended: 1, Changed: 1, EndingEarlier: 1, Rejected: 1, Lifted: 1}
+		request.DryRun = true
+		dry := l.apply(request)
+		l.wantChanges(dry, want)
+		if dry.Accepted != 6 || dry.Unchanged != 1 || dry.Revised+dry.Extended+dry.Rejected != 0 || dry.CanUndo {
+			t.Errorf("the dry run's result: %+v", dry.ImportResult)
+		}
+		if old := l.applyAt(&watchedNode{Client: l.c, isOld: true}, request); old.Changes != nil || !old.Warnings.Has(usecase.WarnNotCompared) {
+			t.Errorf("an older node has predicted %+v", old.Changes)
+		}
+		l.wantChanges(l.applyAsPreviewed(request), want)
+	})
+
+	run("shows a change in a subject's second row", func(_ *testing.T, l *lister) {
+		l.apply(l.file("second.csv", "merchant,tier", "0102/SECOND,2"))
+		l.wantChanges(l.applyAsPreviewed(l.file("second.csv", "merchant,tier", "0102/SECOND,2", "0102/SECOND,0")), effects.Changes{Unchanged: 1, Changed: 1})
+	})
+
+	run("agrees with a sync that drops one of three identifiers", func(_ *testing.T, l *lister) {
+		l.apply(l.sync("three.csv", "merchant,device,phone", "0102/THREE,three,13800138009"))
+		l.wantChanges(l.applyAsPreviewed(l.sync("three.csv", "merchant,device,phone", "0102/THREE,three,")), effects.Changes{Changed: 1})
+		l.wantUnlisted(risk.KindPhone, "13800138009")
+	})
+
+	run("counts what an earlier end for a long, changed file shortens", func(t *testing.T, l *lister) {
+		const count = 11 * risk.MaxItems // not every command of such a file is compared
+		table := func(note string, days int) usecase.Import {
+			lines := []string{"device,note"}
+			for i := range count {
+				lines = append(lines, fmt.Sprintf("long-%d,%s", i, note))
+			}
+			request := l.file("devices.csv", lines...)
+			request.Template.Kind, request.HasChosenExpiry = 0, true
+			must(t, request.Template.Set("expires", l.inDays(days)))
+			return request
+		}
+		l.apply(table("a", 20))
+		l.wantChanges(l.applyAsPreviewed(table("b", 10)), effects.Changes{EndingEarlier: count})
+	})
+}
+
+func TestAWonAppealStaysWon(t *testing.T) {
+	t.Parallel()
+	n := startNetwork(t, 1)
+	for i, test := range []struct {
+		name, titles, row string // the row has the merchant and the phone as arguments
+		nextRow, nextFile string
+		isOld             bool
+	}{
+		{name: "the phone is second", titles: "商户号,手机号", row: "%s,%s"},
+		{name: "the phone is first", titles: "手机号,商户号", row: "%[2]s,%[1]s"},
+		{name: "an older node", titles: "手机号,商户号", row: "%[2]s,%[1]s", isOld: true},
+		{name: "a later fraud", titles: "手机号,商户号,occurred_to", row: "%[2]s,%[1]s,2026-01-01", nextRow: "%[2]s,%[1]s,2026-02-01"},
+		{name: "a renamed file", titles: "商户号,手机号", row: "%s,%s", nextFile: "renamed.csv"},
+		{name: "another cell changes", titles: "商户号,手机号,device", row: "%s,%s,first", nextRow: "%s,%s,second"},
+		{name: "an account with a card", titles: "手机号,商户号,account", row: "%[2]s,%[1]s,102/6222020000000007"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			l := newLister(t, n, "hub")
+			merchant, phone := fmt.Sprint("0102/WON", i), fmt.Sprint("1380013810", i)
+			l.apply(l.file("fraud.csv", test.titles, fmt.Sprintf(test.row, merchant, phone)))
+			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
+			for _, days := range []int{60, 90} {
+				request := l.file(cmp.Or(test.nextFile, "fraud.csv"), test.titles, fmt.Sprintf(cmp.Or(test.nextRow, test.row), merchant, phone))
+				request.HasChosenExpiry = true
+				must(t, request.Template.Set("expires", l.inDays(days)))
+				result := l.applyAt(&watchedNode{Client: l.c, isOld: test.isOld}, request)
+				l.wantUnlisted(risk.KindPhone, phone)
+				namesCell := func(w usecase.Warning) bool {
+					return w.Kind == usecase.WarnCleared && strings.HasPrefix(w.Text.String(), `line 2, column "手机号"`)
+				}
+				isRenewed := func(listing *apiv1.Listing) bool { return listing.ExpiresAtMs == request.Template.Item.Expiry }
+				if !slices.ContainsFunc(result.Warnings, namesCell) || !slices.ContainsFunc(l.current(merchant), isRenewed) {
+					t.Errorf("got %+v, the warnings %v and the listings %v", result.Changes, result.Warnings, l.current(merchant))
+				}
+			}
+		})
+	}
+
+	t.Run("until the phone is reported alone with new evidence", func(t *testing.T) {
+		l := newLister(t, n, "hub")
+		lines := []string{"merchant,phone", "0102/AGAIN,13800138200"}
+		l.apply(l.file("again.csv", lines...))
+		l.loseAppeal(risk.KindPhone, "13800138200", risk.NotMe)
+		l.wantChanges(l.apply(l.file("alone.csv", "phone,merchant,reference", "13800138200,,K-2")), effects.Changes{New: 1})
+		if result := l.apply(l.file("again.csv", lines...)); result.Warnings.Has(usecase.WarnCleared) {
+			t.Errorf("the phone is still left out: %v", result.Warnings)
+		}
+	})
+
+	t.Run("a case that was conceded as a whole stays rejected", func(t *testing.T) {
+		l := newLister(t, n, "hub")
+		lines := []string{"merchant,phone", "0102/WHOLE,13800138201"}
+		l.apply(l.file("whole.csv", lines...))
+		l.loseAppeal(risk.KindPhone, "13800138201", risk.WrongFacts)
+		l.wantChanges(l.applyAsPreviewed(l.file("whole.csv", lines...)), effects.Changes{Rejected: 1})
+	})
+
+	t.Run("a long unchanged file needs no export", func(t *testing.T) {
+		l := newLister(t, n, "hub")
+		lines := []string{"phone,merchant"}
+		for i := range 2 * risk.MaxItems {
+			lines = append(lines, fmt.Sprintf("139001%05d,0102/NIGHT%d", i, i))
+		}
+		l.apply(l.file("night.csv", lines...))
+		for _, phone := range []string{"13900100000", "13900100700", "13900101023"} {
+			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
+		}
+		node := &watchedNode{Client: l.c}
+		l.wantChanges(l.applyAt(node, l.file("night.csv", lines...)), effects.Changes{Unchanged: 2 * risk.MaxItems})
+		if l.wantUnlisted(risk.KindPhone, "13900100700"); node.exports > 0 {
+			t.Errorf("the import has exported the listings %d times", node.exports)
+		}
+	})
+}
