@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/listing/onboarding"
+	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -241,7 +241,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		}
 		listed, known := run.subjects.find(c, key.token)
 		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
-		if !known && run.Sync && c.kind == risk.KindMerchant && onboarding.IsTerminationsList(l.OriginRef) {
+		if !known && run.Sync && c.kind == risk.KindMerchant && terminated.IsListing(l) {
 			found.terminations = append(found.terminations, l.Id)
 			return nil
 		}
