@@ -64,7 +64,7 @@ var gatewayResults = wordMap(map[string]string{
 	"approved":       "authorised authorized accept accepted allow allowed pass captured sentforsettle settledexternally 放行",
 	"declined":       "deny denied reject block blocked error insufficientfunds 拦截 余额不足",
 	"confirmed_good": "legit nonfraud nofraud notfraud",
-	"unpaid":         "expired unpaid waitbuyerpay 待付款 未付款 等待买家付款 超时关闭 已冲正",
+	"unpaid":         "expired unpaid waitbuyerpay userpaying revoked 待付款 未付款 等待买家付款 支付中 用户支付中 超时关闭 订单关闭 已过期 已冲正",
 	"refunded":       "refundedexternally",
 })
 
