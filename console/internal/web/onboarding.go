@@ -25,6 +25,6 @@ func (l Locale) OnboardingVerdict(listings []*apiv1.Listing) Verdict {
 		verdict.Badge = l.Translate("Terminated")
 		verdict.Text = l.Translate("An acquirer has terminated a merchant with this identifier. Review the case before you accept an application.")
 	}
-	verdict.Explanation = l.Translate("%s.", Capitalize(l.Format(onboarding.Note(listings[0].Kind))))
+	verdict.Explanation = Capitalize(l.Format(onboarding.Note(listings[0].Kind)))
 	return verdict
 }

@@ -39,8 +39,10 @@ func (s *Site) Check(institution string, pairs ...string) (answer *apiv1.CheckRe
 // WantOnboarding expects the advice at an institution for a new merchant that has only one of the owner's identifiers.
 func (s *Site) WantOnboarding(institution, want string) {
 	s.T.Helper()
+	// The starter rules are stricter at night, so take the last noon in Beijing.
+	noon := wallclock.Now().UTC().Add(-4 * time.Hour).Truncate(24 * time.Hour).Add(4 * time.Hour).Format(time.RFC3339)
 	for kind, value := range Owner() {
-		if got := s.Check(institution, "purpose", "onboarding", "merchant", "0305/77", kind, value).Advice; got != want {
+		if got := s.Check(institution, "time", noon, "purpose", "onboarding", "merchant", "0305/77", kind, value).Advice; got != want {
 			s.T.Errorf("onboarding with the owner's %s: got %s, want %s", kind, got, want)
 		}
 	}
