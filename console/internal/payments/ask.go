@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/memo"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/listing/onboarding"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -205,11 +206,14 @@ func (h *Handlers) findOnboardingListings(pc *web.Page, form *CheckForm) (found 
 	return found, nil
 }
 
-// leadWithOnboarding replaces the verdict, unless the answer advises something for another reason.
-func (a *AnswerView) leadWithOnboarding(l web.Locale, listings []*apiv1.Listing) {
+// leadWithOnboarding replaces the verdict, unless the answer advises something for another reason. In an
+// onboarding check, rules are no such reason, because they fire on these listings too.
+func (a *AnswerView) leadWithOnboarding(l web.Locale, form *CheckForm, listings []*apiv1.Listing) {
+	isOnboarding := slices.ContainsFunc(form.Payment, func(f web.Field) bool { return f.Name == "purpose" && onboarding.IsOnly(f.Value) })
 	hasOtherCause := slices.ContainsFunc(a.Reasons, func(r reasonView) bool {
 		isListing := func(listing *apiv1.Listing) bool { return listing.Id == r.Listing }
-		return r.Advice != risk.Allow.String() && !slices.ContainsFunc(listings, isListing)
+		isIgnoredRule := isOnboarding && r.Rule != "" && r.Rule != risk.ReasonOverride
+		return r.Advice != risk.Allow.String() && !isIgnoredRule && !slices.ContainsFunc(listings, isListing)
 	})
 	if len(listings) == 0 || hasOtherCause {
 		return
@@ -239,7 +243,7 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 		permalink = "decisions/" + check.Answer.DecisionId
 	}
 	answer := h.NewFormAnswer(pc, check.Form, check.Answer)
-	answer.leadWithOnboarding(pc.Locale, check.onboarding)
+	answer.leadWithOnboarding(pc.Locale, check.Form, check.onboarding)
 	for _, field := range check.Form.Payment {
 		if field.Name == "currency" {
 			answer.describeLimit(pc, strings.ToUpper(field.Value))
