@@ -25,8 +25,11 @@ func (run *importRun) omitClearedUnderAnyKey(row Row, report *Report, parts []ca
 	if !hasLabelledNumber(report.Body.Reference) && !slices.ContainsFunc(tokens, func(t []risk.TokenLookup) bool { return len(t) > 1 }) {
 		return parts, nil
 	}
-	matches, err := run.findEarlierListings(parts, tokens)
-	return run.withoutCleared(row, parts, matches), err
+	index, err := run.loadEarlierListings(parts, tokens)
+	if err != nil {
+		return nil, err
+	}
+	return run.withoutCleared(row, parts, run.matchAllTypes(index, parts, tokens)), nil
 }
 
 // omitCleared removes the cleared identifiers from a command's records, and reports whether there were any.
@@ -56,11 +59,30 @@ func (run *importRun) omitCleared(command *pendingCommand, compared comparedReco
 // findListingsOf returns our listings under the tokens that a record is about to be sent with.
 func (run *importRun) findListingsOf(parts []casePart) ([]earlierMatch, error) {
 	tokens := keyTokens(parts)
+	load := run.lookupEarlierListings
 	if run.clearedLookups++; run.earlier != nil || run.clearedLookups > maxClearedLookups {
-		return run.findEarlierListings(parts, tokens)
+		load = run.loadEarlierListings
 	}
-	index, err := run.lookupEarlierListings(parts, tokens)
-	return run.matchListings(index, parts, tokens), err
+	index, err := load(parts, tokens)
+	if err != nil {
+		return nil, err
+	}
+	return run.matchAllTypes(index, parts, tokens), nil
+}
+
+// matchAllTypes is like matchListings, but for any list and risk code, because a correction of these is no new evidence.
+func (run *importRun) matchAllTypes(index *earlierListings, parts []casePart, tokens [][]risk.TokenLookup) (matches []earlierMatch) {
+	retyped := slices.Clone(parts)
+	for _, listed := range index.types {
+		for i := range retyped {
+			retyped[i].item.List, retyped[i].item.Code = listed.list, listed.code
+		}
+		for _, m := range run.matchListings(index, retyped, tokens) {
+			m.hasOtherType = listed.list != parts[0].item.List || listed.code != parts[0].item.Code
+			matches = append(matches, m)
+		}
+	}
+	return matches
 }
 
 // withoutCleared returns the parts that are not cleared, given their earlier listings.
@@ -71,7 +93,7 @@ func (run *importRun) withoutCleared(row Row, parts []casePart, matches []earlie
 		isRestOfCase := func(other earlierMatch) bool {
 			return other.isCurrent && m.complaint != "" && other.complaint == m.complaint
 		}
-		isListedAgain := func(other earlierMatch) bool { return other.isCurrent && other.part == m.part }
+		isListedAgain := func(other earlierMatch) bool { return other.isCurrent && other.part == m.part && !other.hasOtherType }
 		if m.decision == decided.Cleared && m.hasSource(parts[0].item.Origin) && !slices.ContainsFunc(matches, isListedAgain) {
 			isCleared[m.part] = isCleared[m.part] || isContinued || slices.ContainsFunc(matches, isRestOfCase)
 		}

@@ -31,6 +31,7 @@ type earlierListing struct {
 // earlierListings indexes our listings, including ended ones. The keys have no origin.
 type earlierListings struct {
 	byKey map[listingKey][]earlierListing
+	types []listingKey // each list and risk code that occurs in byKey
 	// withRuling holds one listing with a ruling per subject. Its keys have only a kind and a token.
 	withRuling map[listingKey]*earlierListing
 	// mayRestrictMoves is false if no listing has a decision or a ruling, can have a link, or outlasts the default expiry.
@@ -76,6 +77,9 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	}
 	stored.origin = risk.Origin{}
 	index.byKey[stored] = append(index.byKey[stored], e)
+	if listed := (listingKey{list: stored.list, code: stored.code}); !slices.Contains(index.types, listed) {
+		index.types = append(index.types, listed)
+	}
 	outlastsDefault := run.HasDefaultExpiry && e.isCurrent && e.expiry > run.Template.Item.Expiry
 	index.mayRestrictMoves = index.mayRestrictMoves || outlastsDefault || e.decision != decided.None || stored.kind == risk.KindCompany
 	return nil
@@ -110,7 +114,7 @@ func (run *importRun) loadEarlierListings(parts []casePart, tokens [][]risk.Toke
 		return nil, err
 	}
 	if !index.mayRestrictMoves {
-		index.byKey = nil
+		index.byKey, index.types = nil, nil
 	}
 	run.earlier = index
 	return index, nil
@@ -173,6 +177,8 @@ type earlierMatch struct {
 	part  int // the identifier's index in the record
 	under risk.TokenLookup
 	isOld bool // under is not the newest token, or the case must move to get its list's name
+
+	hasOtherType bool // its list or risk code is not the record's
 }
 
 // findEarlierListings returns our listings of a record's identifiers with the same list and risk code, or nil

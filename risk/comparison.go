@@ -36,7 +36,7 @@ type Difference struct {
 	Listing            ListingID
 	Expiry, SourceDate int64 // of Listing; the expiry ignores the deadline of a complaint
 	EndsOmitted        bool  // the identifiers that the report omits from the case would end
-	IsPartlyListed     bool  // the reporter lists some of the report's identifiers, but not all
+	IsPartlyListed     bool  // the reporter has listed some of the identifiers, but not all in this case
 }
 
 // ComparisonResult is the result of a [Comparison]. Size and Time identify the state that was
@@ -161,7 +161,12 @@ func (s *stateMachine) compareCase(firstID ItemID, n int) (d Difference, isMatch
 		}
 	}
 	if base == nil {
-		return Difference{Status: Created, IsPartlyListed: isPartlyListed}, false, nil
+		for i := 0; i < len(parts) && !isPartlyListed && err == nil; i++ {
+			var others []ListingID
+			others, err = findSubjectListings(s.State, parts[i].key)
+			isPartlyListed = len(others) > 0
+		}
+		return Difference{Status: Created, IsPartlyListed: isPartlyListed}, false, err
 	}
 	c, err := s.compareWithCases(parts, base, false)
 	d = base.current.updateBy(&base.item, c.isUnchanged)

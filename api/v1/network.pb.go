@@ -1965,7 +1965,7 @@ type ReportDifference struct {
 	SourceDateMs int64  `protobuf:"varint,7,opt,name=source_date_ms,json=sourceDateMs,proto3" json:"source_date_ms,omitempty"`
 	// The report would end the listings of the identifiers that it omits from that listing's case.
 	EndsOmitted bool `protobuf:"varint,8,opt,name=ends_omitted,json=endsOmitted,proto3" json:"ends_omitted,omitempty"`
-	// The reporter lists some of the report's identifiers, but not all.
+	// The reporter has listed some of the report's identifiers, but not all in this case.
 	PartlyListed  bool `protobuf:"varint,9,opt,name=partly_listed,json=partlyListed,proto3" json:"partly_listed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
