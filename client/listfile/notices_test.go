@@ -21,6 +21,10 @@ func openBlacklist(t *testing.T, text string, o RowOptions) (r *RowReader, rows 
 
 func TestMixedNoticesAreRefused(t *testing.T) {
 	for columns, isRefused := range map[string]bool{ // the titles and two rows
+		"审批结果及原因|通过|驳回，材料不全":                                      true,
+		"申请状态|已通过|已驳回":                                            true,
+		"审核结果|不通过|不通过":                                            true,
+		"解除原因|误报|复核不通过":                                           false,
 		"备注|通过|不通过":                                               true,
 		"备注|复核通过|首次不通过，补材料后通过":                                    false,
 		"审核结果|通过|不通过":                                             true,
