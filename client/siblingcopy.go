@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"google.golang.org/grpc"
@@ -16,9 +17,11 @@ func (c *Client) siblings() ownwrites.Nodes {
 	return ownwrites.Nodes{Institution: c.institution(), Conn: c.Conn}
 }
 
-// areBlocks is false for an allow exception, whose author has not seen a sibling's newer listings and blocks.
+// areBlocks is false for advice that stops nothing, whose author has not seen a sibling's newer listings and blocks.
 func areBlocks(list []*apiv1.Override) bool {
-	return len(list) > 0 && !slices.ContainsFunc(list, func(o *apiv1.Override) bool { return o.Advice == risk.Allow.String() })
+	return len(list) > 0 && !slices.ContainsFunc(list, func(o *apiv1.Override) bool {
+		return o.Advice == risk.Allow.String() || o.Advice == risk.Observe.String()
+	})
 }
 
 // changeExceptions is like query. If mayRepeat is set, a front end repeats the call at a current sibling that
@@ -40,11 +43,11 @@ func changeExceptions[Out any](
 	return out, err
 }
 
+type ownListChange func(ctx context.Context, node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error)
+
 // changeOwnList makes a change at one node, once. A front end repeats it at a current sibling that lacks it, with
 // the id that the first node has chosen.
-func (c *Client) changeOwnList(
-	ctx context.Context, change func(ctx context.Context, node apiv1.OwnListsClient, id string) (*apiv1.OwnListsResponse, error),
-) (*apiv1.OwnListsResponse, error) {
+func (c *Client) changeOwnList(ctx context.Context, change ownListChange) (*apiv1.OwnListsResponse, error) {
 	conn, _, err := c.findOwnLists(ctx)
 	if err != nil {
 		return nil, err
@@ -55,10 +58,20 @@ func (c *Client) changeOwnList(
 	}
 	if len(response.LaggingNodes) > 0 && !response.Changed.GetSync() { // a sync may split imports differently at each node
 		name := c.siblings().Repeat(ctx, conn.(*attemptConn).address, func(ctx context.Context, sibling grpc.ClientConnInterface) error {
-			_, err := change(ctx, apiv1.NewOwnListsClient(sibling), response.Changed.GetId())
-			return err
+			return repeatOwnListChange(ctx, apiv1.NewOwnListsClient(sibling), response.Changed.GetId(), change)
 		})
 		response.LaggingNodes = slices.DeleteFunc(response.LaggingNodes, func(other string) bool { return other == name })
 	}
 	return response, nil
+}
+
+// repeatOwnListChange takes the copy back if the sibling gives it another id, as v0.8.0 does. Otherwise, the copy
+// would outlive an undo of the original.
+func repeatOwnListChange(ctx context.Context, sibling apiv1.OwnListsClient, id string, change ownListChange) error {
+	repeated, err := change(ctx, sibling, id)
+	if err != nil || repeated.Changed.GetId() == id {
+		return err
+	}
+	_, err = sibling.UndoOwnList(ctx, &apiv1.UndoOwnListRequest{Id: repeated.Changed.GetId()})
+	return errors.Join(errors.ErrUnsupported, err)
 }
