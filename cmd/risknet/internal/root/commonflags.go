@@ -15,6 +15,7 @@ var commonFlags = map[string]string{
 	"decision list":    "transaction subject advice since rule limit",
 	"decision outcome": "transaction decision file column time note",
 	"decision report":  "file subject complete since code column dry-run yes",
+	"inbox tail":       "follow all after names kind",
 	"attest add":       "identity inspection subject transaction-id file note",
 	"report close":     "file column currency amounts dry-run correct",
 	"report earlier":   "file launched until column currency dry-run",
