@@ -73,7 +73,7 @@ func (s *Service) findPaymentsOfOutcomes(ctx context.Context, siblings []*risk.N
 	for _, p := range recent {
 		from, isNeeded := int64(0), len(search.found.Of(p.index)) == 0
 		if s.Archive != nil {
-			from, isNeeded = s.Archive.NeedsOlderAnswers(ctx, outcomes[p.index], institution, search.found.Of(p.index))
+			from, isNeeded = s.Archive.SearchRecent(ctx, outcomes[p.index], institution, &search.found, p.index)
 		}
 		if isNeeded {
 			old = append(old, soughtPayment{p.index, from})

@@ -24,6 +24,7 @@ type outcomeBatch struct {
 	lacksPeer   bool // another node of the institution is unreachable
 	// forwarded holds, by decision id, the outcomes that other nodes will store after this batch.
 	forwarded map[string][]*apiv1.PaymentOutcome
+	recent    map[*apiv1.PaymentOutcome][]*apiv1.Decision // see [Archive.SearchRecent]
 }
 
 // record records one valid outcome. peers holds the other nodes' answers with its transaction id.
@@ -88,7 +89,7 @@ func (b *outcomeBatch) findPayment(ctx context.Context, o *apiv1.PaymentOutcome,
 		}
 		return local, []assignment{only}, ctx.Err()
 	}
-	local, from, err := a.findAnswersFor(ctx, o, b.institution, peers)
+	local, from, err := b.findAnswersFor(ctx, o, peers)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -43,7 +43,8 @@ type Archive struct {
 	// OnAuthorization, if not nil, is called like OnFinding for approved and declined, but with each
 	// answer about the payment. Its AtMs is the time of the payment's first check, by which the counters
 	// tell the attempts of an order apart. An approval is always passed on, and ends its attempt: a later
-	// check keeps its own AtMs, and only such a check can still be declined.
+	// check keeps its own AtMs, and only such a check can still be declined. An approval skips an answer
+	// that the last one merely repeats, here and in OnNewOutcomes. The callback must not change d.
 	OnAuthorization func(d *apiv1.Decision, result string)
 	// OnReport, if not nil, is called for a new decline or fraud, and for the withdrawal of a fraud.
 	OnReport func(d *apiv1.Decision, report check.Report)

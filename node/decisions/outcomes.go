@@ -106,6 +106,8 @@ type PeerAnswers struct {
 	Answers      [][]*apiv1.Decision // by index of the outcome; nil if there are no other nodes
 	Faults       map[int]string      // error messages from other nodes, by index of the outcome
 	IsIncomplete bool                // at least one node has not sent its answers
+
+	recent map[*apiv1.PaymentOutcome][]*apiv1.Decision // this node's answers; see [Archive.SearchRecent]
 }
 
 // Of returns the answers for outcome i.
@@ -120,7 +122,7 @@ func (p *PeerAnswers) Of(i int) []*apiv1.Decision {
 // pick the right payment, because payments at different nodes can share a transaction id.
 func (a *Archive) ReportWithPeers(ctx context.Context, outcomes []*apiv1.PaymentOutcome, institution string, peerAnswers PeerAnswers) ([]OutcomeResultWithPeers, error) {
 	batch := &outcomeBatch{
-		archive: a, institution: institution, gaps: gapReader{},
+		archive: a, institution: institution, gaps: gapReader{}, recent: peerAnswers.recent,
 		lacksPeer: peerAnswers.IsIncomplete, forwarded: map[string][]*apiv1.PaymentOutcome{},
 	}
 	defer a.reportNewOutcomes(ctx, &batch.added)

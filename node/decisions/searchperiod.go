@@ -15,8 +15,13 @@ import (
 // the default disk space. An older payment is found by its date or its decision id.
 
 // findAnswersFor returns this node's answers with the transaction id of o, and the time from which it has searched.
-func (a *Archive) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers []*apiv1.Decision) (local []*apiv1.Decision, from int64, err error) {
+func (b *outcomeBatch) findAnswersFor(ctx context.Context, o *apiv1.PaymentOutcome, peers []*apiv1.Decision) (local []*apiv1.Decision, from int64, err error) {
+	a, institution := b.archive, b.institution
 	from = checklog.FirstSearchFrom(o, a.now())
+	if found, isKnown := b.recent[o]; isKnown {
+		local, err = a.withOutcomes(ctx, found, o.Subjects)
+		return local, from, err
+	}
 	local, err = a.findWithOutcomes(ctx, o.TransactionId, institution, o.Subjects, from)
 	if err != nil || from <= 0 || hasWholePayment(o, slices.Concat(local, peers), from) {
 		return local, from, err
@@ -49,10 +54,26 @@ func hasWholePayment(o *apiv1.PaymentOutcome, answers []*apiv1.Decision, from in
 // NeedsOlderAnswers reports whether the payment of an authorization is missing from the last two days, both here
 // and in peers. The other nodes must then be searched again from the returned time.
 func (a *Archive) NeedsOlderAnswers(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers []*apiv1.Decision) (from int64, isNeeded bool) {
+	return a.SearchRecent(ctx, o, institution, &PeerAnswers{Answers: [][]*apiv1.Decision{peers}}, 0)
+}
+
+// maxKeptAnswers bounds the memory of a batch whose transaction ids many terminals share.
+const maxKeptAnswers = 8
+
+// SearchRecent is like NeedsOlderAnswers, for the outcome with index i in peers. It keeps this node's answers in
+// peers, so that [Archive.ReportWithPeers] does not search for them again.
+func (a *Archive) SearchRecent(ctx context.Context, o *apiv1.PaymentOutcome, institution string, peers *PeerAnswers, i int) (from int64, needsOlder bool) {
 	from = checklog.FirstSearchFrom(o, a.now())
 	if from <= 0 || o.TransactionId == "" {
 		return 0, false
 	}
 	local, err := a.findByTransaction(ctx, o.TransactionId, institution, from) // recording the outcome reports the error
-	return a.secondSearchFrom(from), err == nil && !hasWholePayment(o, append(local, peers...), from)
+	needsOlder = err == nil && !hasWholePayment(o, slices.Concat(local, peers.Of(i)), from)
+	if err == nil && !needsOlder && len(local) <= maxKeptAnswers {
+		if peers.recent == nil {
+			peers.recent = map[*apiv1.PaymentOutcome][]*apiv1.Decision{}
+		}
+		peers.recent[o] = local
+	}
+	return a.secondSearchFrom(from), needsOlder
 }

@@ -122,3 +122,20 @@ func BenchmarkApproval(b *testing.B) {
 		}
 	}
 }
+
+func TestAnswersKeptFromTheFirstSearchSeeLaterOutcomes(t *testing.T) {
+	node := nodeWithFiles(t, t.TempDir(), 1)
+	id := node.storeDecision(t, node.now, "acme", "T-1", "allow")
+	outcomes := []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved"}, {TransactionId: "T-1", Result: "approved"}}
+	var peers PeerAnswers
+	for i, o := range outcomes {
+		if _, needsOlder := node.SearchRecent(t.Context(), o, "acme", &peers, i); needsOlder || len(peers.recent[o]) != 1 {
+			t.Fatalf("older answers are needed: %v; %d are kept", needsOlder, len(peers.recent[o]))
+		}
+	}
+	results, err := node.ReportWithPeers(t.Context(), outcomes, "acme", peers)
+	if err != nil || results[0].Decisions != 1 || results[1].Decisions != 1 {
+		t.Fatal(results, err)
+	}
+	node.expectResults(t, id, "approved")
+}

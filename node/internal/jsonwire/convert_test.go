@@ -88,3 +88,17 @@ func convertAndCompare(t *testing.T, schema *Schema, like proto.Message, text []
 	}
 	return true
 }
+
+func TestOutcomesAreReadAsByProtojson(t *testing.T) {
+	schema := NewSchema((&apiv1.ReportOutcomesRequest{}).ProtoReflect().Descriptor())
+	for seed := range uint64(100) {
+		f, request := newFiller(seed), &apiv1.ReportOutcomesRequest{}
+		f.staysInRange = true
+		f.fill(request.ProtoReflect())
+		text, err := protojson.MarshalOptions{UseProtoNames: seed&1 != 0}.Marshal(request)
+		if err != nil || !convertAndCompare(t, schema, request, text) {
+			t.Fatalf("seed %d: %s is not converted (%v)", seed, text, err)
+		}
+		convertAndCompare(t, schema, request, f.damage(text))
+	}
+}

@@ -83,3 +83,18 @@ func FuzzEncoder(f *testing.F) {
 	f.Add([]byte{0x0a, 2, 0x00, 1})          // field 0
 	f.Fuzz(func(t *testing.T, wire []byte) { encodeAndCompare(t, wire) })
 }
+
+func TestResultsOfOutcomesAreEncodedAsByProtojson(t *testing.T) {
+	encoder := NewEncoder((&apiv1.ReportOutcomesResponse{}).ProtoReflect().Descriptor())
+	for seed := range uint64(100) {
+		response := &apiv1.ReportOutcomesResponse{}
+		newFiller(seed).fill(response.ProtoReflect())
+		wire, _ := response.MarshalVT()
+		text, err := protojson.Marshal(response)
+		var want bytes.Buffer
+		got, ok := encoder.Append(nil, wire)
+		if err := errors.Join(err, json.Compact(&want, text)); err != nil || !ok || !bytes.Equal(got, want.Bytes()) {
+			t.Fatalf("seed %d:\n got %s\nwant %s (%v)", seed, got, &want, err)
+		}
+	}
+}

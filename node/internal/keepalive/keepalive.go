@@ -5,7 +5,7 @@
 // calls the route's handler, and keeps the server's timeouts. At the first request that is not simple, it gives the
 // connection back to the server, with the bytes of that request.
 //
-// The handler must soon end by itself, because the context of a simple request outlasts a caller that hangs up.
+// The handler must end by itself or at a deadline, because the context of a simple request outlasts a caller that hangs up.
 // It must not change or keep a request, because the loop reuses it. The handler runs for every request, so no
 // decision about access is reused.
 package keepalive
@@ -23,6 +23,7 @@ import (
 // Route describes the simple requests.
 type Route struct {
 	Paths        []string     // to which they are posted
+	WaitingPaths []string     // like Paths, but the request's context ends after the server's write timeout
 	Handler      http.Handler // the one that the server's handler chooses for these paths
 	MaxBodyBytes int64        // at most 256 KiB, which is as much as a server reads for a handler that has not
 }
@@ -61,7 +62,8 @@ func (d *dispatcher) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // isSimple reports whether a server would do nothing for a request but call its handler, and keep the connection.
 func (d *dispatcher) isSimple(r *http.Request) bool {
-	if r.Method != http.MethodPost || !slices.Contains(d.Paths, r.RequestURI) || r.Proto != "HTTP/1.1" || r.Close {
+	hasPath := slices.Contains(d.Paths, r.RequestURI) || slices.Contains(d.WaitingPaths, r.RequestURI)
+	if r.Method != http.MethodPost || !hasPath || r.Proto != "HTTP/1.1" || r.Close {
 		return false
 	}
 	if !d.hasShortBody(r) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {

@@ -44,6 +44,8 @@ func (s *testServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "refused", http.StatusForbidden)
 	case r.Header.Get("Panic") != "":
 		panic("on purpose")
+	case r.Header.Get("Await-Deadline") != "":
+		<-r.Context().Done()
 	default:
 		if r.Header.Get("Wait") != "" {
 			s.awaiting <- struct{}{}
@@ -54,7 +56,7 @@ func (s *testServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func testRoute(handler http.Handler) Route {
-	return Route{Paths: []string{"/check", "/batch"}, Handler: handler, MaxBodyBytes: 10_000}
+	return Route{Paths: []string{"/check", "/batch"}, WaitingPaths: []string{"/outcome"}, Handler: handler, MaxBodyBytes: 10_000}
 }
 
 func newServerTLS(tb testing.TB) *tls.Config {

@@ -87,6 +87,11 @@ func (l *loop) answer(r *http.Request) bool {
 	l.writeDeadline.start(now, l.server.WriteTimeout)
 	l.body = body{in: l.in, left: r.ContentLength}
 	r.Body = &l.body
+	if slices.Contains(l.WaitingPaths, r.RequestURI) {
+		ctx, cancel := context.WithTimeout(r.Context(), l.server.WriteTimeout)
+		defer cancel()
+		r = r.WithContext(ctx)
+	}
 	w := responsePool.Get().(*response)
 	defer w.release()
 	l.Handler.ServeHTTP(w, r)

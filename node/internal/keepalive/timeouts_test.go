@@ -77,3 +77,17 @@ func TestLoopKeepsTheTimeouts(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitingRequestEndsAtTheWriteTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const write = 40 * time.Second
+		c, _ := servePipe(t, &http.Server{ReadHeaderTimeout: time.Second, ReadTimeout: time.Second, WriteTimeout: write, IdleTimeout: time.Minute})
+		for range 3 { // the third request reuses the second
+			started := time.Now()
+			c.send("POST /outcome HTTP/1.1\r\nHost: node\r\nAwait-Deadline: 1\r\nContent-Length: 2\r\n\r\n{}")
+			if _, err := c.read(); err != nil || time.Since(started) != write {
+				t.Fatalf("the request ended after %s, want %s (%v)", time.Since(started), write, err)
+			}
+		}
+	})
+}
