@@ -21,7 +21,7 @@ var publicSets = []publicSet{
 		Name: "ethereum",
 		Input: "incoming.csv.gz --column TimeStamp=time --column From=payer --column To=payee --column Value=amount " +
 			"--column phishing=fraud",
-		Variants: []string{"--code 12 --delay 24h", "--code 12", ""},
+		Variants: []string{"--code 12 --delay 24h", "--code 12", "--delay 24h", ""},
 	},
 	{
 		Name: "featurespace",
