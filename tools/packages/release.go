@@ -44,7 +44,7 @@ var programs = []string{"risknet", "risknet-export"}
 // versionHint is appended to errors about a missing version stamp.
 const versionHint = "build in a clone with git installed, or in the unpacked output of git archive"
 
-const readmeText = "The manual is in /usr/share/risknet/docs. Begin with README.md, which lists its pages,\nor with deploy/install.md. For the command reference, run: man risknet\n"
+const readmeText = "The manual is in /usr/share/risknet/docs. Begin with README.md, which is its index,\nor with deploy/install.md. For the command reference, run: man risknet\n"
 
 //go:embed files/risknet@.service
 var systemdUnit string

@@ -91,7 +91,7 @@ func TestPagesThatProgramsNameExist(t *testing.T) {
 
 var (
 	// translatedPattern matches the pages that need a Chinese version.
-	translatedPattern = regexp.MustCompile(`^(README|docs/(README|how-it-works|limits|mistakes|trust/data-protection|trust/audit|trust/trail|(start|integrate|desk|hub|deploy|operate)/.*))\.md$`)
+	translatedPattern = regexp.MustCompile(`^(README|docs/((.*/)?README|how-it-works|limits|mistakes|trust/data-protection|trust/audit|trust/trail|(start|integrate|desk|hub|deploy|operate)/.*))\.md$`)
 
 	fencedBlock  = regexp.MustCompile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$")
 	headingMarks = regexp.MustCompile(`(?m)^#+ `)

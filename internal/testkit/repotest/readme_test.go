@@ -2,7 +2,6 @@ package repotest
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -59,7 +58,7 @@ func TestReadmeFiguresMatchResults(t *testing.T) {
 // The Handbook's amount rule is not one of a node's default rules.
 func TestReadmeShowsSharingAtDefaultSettings(t *testing.T) {
 	results := strings.ReplaceAll(readText(t, "docs/results/sharing.md"), "**", "")
-	for _, run := range []string{"`ethereum`", "`handbook`, `--without-amount-rule`", "`featurespace`"} {
+	for _, run := range []string{"`ethereum`", "`ethereum`, `--delay 24h`", "`handbook`, `--without-amount-rule`", "`featurespace`"} {
 		row := regexp.MustCompile(`(?m)^\| ` + run + ` (\|.*)$`).FindStringSubmatch(results)
 		if row == nil {
 			t.Fatalf("docs/results/sharing.md has no row for %s", run)
@@ -109,43 +108,4 @@ func hasFigure(page string, value float64, digits int) bool {
 		}
 	}
 	return false
-}
-
-// docs/README.md must list every page. The Chinese index must link to a page's Chinese version if
-// one exists.
-func TestDocsIndexListsAllPages(t *testing.T) {
-	indexes := map[string]string{"docs/README.md": "", "docs/README.zh-CN.md": ""}
-	for path := range indexes {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		indexes[path] = string(text)
-	}
-	pages := 0
-	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
-		paths, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, path := range paths {
-			if strings.HasPrefix(path, "docs/README") || strings.HasSuffix(path, ".zh-CN.md") {
-				continue
-			}
-			pages++
-			english := strings.TrimPrefix(path, "docs/")
-			chinese := strings.TrimSuffix(english, ".md") + ".zh-CN.md"
-			if _, err := os.Stat("docs/" + chinese); err != nil {
-				chinese = english
-			}
-			for index, page := range map[string]string{"docs/README.md": english, "docs/README.zh-CN.md": chinese} {
-				if !strings.Contains(indexes[index], "]("+page+")") {
-					t.Errorf("%s does not link to %s: add the page under the heading for its readers", index, page)
-				}
-			}
-		}
-	}
-	if pages < 30 {
-		t.Errorf("only %d pages were found; the patterns are broken", pages)
-	}
 }

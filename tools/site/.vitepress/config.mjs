@@ -74,13 +74,13 @@ export default defineConfig({
     root: {
       label: 'English',
       lang: 'en',
-      themeConfig: { nav: [{ text: 'All pages', link: '/docs/' }], sidebar: sidebar(english) },
+      themeConfig: { nav: [{ text: 'Manual', link: '/docs/' }], sidebar: sidebar(english) },
     },
     zh: {
       label: '中文',
       lang: 'zh-CN',
       themeConfig: {
-        nav: [{ text: '全部页面', link: '/zh/docs/' }],
+        nav: [{ text: '手册目录', link: '/zh/docs/' }],
         sidebar: sidebar(chinese),
         outline: { label: '本页内容' },
         docFooter: { prev: '上一页', next: '下一页' },
