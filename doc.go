@@ -1,9 +1,10 @@
-// Package risknet is the root of risknet, a node that shares a payment blacklist between
-// institutions. All code is in the subdirectories.
+// Package risknet is a shared blacklist and rule engine for banks, wallets and acquirers. Each
+// institution runs a node, which checks payments against the fraud that all of them have reported.
 //
-// README.md is for operators, and DESIGN.md is for developers. internal/testkit/repotest enforces the
-// borders between packages that DESIGN.md states.
+// Start with [github.com/risknet/risknet/ask], which checks a payment at your own nodes. Use
+// [github.com/risknet/risknet/client] to sign reports, import lists or batch checks, and
+// [github.com/risknet/risknet/api/v1] to call the gRPC API directly. The other packages are kept
+// working, but are not meant for new programs.
 //
-// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
-// and the types that those three expose.
+// This package has no code. README.md shows how to run a node, and DESIGN.md how it works.
 package risknet

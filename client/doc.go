@@ -1,13 +1,13 @@
 // Package client lets a program access a risknet network on behalf of an institution.
 //
-// The main entry points are:
+// Read your addresses and keys with [LoadProfile], and connect over mutual TLS with [Dial]. Then use one of these:
 //
-//   - [Profile] holds addresses and keys.
-//   - [Dial] connects to the network over mutual TLS.
+//   - [Asker] runs checks for a payment system that calls from many goroutines at once.
 //   - [Author] signs commands and resends them until their outcome is known.
 //   - [Importer] turns a file of identifiers into listings.
 //   - [Checker] checks a file of payments.
-//   - [Asker] runs checks for a payment system that calls from many goroutines at once.
+//
+// A program that only checks payments at its own nodes can use the smaller [github.com/risknet/risknet/ask].
 //
 // To keep identifiers private, the package hashes each one into a token and sends only the token. The token keys come
 // from the profile's own endpoint, or from another node whose certificate belongs to the same institution. They never
