@@ -20,9 +20,14 @@ func TestGuideFromBacktestToEnforcement(t *testing.T) {
 	var pages []guidePage
 	for _, name := range guideSteps {
 		path := tutorialPath(name)
-		pages = append(pages, guidePage{path, readBlocks(t, path)})
-		if name == "jobs" {
-			pages = append(pages, jobsWithMissingFiles)
+		blocks := readBlocks(t, path)
+		switch last := len(blocks) - 1; name {
+		case "jobs":
+			pages = append(pages, guidePage{path, blocks}, jobsWithMissingFiles)
+		case "go-live": // its last block stops the nodes
+			pages = append(pages, guidePage{path, blocks[:last]}, declineAboveLimit, guidePage{path, blocks[last:]})
+		default:
+			pages = append(pages, guidePage{path, blocks})
 		}
 	}
 	followGuide(t, pages)
@@ -42,6 +47,18 @@ run_without outcomes.csv hourly.sh
 run_without blacklist.txt nightly.sh
 `},
 	{kind: "text", text: "hourly.sh: exit 1 after 2 of 2 commands\nnightly.sh: exit 1 after 2 of 2 commands\n"},
+}}
+
+// declineAboveLimit has enforce.py decline 2,500 yuan. That must leave a daily limit of 3,000 yuan untouched.
+var declineAboveLimit = guidePage{"declineAboveLimit", []guideBlock{
+	{kind: "sh", text: `add_rule() { risknet rules add --only-here --id "$1" --when "$2" --advice "$3" --reason 'Too much.' --no-trial --yes; }
+add_rule large 'payment.amount > 200000' limit
+add_rule daily 'payer.paid_amount_today + payment.amount > 300000' deny
+`},
+	{kind: "sh", text: `printf '%s\n' transaction_id,payer.phone,payee.merchant,amount \
+  D-1,13905710031,0102/4713,250000 D-2,13905710031,0102/4713,90000 | python3 enforce.py
+`},
+	{kind: "text", text: "D-1 deny\nD-2 authorize 90000, settlement None\n"},
 }}
 
 func TestBacktestReference(t *testing.T) {
