@@ -28,7 +28,7 @@ const (
 	listsTitle   = "Lists and complaints"
 	networkTitle = "Run the network"
 	verifyTitle  = "Verify"
-	nodeTitle    = "Run a node"
+	toolsTitle   = "Keys and tools"
 )
 
 // topHelpGroupsByRole lists, by role, the groups shown at the top of the help. The other groups follow in
@@ -36,7 +36,7 @@ const (
 var topHelpGroupsByRole = map[string][]string{
 	node.RoleHub:      {startTitle, networkTitle, listsTitle},
 	node.RoleAuditor:  {startTitle, verifyTitle},
-	node.RoleOperator: {startTitle, nodeTitle},
+	node.RoleOperator: {startTitle, toolsTitle},
 }
 
 // A commandGroup is a heading of `risknet --help` with the commands below it.
@@ -165,7 +165,7 @@ func commandMap() []commandGroup {
 		{verifyTitle, []commandEntry{
 			{audit.NewAuditCommand, map[string]string{allRoles: "verify prove replay monitor evidence messages tail"}},
 		}},
-		{nodeTitle, []commandEntry{
+		{toolsTitle, []commandEntry{
 			{console.NewDeskCommand, map[string]string{member + " " + node.RoleOperator: "run backup"}},
 			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal protect"}},
 			{keys.NewCACommand, map[string]string{hub: "new sign issue revoke", allRoles: "request"}},

@@ -83,7 +83,7 @@ func TestHelpIsOrderedByRole(t *testing.T) {
 		profile string
 		groups  []string
 	}{
-		{"", []string{"Payments:", "Lists and complaints:", "Other institutions:", "Run the network:", "Verify:", "Run a node:", "Tests and benchmarks:"}},
+		{"", []string{"Payments:", "Lists and complaints:", "Other institutions:", "Run the network:", "Verify:", "Keys and tools:", "Tests and benchmarks:"}},
 		{brokenProfile, []string{"Payments:"}},
 		{filepath.Join(t.TempDir(), "none.yaml"), []string{"Payments:"}},
 		{plan.Profiles["member-1"], []string{"Payments:", "Lists and complaints:"}},

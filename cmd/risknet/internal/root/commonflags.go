@@ -9,27 +9,27 @@ import (
 )
 
 // commonFlags lists, for each command with more than ten flags, the five to ten that most people need.
-// The help shows them first, in this order.
+// --help shows them first, in this order, and -h describes only them. They include those that the guide uses.
 var commonFlags = map[string]string{
-	"check":            "subject amount-decimal currency transaction-id phase fact file column explain",
+	"check":            "subject amount amount-decimal currency transaction-id channel phase fact file explain",
 	"decision list":    "transaction subject advice since rule limit",
 	"decision outcome": "transaction decision file column time note",
-	"decision report":  "file subject complete since code column dry-run yes",
+	"decision report":  "file subject complete since code column strict dry-run yes",
 	"inbox tail":       "follow all after names kind",
 	"attest add":       "identity inspection subject transaction-id file note",
 	"report close":     "file column currency amounts dry-run correct",
 	"report earlier":   "file launched until column currency dry-run",
-	"list add":         "kind code level expires note here only-here dry-run",
-	"list import":      "kind code level expires note column here sync dry-run yes",
+	"list add":         "kind code level expires note here only-here dry-run yes",
+	"list import":      "kind code level expires note column only-here sync dry-run yes",
 	"list find":        "kind code state reporter changed-since limit",
 	"list lift":        "kind file reason note alone yes",
 	"list undo":        "since dry-run note reporter yes",
 	"list export":      "format kind code state reporter changed-since",
 	"hold ask":         "partner amount-decimal currency code note file merchant since dry-run",
-	"rules add":        "here id when advice reason shadow no-brake dry-run activate yes",
-	"replay":           "column outcomes currency amounts zone own-rules rules delay code answers",
+	"rules add":        "here id when advice reason shadow no-trial dry-run activate yes",
+	"replay":           "column outcomes currency amounts zone institutions own-rules rules delay answers",
 	"replay generate":  "seed days customers terminals large-merchants long-tail bursts-per-day cheating-merchants",
-	"audit replay":     "at until check column institution",
+	"audit replay":     "at until check kind column institution",
 }
 
 // A flagSections holds the flags of a command for the two sections of its help.

@@ -47,10 +47,16 @@ func addCommands(root *cobra.Command) {
 		} else if role != "" {
 			groupVerbs(cmd, role)
 		}
+		translate := func(english string) string { return english }
 		if cli.IsChineseLocale() {
-			translateHelp(cmd, helpInChinese)
+			translate = helpInChinese
+			translateHelp(cmd, translate)
 		}
-		defaultHelp(cmd, args)
+		if wantsShortHelp(cmd, args) {
+			printShortHelp(cmd, translate)
+		} else {
+			defaultHelp(cmd, args)
+		}
 	})
 }
 
@@ -102,7 +108,7 @@ func groupVerbs(noun *cobra.Command, role string) {
 // helpContext is the context of all texts of the help in the catalogue.
 const helpContext = "help"
 
-// helpColumns is the width to which Chinese paragraphs are wrapped.
+// helpColumns is the width to which Chinese paragraphs and the short help are wrapped.
 const helpColumns = 96
 
 func helpInChinese(english string) string {
@@ -123,7 +129,9 @@ func translateHelp(cmd *cobra.Command, translate func(english string) string) {
 		headings = append(headings, heading, translate(heading))
 	}
 	template := strings.NewReplacer(headings...).Replace(cmd.UsageTemplate())
-	cobra.AddTemplateFunc("flagUsages", func(flags *pflag.FlagSet) string { return translateFlags(flags, translate) })
+	cobra.AddTemplateFunc("flagUsages", func(flags *pflag.FlagSet) string {
+		return translateFlags(flags, translate, func(name, text string) string { return name + text + "\n" })
+	})
 	cmd.SetUsageTemplate(strings.ReplaceAll(template, "Flags.FlagUsages", "Flags | flagUsages"))
 	if cmd.Long == "" {
 		cmd.Short = translate(cmd.Short)
@@ -158,7 +166,8 @@ func translateParagraphs(text string, translate func(string) string) string {
 }
 
 // translateFlags returns the lines that describe the flags. The names of their values stay English.
-func translateFlags(flags *pflag.FlagSet, translate func(string) string) string {
+// layOut joins a flag's padded name and its description.
+func translateFlags(flags *pflag.FlagSet, translate func(string) string, layOut func(name, text string) string) string {
 	var lines strings.Builder
 	english := strings.Split(flags.FlagUsages(), "\n")
 	flags.VisitAll(func(flag *pflag.Flag) {
@@ -174,11 +183,11 @@ func translateFlags(flags *pflag.FlagSet, translate func(string) string) string 
 		if flag.Name == "help" {
 			key = "show this help" // cobra's text ends with the name of the command
 		}
-		lines.WriteString(line[:start] + translate(key))
+		text := translate(key)
 		if value, hasDefault := strings.CutPrefix(line[start+len(firstLine):], " (default "); hasDefault {
-			fmt.Fprintf(&lines, translate(" (default %s)"), strings.TrimSuffix(value, ")"))
+			text += fmt.Sprintf(translate(" (default %s)"), strings.TrimSuffix(value, ")"))
 		}
-		lines.WriteString("\n")
+		lines.WriteString(layOut(line[:start], text))
 	})
 	return lines.String()
 }

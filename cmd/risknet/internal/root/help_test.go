@@ -3,6 +3,7 @@ package root
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -71,13 +72,19 @@ func TestCatalogueHasExactlyTheTextsOfTheHelp(t *testing.T) {
 		isTranslated[entry.English] = entry.Chinese != ""
 	}
 	for _, path := range commandPaths(newRootWithDefaults()) {
-		unchanged := showHelp(t, path, func(english string) string {
+		record := func(english string) string {
 			if !isTranslated[english] && !isUsed[english] {
 				fmt.Fprintf(missing, "\n#. risknet %s\nmsgctxt %q\nmsgid %q\nmsgstr \"\"\n", strings.Join(path, " "), helpContext, english)
 			}
 			isUsed[english] = true
 			return english
-		})
+		}
+		if len(path) == 0 {
+			root := NewCommand()
+			root.SetOut(io.Discard)
+			printShortHelp(root, record)
+		}
+		unchanged := showHelp(t, path, record)
 		english := regexp.MustCompile(`help for \S+`).ReplaceAllString(showHelp(t, path, nil), "show this help")
 		if unchanged != english {
 			t.Errorf("%v: the translation changes more than the texts:\n%s\nwant:\n%s", path, unchanged, english)

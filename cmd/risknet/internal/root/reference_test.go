@@ -67,6 +67,9 @@ func TestPageOfCommandsIsUpToDate(t *testing.T) {
 		"All commands take the following flags. See also the [profile settings](profile.md) and the [exit codes](exit-codes.md).\n")
 	writeFlags(page, root.PersistentFlags())
 	for _, group := range root.Groups() {
+		if group.ID == toolsTitle {
+			page.WriteString("\n<a id=\"run-a-node\"></a>\n") // for links to the group's former title
+		}
 		fmt.Fprintf(page, "\n## %s\n\n| command | what it does |\n|---|---|\n", strings.TrimSuffix(group.Title, ":"))
 		for _, noun := range root.Commands() {
 			if noun.GroupID == group.ID && noun.IsAvailableCommand() {
