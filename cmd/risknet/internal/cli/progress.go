@@ -31,6 +31,7 @@ type ProgressMeter struct {
 
 const (
 	barTemplate          = `{{string . "what"}} {{counters .}} {{bar .}} {{percent .}} {{speed .}} {{rtime . (string . "left")}}`
+	barDelay             = time.Second
 	progressLineInterval = 5 * time.Second
 )
 
@@ -39,7 +40,7 @@ func NewMeter(cmd *cobra.Command, label string, total int64) *ProgressMeter {
 	label = progressLabelNames.Translate(label)
 	m := &ProgressMeter{cmd: cmd, label: label, total: total, start: time.Now(), lastShown: time.Now()}
 	if IsTerminal(os.Stderr) {
-		m.bar = showBar(os.Stderr, label, total)
+		m.bar = showBar(os.Stderr, label, total, barDelay)
 	}
 	return m
 }
@@ -47,11 +48,26 @@ func NewMeter(cmd *cobra.Command, label string, total int64) *ProgressMeter {
 // shownBar is the newest progress bar of this process.
 var shownBar atomic.Pointer[pb.ProgressBar]
 
-func showBar(out io.Writer, label string, total int64) *pb.ProgressBar {
-	bar := pb.New64(total).SetTemplateString(barTemplate).Set("what", label).Set("left",
-		Tr("{progress}%s left")).SetWriter(out).Start()
+// showBar starts a bar that appears after the delay, so that quick work leaves nothing on the terminal.
+func showBar(terminal io.Writer, label string, total int64, delay time.Duration) *pb.ProgressBar {
+	bar := pb.New64(total).SetTemplateString(barTemplate).Set("what", label).Set("left", Tr("{progress}%s left"))
+	bar.Set(pb.Terminal, true).SetWriter(delayedOutput{terminal, bar, delay}).Start()
 	shownBar.Store(bar)
 	return bar
+}
+
+// delayedOutput discards what a bar draws until it has run for the delay. A bar that was hidden waits anew.
+type delayedOutput struct {
+	terminal io.Writer
+	bar      *pb.ProgressBar
+	delay    time.Duration
+}
+
+func (o delayedOutput) Write(p []byte) (int, error) {
+	if time.Since(o.bar.StartTime()) < o.delay {
+		return len(p), nil
+	}
+	return o.terminal.Write(p)
 }
 
 // hideBar erases the progress bar so that other text can be printed. Call showAgain to restore it.

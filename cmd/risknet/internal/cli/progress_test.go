@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 )
@@ -42,7 +43,7 @@ func TestProgressIgnoresLinesThatWereOnlyRead(t *testing.T) {
 
 func TestProgressBarIsHiddenDuringAQuestion(t *testing.T) {
 	var screen bytes.Buffer
-	bar := showBar(&screen, "import", 10)
+	bar := showBar(&screen, "import", 10, 0)
 	restore := hideBar()
 	length := screen.Len()
 	hideBar()() // a nested hide must not restore the bar
@@ -60,5 +61,15 @@ func TestProgressBarIsHiddenDuringAQuestion(t *testing.T) {
 	hideBar()()
 	if bar.IsStarted() {
 		t.Error("a bar that has ended is shown again")
+	}
+}
+
+func TestQuickWorkLeavesNoProgressBar(t *testing.T) {
+	var screen bytes.Buffer
+	bar := showBar(&screen, "compare", 0, time.Hour)
+	hideBar()()
+	bar.Finish()
+	if screen.Len() > 0 {
+		t.Errorf("a bar that ended before its delay has written %q", screen.String())
 	}
 }
