@@ -28,6 +28,10 @@ const (
 	fieldTerminal      = "payee.terminal"
 )
 
+// IgnoredScenarioTitle is the title of a column in generated payments that is meant for people. A replay
+// neither reads it nor reports it as unused.
+const IgnoredScenarioTitle = "fraud_scenario"
+
 var (
 	paymentFields = append(client.PaymentRowOptions(listfile.RowOptions{}).Fields,
 		fieldPayer, fieldPayee, fieldFraud, fieldResult, fieldReported, fieldInstitution, fieldOldDecision, fieldScenario)

@@ -94,6 +94,7 @@ func (r *Reader) OpenPayments(in io.Reader, o listfile.RowOptions) (*listfile.Ro
 	if hasColumn(r.mapped, fieldTime) {
 		rows.SetDefaultZone(time.UTC)
 	}
+	rows.Unused = slices.DeleteFunc(rows.Unused, func(title string) bool { return title == IgnoredScenarioTitle })
 	return rows, nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/risknet/risknet/internal/backtest/history"
 )
 
 // WriteCSV writes payments in the columns of the Fraud Detection Handbook. If there are online merchants,
@@ -18,7 +20,7 @@ import (
 func WriteCSV(out io.Writer, payments []Payment) error {
 	scenarioTitle, terminalPrefix := "tx_fraud_scenario", ""
 	if hasLongTail(payments) {
-		scenarioTitle, terminalPrefix = "fraud_scenario", "SIM/POS"
+		scenarioTitle, terminalPrefix = history.IgnoredScenarioTitle, "SIM/POS"
 	}
 	hasMerchants := slices.ContainsFunc(payments, func(p Payment) bool { return p.isOnline })
 
