@@ -206,7 +206,7 @@ func (c *Client) KnowsItsReporter(ctx context.Context, name string) error {
 		return err
 	}
 	if slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Name == name && n.ReporterMissing }) {
-		return problem.Errorf("node: %s does not know its institution's reporting id, so the institution's systems would act on decisions before going live; ask the node's operator to set `reporter` in node.yaml and restart the node", name)
+		return problem.Errorf("node: %s does not know its institution's reporter id, so the institution's systems would act on decisions before going live; ask the node's operator to set `reporter` in node.yaml and restart the node", name)
 	}
 	return nil
 }

@@ -404,7 +404,7 @@ func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 // errEnforced means that a node lets payment systems act on (enforce) its answers before its
 // institution is live. This failure is not counted as a probe in the conformance report, because
 // callers expect a fixed number of probes.
-var errEnforced = problem.Errorf("enforced: the node marks its decisions as enforceable, but its institution is not live; set `reporter` in node.yaml to the institution's reporting id and restart the node")
+var errEnforced = problem.Errorf("enforced: the node marks its decisions as enforceable, but its institution is not live; set `reporter` in node.yaml to the institution's reporter id and restart the node")
 
 // verifyStage returns an error if the node marks its answers as enforceable before its institution
 // has gone live.

@@ -95,6 +95,9 @@ func (c *fraudSubjects) addSubject(line *fraudLine, value string) {
 		line.leaveOut(i18n.Pair(err.Error(), problem.Chinese(err)))
 		return
 	}
+	if field.kind == risk.KindMerchant || field.kind == risk.KindStore || field.kind == risk.KindTerminal {
+		line.ShopNumber = identifier.Value
+	}
 	field = field.withCheckedRole(stored.PartiesOf([]*apiv1.Subject{f.hashField(field, identifier)}), line.payment.Parties)
 	protection := f.whyProtected(field, line.payment.Parties)
 	switch key := f.keys.ring.ListSubject(identifier).Token; {

@@ -72,7 +72,7 @@ func CloseEntry(
 		}
 		// A merchant that changes acquirer gets a new number. A link lists that number.
 		if measure != 0 && entry.IsLink {
-			return nil, problem.Errorf("action: the listing is a link, so sharing an action would connect your reporting id to the merchant's number in the ledger; omit the action")
+			return nil, problem.Errorf("action: the listing is a link, so sharing an action would connect your reporter id to the merchant's number in the ledger; omit the action")
 		}
 		if measure != 0 && !IsSharedEntry(entry) {
 			return nil, problem.Errorf("action: %s; omit the action", whyNotShared(entry))

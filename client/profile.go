@@ -115,7 +115,7 @@ func (p *Profile) validate() error {
 	}
 	if p.Reporter != "" {
 		if _, err := risk.ParseID(p.Reporter); err != nil {
-			return problem.Errorf("reporter: %w; use the reporting id under which the hub admitted your institution", err)
+			return problem.Errorf("reporter: %w; use the reporter id under which the hub admitted your institution", err)
 		}
 	}
 	if p.Network != "" {
@@ -124,7 +124,7 @@ func (p *Profile) validate() error {
 		}
 	}
 	if p.SigningKey != "" && p.Reporter == "" {
-		return problem.Errorf("reporter: required; a profile with a signing_key needs a reporting id")
+		return problem.Errorf("reporter: required; a profile with a signing_key needs a reporter id")
 	}
 	if p.SigningKey == "" && len(p.CosigningKeys) > 0 {
 		return problem.Errorf("signing_key: required when cosigning_keys is set")

@@ -372,7 +372,7 @@ func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
 		return err
 	}
 	if command.Author != author.Reporter {
-		return problem.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of the command's author",
+		return problem.Errorf("belongs to reporter id %s, but the profile signs for %s; use the profile of the command's author",
 			command.Author, author.Reporter)
 	}
 	if len(lostCommand.Signed.Bodies) != len(command.Items) {

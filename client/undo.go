@@ -109,7 +109,7 @@ func (e *NothingChangedError) ProblemParts() problem.Parts { return problem.Part
 
 func (e *NothingChangedError) message() error {
 	if e.Since.IsZero() && !e.OtherReporter.IsZero() {
-		return problem.Errorf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; %s", e.From, e.To, e.OtherReporter,
+		return problem.Errorf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporter id %s; %s", e.From, e.To, e.OtherReporter,
 			problem.Remedy("that institution can undo them, or the hub can do so with --reporter %s",
 				"that institution can undo them, or the hub can do so for reporter %s", e.OtherReporter))
 	}

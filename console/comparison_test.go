@@ -24,7 +24,7 @@ func TestComparisonShowsEachPaymentOnce(t *testing.T) {
 	wantTexts(t, web.post(400, "comparison", "from", "2026-02-02", "to", "2026-02-01"), "must be later than the start time")
 
 	web.post(200, "comparison", "from", "2026-02-01")
-	wantInOrder(t, web.waitForPage("comparison/0"), "decisions from n3 are missing", "2 payments in 3 answers", "99.50 CNY",
+	wantInOrder(t, web.waitForPage("comparison/0"), "decisions from n3 are missing", "2 payments in 3 decisions", "99.50 CNY",
 		"own/score", "1 (100%)", "own/trial", "shadow", "Stopped only by risknet", "1 (100%)", "Payments with no outcome")
 	wantTexts(t, web.get(200, "comparison/0/sheet.csv"),
 		"own/score,stops,1,0,1,0,0,99.50 CNY,\n", "own/trial,shadow,0,1,0,1,0,,1.00 CNY\n", "All payments,,1,1,,,0,99.50 CNY,1.00 CNY\n")

@@ -222,7 +222,7 @@ func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 			effect.addEffect("new key %s", key.ID())
 		}
 	case *risk.Admit:
-		effect.addEffect("onboards %s as %s, live immediately, with reporting id %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
+		effect.addEffect("onboards %s as %s, live immediately, with reporter id %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
 			effect.addEffect("key %s signs for this institution", key.ID())
 		}

@@ -47,7 +47,7 @@ func newGuests(b *base) map[string]*guest {
 	}
 	if len(withoutID) > 0 {
 		slices.Sort(withoutID)
-		b.log.Warn("serves: has no reporting id for some guests, so this node ignores their stage and purposes; "+
+		b.log.Warn("serves: has no reporter id for some guests, so this node ignores their stage and purposes; "+
 			"write NAME=ID and restart the node", "guests", withoutID)
 	}
 	return guests
@@ -120,6 +120,6 @@ func (a *access) validateGuestStage(caller Identity, door string) error {
 
 func (a *access) unknownGuestError(caller Identity) error {
 	return problem.Errorf(
-		"serves: node %s is configured with a reporting id for %s that is not in its ledger; ask %s to correct it in node.yaml",
+		"serves: node %s is configured with a reporter id for %s that is not in its ledger; ask %s to correct it in node.yaml",
 		a.cfg.Name, caller.Institution, a.creds.Identity.Institution)
 }

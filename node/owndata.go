@@ -128,7 +128,7 @@ func (o *ownInstitution) learnReporter(ctx context.Context, req *apiv1.SubmitReq
 	}
 	learned.id = command.Author
 	if err := env.WriteFile(filepath.Join(o.cfg.Data, reporterFile), []byte(learned.id.String()+"\n")); err != nil {
-		o.log.Warn("failed to save this institution's reporting id", "error", err)
+		o.log.Warn("failed to save this institution's reporter id", "error", err)
 	}
 }
 

@@ -66,7 +66,7 @@ func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() 
 	return nil
 }
 
-var errNoReporter = alarmkind.ReporterMissing.Errorf("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; set reporter to the institution's reporting id (see `risknet institution list`) and restart the node")
+var errNoReporter = alarmkind.ReporterMissing.Errorf("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; set reporter to the institution's reporter id (see `risknet institution list`) and restart the node")
 
 // compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
 func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord, waited time.Duration, ready func() error) error {

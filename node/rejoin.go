@@ -159,7 +159,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err error) {
 	reporter, err := risk.ParseID(cfg.Reporter)
 	if err != nil {
-		return info, problem.Errorf("reporter: is missing in node.yaml, so your institution's commands cannot be identified; set reporter to your reporting id (see `risknet institution list`): %w", err)
+		return info, problem.Errorf("reporter: is missing in node.yaml, so your institution's commands cannot be identified; set reporter to your reporter id (see `risknet institution list`): %w", err)
 	}
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
 	if err != nil {

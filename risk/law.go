@@ -90,7 +90,7 @@ func (p *FoundNetwork) apply(s *stateMachine) error {
 	}
 	for _, signer := range s.cmd.Signers {
 		if signer.Reporter != s.cmd.Author {
-			return refuse(BadField, "signers", "all keys that create the network must sign under the hub's reporting id")
+			return refuse(BadField, "signers", "all keys that create the network must sign under the hub's reporter id")
 		}
 	}
 	if err := refuseDuplicates(p.HubKeys); err != nil {

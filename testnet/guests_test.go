@@ -162,7 +162,7 @@ func TestGuestWithUnknownReportingIDIsRefused(t *testing.T) {
 	t.Parallel()
 	n := startWithGuest(t, "bank="+risk.ID{1}.String())
 	guest := n.caller("n1", node.RoleMember, "bank", "app")
-	const refusal = "serves: node n1 is configured with a reporting id for bank that is not in its ledger"
+	const refusal = "serves: node n1 is configured with a reporter id for bank that is not in its ledger"
 	guest.wantAtEachDoor(refusal, true)
 	guest.wantBulkReads(refusal)
 }

@@ -82,7 +82,7 @@ func TestProposerHearsOfARejectionAndALoss(t *testing.T) {
 	const set = "name: ours\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" +
 		"  - {id: all, phase: [pre, in], when: payment.amount > 100, advice: deny, reason: {en: All., zh: 全部。}}\n"
 	rule := officer.Upload("own-rules", "do", "propose", "source", set)
-	approver.Await(rule.Path, "Payments in the last 7 days").Want(200, "2 payments", "the brake rolls back rules above")
+	approver.Await(rule.Path, "Payments in the last 7 days").Want(200, "2 payments", "the brake will roll back rules above")
 	rejected := proposeException(officer, casino, "allow")
 	approver.Post(rejected.Path+"/reject", "reason", " ").Want(400, "tell the proposer why")
 	approver.Post(rejected.Path+"/reject", "reason", casino+" has no papers; call 13905718888").Want(200, "*** has no papers")

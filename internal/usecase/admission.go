@@ -93,7 +93,7 @@ func (r MoveInstitution) Plan(ctx context.Context, hub admissionHub) (*MovePlan,
 		return nil, problem.Usage.Errorf("purposes: %v", err)
 	}
 	if r.revealsName() {
-		return nil, problem.Usage.Errorf("comment: every member can read it next to the reporting id; remove the institution's name")
+		return nil, problem.Usage.Errorf("comment: every member can read it next to the reporter id; remove the institution's name")
 	}
 	from, err := r.currentStage(ctx, hub)
 	if err != nil {

@@ -169,7 +169,7 @@ func (p *OwnRulesPlan) AddTrial(trial *client.DraftTrial) {
 	if p.Program == nil || !isTrialAbove(trial, limit) || !slices.ContainsFunc(p.Program.Rules(), canBeBraked) {
 		return
 	}
-	text := i18n.Textf("warning: in the trial, the set stopped an extra %s of all payments, and the brake rolls back rules above %s",
+	text := i18n.Textf("warning: in the trial, the set stopped an extra %s of all payments, and the brake will roll back rules above %s once enough payers are known",
 		FormatTrialShare(*trial.Stopped), explain.FormatMillionths(limit))
 	p.Warnings.addWithRemedy(OwnRulesAboveStopLimit, text, problem.Remedy(
 		"if this is intended, raise the limit with --may-stop, or exempt those rules with --no-brake (brake: off in a file)",

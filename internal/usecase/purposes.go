@@ -94,7 +94,7 @@ func (p *PurposesPlan) warnOfNodesWithoutReporter(ctx context.Context, hub purpo
 	}
 	for _, row := range rows {
 		if row.ReporterMissing && (institution == "" || row.Institution == institution) {
-			p.Warnings.add(WarnPurposesNotEnforced, i18n.Textf("warning: %s (%s) does not know its institution's reporting id, so it serves checks for all purposes; set `reporter` in its node.yaml",
+			p.Warnings.add(WarnPurposesNotEnforced, i18n.Textf("warning: %s (%s) does not know its institution's reporter id, so it serves checks for all purposes; set `reporter` in its node.yaml",
 				row.Name, row.Institution))
 		}
 	}

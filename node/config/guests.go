@@ -17,13 +17,13 @@ func (c *Config) Guests() (map[string]risk.ID, error) {
 	for _, entry := range c.Serves {
 		name, id, err := parseGuest(entry)
 		if err != nil {
-			return nil, problem.Errorf("serves: %q: %w; write NAME=ID, with the guest's reporting id", entry, err)
+			return nil, problem.Errorf("serves: %q: %w; write NAME=ID, with the guest's reporter id", entry, err)
 		}
 		if earlier, isRepeated := guests[name]; isRepeated && earlier != id {
 			return nil, problem.Errorf("serves: %s has two different entries; keep one", name)
 		}
 		if owner, isTaken := owners[id]; isTaken && owner != name {
-			return nil, problem.Errorf("serves: %s has the reporting id of %s; use its own id", name, owner)
+			return nil, problem.Errorf("serves: %s has the reporter id of %s; use its own id", name, owner)
 		}
 		guests[name] = id
 		if !id.IsZero() {

@@ -56,7 +56,7 @@ func (c *Config) validateIdentity() error {
 	}
 	if c.Reporter != "" {
 		if _, err := risk.ParseID(c.Reporter); err != nil {
-			return problem.Errorf("reporter: %w; use the reporting id that the hub registered, or omit this setting", err)
+			return problem.Errorf("reporter: %w; use the reporter id that the hub registered, or omit this setting", err)
 		}
 	}
 	if _, err := c.Guests(); err != nil {

@@ -290,7 +290,7 @@ func (k *Keeper) receiveHints(member string, req *apiv1.ExchangeHintsRequest) (*
 	resp, seen := &apiv1.ExchangeHintsResponse{}, map[int64]bool{}
 	for r := range k.hints.records.All() {
 		if strings.HasPrefix(r.ID, reporterPrefix) && r.ID != reporterPrefix+member && r.Value == claimedReporter.String() {
-			k.Log.Warn("two institutions claim the same reporting id, so neither will receive hints about imports under that id", "reporter", claimedReporter.String(), "institutions", member+", "+strings.TrimPrefix(r.ID, reporterPrefix))
+			k.Log.Warn("two institutions claim the same reporter id, so neither will receive hints about imports under that id", "reporter", claimedReporter.String(), "institutions", member+", "+strings.TrimPrefix(r.ID, reporterPrefix))
 			return &apiv1.ExchangeHintsResponse{}, nil
 		}
 		if importStart, _ := strconv.ParseInt(r.Value, 10, 64); strings.HasPrefix(r.ID, hintPrefix+claimedReporter.String()+"/") && !seen[importStart] {

@@ -228,7 +228,7 @@ func (h *Handlers) readComplaints(pc *web.Page) (rows []complaintRow, isPartial 
 		return nil, false, web.Errorf("view: must be all, ended or late, or be omitted")
 	}
 	if isMember && ownReporter == "" && pc.URL.Query().Get("view") != "all" {
-		return nil, false, web.Errorf("profile: your profile has no reporting id, so your institution's listings cannot be identified; use the profile of a colleague who submits reports")
+		return nil, false, web.Errorf("profile: your profile has no reporter id, so your institution's listings cannot be identified; use the profile of a colleague who submits reports")
 	}
 	if isMember && showsClosedComplaints(pc) {
 		for _, filter := range filters {

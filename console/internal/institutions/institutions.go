@@ -61,7 +61,7 @@ func describeMissingRequirements(l web.Locale, institution *apiv1.Institution, h
 	case nodes[0].IsDown:
 		nodeProblem = l.Translate("Its node %s is not responding.", nodes[0].Name)
 	case nodes[0].ReporterMissing:
-		nodeProblem = l.Translate("Its node %s has no reporting id. Ask the node's operator to add the id to node.yaml.", nodes[0].Name)
+		nodeProblem = l.Translate("Its node %s has no reporter id. Ask the node's operator to add the id to node.yaml.", nodes[0].Name)
 	}
 	switch stage {
 	case risk.StageApplied:

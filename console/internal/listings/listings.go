@@ -153,7 +153,7 @@ func (h *Handlers) resolveReporter(pc *web.Page, text string) (string, error) {
 		}
 	}
 	if len(matches) != 1 {
-		return "", web.Errorf("reporter: this is neither a reporting id nor the name of exactly one institution; select the institution on the Ledger page")
+		return "", web.Errorf("reporter: this is neither a reporter id nor the name of exactly one institution; select the institution on the Ledger page")
 	}
 	return matches[0], nil
 }
@@ -199,7 +199,7 @@ func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []we
 		}
 	}
 	if request.Reporter == "" {
-		return request, form, web.Errorf("profile: your profile has no reporting id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
+		return request, form, web.Errorf("profile: your profile has no reporter id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
 	}
 	return request, form, nil
 }

@@ -11,7 +11,7 @@ func (r *Result) Summary(formatTime func(int64) string) i18n.Text {
 	if r.Answers == 0 {
 		return i18n.Textf("There are no decisions about payments in this period.")
 	}
-	return i18n.Textf("%s in %s, from %s to %s.", i18n.Count(r.All.Payments(), "payment"), i18n.Count(r.Answers, "answer"),
+	return i18n.Textf("%s in %s, from %s to %s.", i18n.Count(r.All.Payments(), "payment"), i18n.Count(r.Answers, "decision"),
 		formatTime(r.FirstMs), formatTime(r.LastMs))
 }
 

@@ -34,7 +34,7 @@ func newAuditTailCommand() *cobra.Command {
 Times are printed in UTC. Times that you pass without a zone are local.
 
 Institutions appear by name if the file openings.txt next to your profile contains them, and
-otherwise by reporting id. A key appears by name if its .pub file is next to your profile.
+otherwise by reporter id. A key appears by name if its .pub file is next to your profile.
 
 A published rule set is compared with the set that has the preceding number: + marks an added
 rule, - a removed rule, and ~ a changed rule. Ledger entries identify rule sets only by hash, so the
@@ -51,7 +51,7 @@ version numbers are fetched from your node.`,
 	flags.StringVar(&o.since, "since", "", "show only entries from this `time` on, such as 2026-03-01, \"2026-03-01 10:00\" or 2h (two hours ago)")
 	flags.StringVar(&o.until, "until", "", "show only entries before this `time`; if you pass a date, that day is included")
 	flags.BoolVarP(&o.follow, "follow", "f", false, "keep printing new entries until interrupted")
-	flags.StringVar(&o.author, "author", "", "show only commands sent by this `institution`, given as a name or a reporting id")
+	flags.StringVar(&o.author, "author", "", "show only commands sent by this `institution`, given as a name or a reporter id")
 	flags.StringVar(&o.kind, "kind", "",
 		"show only commands of this kind, such as listings or add_key, or of a group: rules, reports, complaints, institutions, products, policy or keys")
 	flags.BoolVar(&o.refused, "refused", false, "show only commands that the network rejected in whole or in part")

@@ -91,7 +91,7 @@ type newDraftJSON struct {
 	File     string   `json:"file"`
 	ToSign   []string `json:"to_sign"`
 	EndsAt   string   `json:"ends_at"`
-	Reporter string   `json:"reporter,omitempty"` // reporting id, if the draft admits an institution
+	Reporter string   `json:"reporter,omitempty"` // reporter id, if the draft admits an institution
 	Salt     string   `json:"salt,omitempty"`
 }
 

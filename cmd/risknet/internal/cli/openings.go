@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FindOpening returns the last line of openings.txt about a reporting id.
+// FindOpening returns the last line of openings.txt about a reporter id.
 func FindOpening(cmd *cobra.Command, reporter string) (client.NamedCommitmentOpening, error) {
 	openings, err := client.LoadOpenings(InstitutionNamesFile(cmd))
 	for _, opening := range slices.Backward(openings) {

@@ -114,7 +114,7 @@ The hub and the auditor see all complaints.`,
 	}
 	states := cmd.Flags().StringSlice("state", nil, "show only complaints in these states, separated by commas: open, more_papers, confirmed, referred, conceded, upheld, amended, overturned, cancelled, lapsed, void")
 	listing := cmd.Flags().String("listing", "", "show only complaints about the listing with this `id`, such as 41.7")
-	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; specify its name or reporting `id`, or \"all\" for every institution")
+	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; specify its name or reporter `id`, or \"all\" for every institution")
 	limit := cmd.Flags().Uint32("limit", 100, "maximum number of complaints to show")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {

@@ -52,7 +52,7 @@ nodes store the decision.
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who filed them. With --request, the command writes the
 complaints to a file instead, and you give that file to the hub. With --own, you open them without
-the hub, under your institution's reporting id. You can have up to ` +
+the hub, under your institution's reporter id. You can have up to ` +
 			fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
 
 The command prints a receipt number for each complaint. Give the number to the listed person or
@@ -79,7 +79,7 @@ Values for --ground:
 		"statement of the listed person or merchant; readable by you, the hub, the auditor and the listing's reporter")
 	flags.StringArrayVar(&o.papers, "paper", nil,
 		"a `file` with evidence; only the file's name and hash are sent, not its contents")
-	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporting id, instead of through the hub")
+	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporter id, instead of through the hub")
 	flags.StringVar(&o.request, "request", "", "write the complaints to this `file` for the hub, instead of sending them")
 	_ = cmd.MarkFlagRequired("ground")
 	cmd.MarkFlagsMutuallyExclusive("decision", "listing", "file")

@@ -28,7 +28,7 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 		Example: "  risknet complaint share\n  risknet --profile hub.yaml complaint share 5a386e6b68a2007898b5d3ce4845ae65 --with auditor",
 	}
 	institutions := cmd.Flags().StringSlice("with", nil,
-		"name or reporting id of an `institution` that may read the notes (hub only)")
+		"name or reporter id of an `institution` that may read the notes (hub only)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(*institutions) > 0 && len(args) == 0 {
 			return cli.Usagef("ID: --with requires the ids of the complaints to share")

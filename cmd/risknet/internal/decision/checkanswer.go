@@ -80,7 +80,9 @@ func printOwnRules(w io.Writer, answer apiv1.Answer) {
 	if answer.OwnRules == "" {
 		return
 	}
-	cli.Printf(w, "own rule set %s; without it, the advice is %s\n", answer.OwnRules, cli.AdviceText(answer.NetworkAdvice))
+	if answer.NetworkAdvice != answer.Advice {
+		cli.Printf(w, "own rule set %s; without it, the advice is %s\n", answer.OwnRules, cli.AdviceText(answer.NetworkAdvice))
+	}
 	if len(answer.Shadow) > 0 {
 		cli.Printf(w, "matched in shadow mode: %s\n", strings.Join(answer.Shadow, ", "))
 	}

@@ -3,6 +3,7 @@ package decision
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -98,6 +99,9 @@ func printComparison(w io.Writer, result *comparison.Result) {
 		fmt.Fprintln(w)
 		shared.PrintScorecard(w, &result.Card)
 		fmt.Fprintln(w)
+		if idle := shared.IdleRules(&result.Card); len(idle) > 0 {
+			cli.Printf(w, "matched no payments: %s\n", strings.Join(idle, ", "))
+		}
 	}
 	for _, note := range result.Notes() {
 		cli.Printf(w, "%s\n", note)

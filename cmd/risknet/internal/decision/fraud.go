@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -43,6 +44,7 @@ type fraudSubjectJSON struct {
 	Cause          string `json:"why,omitempty"`  // the evidence for the report
 
 	whyNotInChinese, causeInChinese string
+	shopNumber                      string
 }
 
 type fraudReportJSON struct {
@@ -142,7 +144,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	return cli.WithNode(cmd, func(c *client.Client) error {
 		reporter, err := risk.ParseID(c.Profile().Reporter)
 		if err != nil {
-			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+			return cli.Usagef("reporter: the profile has no reporter id; add yours, as shown by risknet institution list")
 		}
 		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, Template: &template, UserFields: map[string]bool{}}
 		finder.IsFileComplete = o.isComplete
@@ -216,6 +218,7 @@ func findFraudSubjects(
 			Cause:           f.Blame,
 			whyNotInChinese: f.LeftInChinese,
 			causeInChinese:  f.BlameInChinese,
+			shopNumber:      f.ShopNumber,
 		})
 	})
 	if err != nil {
@@ -242,7 +245,11 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 		if subject.Cause != "" {
 			plan = cli.Tr("{fraud cause}%s: %s", plan, i18n.Pair(subject.Cause, subject.causeInChinese))
 		}
-		rows = append(rows, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, subject.Subject, plan})
+		name := subject.Subject
+		if subject.shopNumber != "" && cli.IsTerminal(os.Stdout) { // a pipe may lead to a log, which must hold no identifier
+			name += "=" + subject.shopNumber
+		}
+		rows = append(rows, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, name, plan})
 	}
 	if len(rows) > 0 {
 		cli.PrintTable(w, cli.Columns("line", "transaction", "confirmed", "subject", ""), rows)
@@ -347,7 +354,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	}
 	reporter, err := risk.ParseID(c.Profile().Reporter)
 	if err != nil {
-		return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+		return cli.Usagef("reporter: the profile has no reporter id; add yours, as shown by risknet institution list")
 	}
 	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
 	if err != nil {

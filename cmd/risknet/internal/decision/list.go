@@ -164,7 +164,7 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		if len(decisions) > 0 {
 			printDecisions(w, decisions)
 		}
-		cli.Printf(w, "%s\n", i18n.Count(len(decisions), "answer"))
+		cli.Printf(w, "%s\n", i18n.Count(len(decisions), "decision"))
 		if next != "" {
 			cli.Printf(w, "for the next page, add: --after %s\n", next)
 		}

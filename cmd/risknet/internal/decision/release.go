@@ -96,7 +96,7 @@ func (s *releaseSteps) addRelease(c *client.Client, plan *usecase.ReleasePlan) {
 			words = append(words, "--listing", id.String())
 		}
 		if !s.canFileThroughHub(c) {
-			s.add(cli.Tr("the hub has no sealing key, so --own files the complaint under your own reporting id"))
+			s.add(cli.Tr("the hub has no sealing key, so --own files the complaint under your own reporter id"))
 			words = append(words, "--own")
 		}
 		s.addCommand(append(words, "--ground", "wrong_facts")...)

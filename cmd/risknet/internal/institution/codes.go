@@ -109,7 +109,7 @@ mean the same acquirer, bank or wallet operator.
 
 Identifiers of merchants, terminals, stores, accounts and wallets begin with such a code or name,
 for example 48021000 in the merchant 48021000/880000. You can use any of an institution's codes or
-names in a check, and get the same listings. These codes are unrelated to reporting ids.
+names in a check, and get the same listings. These codes are unrelated to reporter ids.
 
 JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","retired_at"}]}]}.`,
 		Example: "  risknet institution code list",

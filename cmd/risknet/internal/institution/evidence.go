@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// resolveName replaces a name in --reporter by the reporting id.
+// resolveName replaces a name in --reporter by the reporter id.
 func (o *advanceOptions) resolveName(cmd *cobra.Command) error {
 	if _, err := risk.ParseID(o.reporter); err == nil || o.reporter == "" {
 		return nil

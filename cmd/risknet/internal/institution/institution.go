@@ -58,7 +58,7 @@ func newInstitutionListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the institutions of the network",
-		Long: `Lists the institutions of the network. Each institution is shown by its reporting id, a pseudonym
+		Long: `Lists the institutions of the network. Each institution is shown by its reporter id, a pseudonym
 of 32 hex digits, because the ledger does not store names.
 
 The hub and the auditor also see the real names, if the file openings.txt is in the same directory
@@ -130,8 +130,8 @@ node and no certificate, so use this command for an institution that connects th
 partner with its own node runs "risknet institution request" instead. Only the hub can admit an
 institution. The command must be signed with the required number of hub keys (usually two).
 
-The command prints the institution's reporting id (its pseudonym) and a random value, the salt.
-Other members see only the reporting id. You need the salt to prove which name belongs to that id,
+The command prints the institution's reporter id (its pseudonym) and a random value, the salt.
+Other members see only the reporter id. You need the salt to prove which name belongs to that id,
 so keep the salt and show it only to the auditor.
 
 JSON: {"name","role","reporter","salt","size"}.`,
@@ -188,8 +188,8 @@ func newInstitutionNamesCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "names",
-		Short: "Show the real name behind each reporting id (hub and auditor only)",
-		Long: `Shows the real name behind each reporting id. The ledger stores only a salted hash of each name.
+		Short: "Show the real name behind each reporter id (hub and auditor only)",
+		Long: `Shows the real name behind each reporter id. The ledger stores only a salted hash of each name.
 The hub keeps the names in a file, and shares that file only with the auditor. The file has one
 line for each institution, in the form "REPORTER SALT NAME".
 

@@ -48,7 +48,7 @@ change.`,
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
+	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporter id or its name (required)")
 	flags.StringSliceVar(&o.add, "add", nil, "allow these `purposes`, separated by commas")
 	flags.StringSliceVar(&o.remove, "remove", nil, "no longer allow these `purposes`, separated by commas")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")

@@ -52,7 +52,7 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 			"  risknet institution advance --reporter acme --to signed --purposes transaction_screening --draft signed.draft",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
+	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporter id or its name (required)")
 	flags.StringVar(&o.to, "to", "", "the `stage` to move the institution to, such as vetted (required)")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	flags.StringVar(&o.proof, "proof", "",

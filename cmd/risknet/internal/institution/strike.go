@@ -40,7 +40,7 @@ JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors th
 		Args:    cobra.NoArgs,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
+	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporter id or its name (required)")
 	flags.Uint64Var(&o.errors, "errors", 0, "the `number` of errors to strike out (required)")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	cli.RequireFlags(cmd, "reporter", "errors")

@@ -64,7 +64,7 @@ JSON: {"reporter","stage","size"}.`,
 			"  risknet --profile hub.yaml institution suspend --reporter acme --for-good --yes",
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
+	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporter id or its name (required)")
 	cmd.Flags().StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend the institution even if the suspension cannot be undone")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
@@ -197,7 +197,7 @@ func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
 }
 
 // noteRemainingAccess prints the commands that end a suspended institution's access. The suspension
-// alone cannot end it, because other members' nodes do not know the institution's reporting id.
+// alone cannot end it, because other members' nodes do not know the institution's reporter id.
 func noteRemainingAccess(cmd *cobra.Command, institution *shared.Member) {
 	cli.Note(cmd, "%s can still check and export listings at other institutions' nodes, "+
 		"which cannot know its stage", institution)

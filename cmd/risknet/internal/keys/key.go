@@ -94,7 +94,7 @@ type keyChangeJSON struct {
 // addReporterIDFlag adds the flag --reporter, which selects an institution by its name or its
 // pseudonym. It returns a resolver for the flag, which defaults to ownID, the user's own institution.
 func addReporterIDFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
-	text := cmd.Flags().String("reporter", "", "the `institution`, given as a name or a reporting id (default: your own institution)")
+	text := cmd.Flags().String("reporter", "", "the `institution`, given as a name or a reporter id (default: your own institution)")
 	return func(ownID risk.ID) (risk.ID, error) {
 		if *text == "" {
 			return ownID, nil
@@ -282,7 +282,7 @@ func newKeyListCommand() *cobra.Command {
 				return err
 			}
 			if reporterID.IsZero() {
-				return cli.Usagef("reporter: required, because the profile has no reporting id; specify an institution with --reporter")
+				return cli.Usagef("reporter: required, because the profile has no reporter id; specify an institution with --reporter")
 			}
 			keys, err := c.AuthorKeys(cmd.Context(), reporterID)
 			if err != nil {

@@ -48,7 +48,7 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 		kinds = append(kinds, kind.String())
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.reporter, "reporter", "", "only listings reported by this institution, given as a reporting id or a name")
+	f.StringVar(&o.reporter, "reporter", "", "only listings reported by this institution, given as a reporter id or a name")
 	f.StringVar(&o.kind, "kind", "", "only listings of this kind of identifier: "+strings.Join(kinds, ", "))
 	f.StringVar(&o.code, "code", "", "only listings with this risk type, as a number or a name from \"risknet codes\"")
 	f.StringVar(&o.list, "list", "", "only listings on this list: black, hint or watch")
@@ -64,7 +64,7 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 	}
 }
 
-const reporterHelp = `--reporter takes a reporting id: an institution's pseudonym, as shown by
+const reporterHelp = `--reporter takes a reporter id: an institution's pseudonym, as shown by
 "risknet institution list". You can also pass the name of your own institution. The hub can pass
 any institution's name, because it keeps the names in the file openings.txt next to its profile.
 Members see other institutions under labels such as "institution C", and can pass such a label:

@@ -55,7 +55,7 @@ or when the import is undone.`,
 	f.StringVar(&o.since, "since", "",
 		"undo all changes since this `time`, such as 18:00, 2h (two hours ago), 2026-12-31 or 2026-12-31T18:00")
 	f.BoolVar(&o.allSources, "all-sources", false, "undo the imports of all lists in FROM-TO (default: only the first list, so that other imports that ran at the same time are kept)")
-	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporting id or a name")
+	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporter id or a name")
 	f.BoolVar(&o.isAbuse, "abuse", false,
 		"hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")

@@ -40,7 +40,7 @@ node listens on them, or on all interfaces if their host is not on this machine,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if _, err := risk.ParseID(reporter); reporter != "" && err != nil {
-				return cli.Usagef("reporter: %v; use your institution's reporting id from \"risknet institution list\"", err)
+				return cli.Usagef("reporter: %v; use your institution's reporter id from \"risknet institution list\"", err)
 			}
 			if token == "-" { // unlike arguments, stdin is hidden from other local users
 				token, _ = bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
@@ -59,7 +59,7 @@ node listens on them, or on all interfaces if their host is not on this machine,
 			}
 			shared.NoteListenAddresses(cmd, e.Config)
 			if e.Reporter.IsZero() {
-				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node responds to checks as if your institution were already live",
+				cli.Note(cmd, "the reporter id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node responds to checks as if your institution were already live",
 					e.Institution, e.Config)
 			}
 			out := joinResultJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
@@ -76,7 +76,7 @@ node listens on them, or on all interfaces if their host is not on this machine,
 	flags.StringVar(&o.Raft, "raft", "", "`host:port` for replication between nodes (required)")
 	flags.StringVar(&o.API, "api", "", "`host:port` for the gRPC API, which your programs and other nodes call (required)")
 	flags.StringVar(&o.HTTP, "http", "", "`host:port` for health checks, metrics and ledger downloads (required)")
-	flags.StringVar(&reporter, "reporter", "", "your institution's reporting `id`, to write to the node's configuration (default: the id that the hub has on record)")
+	flags.StringVar(&reporter, "reporter", "", "your institution's reporter `id`, to write to the node's configuration (default: the id that the hub has on record)")
 	for _, name := range []string{"token", "dir", "raft", "api", "http"} {
 		_ = cmd.MarkFlagRequired(name)
 	}

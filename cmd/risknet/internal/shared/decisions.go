@@ -17,7 +17,7 @@ func NoteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse,
 	}
 	if page.LeftOut > 0 {
 		cli.Note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
-			i18n.Count(int(page.LeftOut), "answer"))
+			i18n.Count(int(page.LeftOut), "decision"))
 	}
 	if page.SearchedFromMs > 0 {
 		cli.Note(cmd, "the search is complete only from %s on, because your node lacks the token key for earlier decisions; add the hub's line for that epoch to the node's token.keys, and restart the node",

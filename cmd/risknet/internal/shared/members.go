@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Member is an institution together with its name. The ledger holds only a pseudonym, the reporting
+// Member is an institution together with its name. The ledger holds only a pseudonym, the reporter
 // id. The name comes from openings.txt, a file next to the hub's profile.
 type Member struct {
 	*apiv1.Institution
@@ -81,7 +81,7 @@ func addValidCertificates(cmd *cobra.Command, c *client.Client, members []Member
 	return err
 }
 
-// addDepartureWarnings replaces reporting ids in the warnings with names. It also adds warnings for
+// addDepartureWarnings replaces reporter ids in the warnings with names. It also adds warnings for
 // institutions that have left but still have valid certificates or nodes.
 func addDepartureWarnings(warnings []string, members []Member) (cleanupWarnings []string) {
 	for _, m := range members {

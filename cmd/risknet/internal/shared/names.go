@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NewNameLookup returns a function that gives the name of the institution with a reporting id, or ""
+// NewNameLookup returns a function that gives the name of the institution with a reporter id, or ""
 // if the user does not know it. Names are optional, so a failure to load them is only noted.
 func NewNameLookup(cmd *cobra.Command, c *client.Client) func(reporter string) string {
 	known := map[string]string{c.Profile().Reporter: c.Profile().Institution}

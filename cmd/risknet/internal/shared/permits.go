@@ -12,7 +12,7 @@ import (
 )
 
 // noteRemainingPermits warns of each acquirer that has left but still has product permits. Nodes cannot
-// do this, because a permit names an acquirer code, and only the hub can link that to a reporting id.
+// do this, because a permit names an acquirer code, and only the hub can link that to a reporter id.
 func noteRemainingPermits(cmd *cobra.Command, c *client.Client, members []Member) error {
 	for i := range members {
 		m := &members[i]

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// findReporterIDs returns the reporting ids of the institutions that applied to join under the
-// given name. A reporting id is an institution's pseudonym in the ledger. The names come from the
+// findReporterIDs returns the reporter ids of the institutions that applied to join under the
+// given name. A reporter id is an institution's pseudonym in the ledger. The names come from the
 // file openings.txt next to the profile. isKnown reports whether that file contains the name.
 func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []string, isKnown bool, err error) {
 	profile, _ := cmd.Flags().GetString("profile")
@@ -39,7 +39,7 @@ func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []s
 	return ids, true, err
 }
 
-// ReporterIfKnown returns an institution's reporting id, or "" if it is unknown or ambiguous.
+// ReporterIfKnown returns an institution's reporter id, or "" if it is unknown or ambiguous.
 // Callers treat the id as optional.
 func ReporterIfKnown(cmd *cobra.Command, c *client.Client, institution string) (string, error) {
 	if p := c.Profile(); institution == p.Institution {
@@ -62,7 +62,7 @@ func IsKnownInstitution(cmd *cobra.Command, c *client.Client, name string) (bool
 	return len(ids) > 0, err
 }
 
-// ReporterOfNode returns the reporting id of the institution that runs the client's node, or "" if
+// ReporterOfNode returns the reporter id of the institution that runs the client's node, or "" if
 // it is unknown.
 func ReporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
 	network, err := c.Network(cmd.Context())
@@ -78,23 +78,23 @@ func ReporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
 }
 
 // MissingReporterWarnings returns a warning for each node whose configuration lacks its
-// institution's reporting id.
+// institution's reporter id.
 func MissingReporterWarnings(nodes []*apiv1.StatusRow) (warnings []string) {
 	for _, r := range nodes {
 		if r.ReporterMissing {
-			warnings = append(warnings, cli.Tr("warning: %s (%s) does not know its institution's reporting id: its decisions are marked as binding, even if the institution is not live yet or is suspended; set `reporter` in node.yaml and restart the node",
+			warnings = append(warnings, cli.Tr("warning: %s (%s) does not know its institution's reporter id: its decisions are marked as binding, even if the institution is not live yet or is suspended; set `reporter` in node.yaml and restart the node",
 				r.Name, r.Institution))
 		}
 	}
 	return warnings
 }
 
-// NamesByReporterID maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
+// NamesByReporterID maps reporter ids, the pseudonyms of institutions, to their real names. Only the hub
 // and the auditor know the names; see [client.NamedCommitmentOpening]. Members see
 // labels such as "institution C" instead.
 type NamesByReporterID map[string]string
 
-// Labels maps each reporting id to the label shown in tables. As in the console, that is the name
+// Labels maps each reporter id to the label shown in tables. As in the console, that is the name
 // if known, and otherwise a placeholder such as "institution C".
 func (n NamesByReporterID) Labels(institutions []*apiv1.Institution, profile *client.Profile) map[string]string {
 	labels := map[string]string{}
@@ -150,7 +150,7 @@ func ReporterNames(cmd *cobra.Command, c *client.Client) (NamesByReporterID, err
 // reporterLabelPattern matches a placeholder label such as "institution C".
 var reporterLabelPattern = regexp.MustCompile(`^(?:institution|机构) *([A-Z]+)$`)
 
-// findReporterByLetters returns the reporting id behind the letters of a placeholder label.
+// findReporterByLetters returns the reporter id behind the letters of a placeholder label.
 func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters string) (string, error) {
 	institutions, err := c.Institutions(cmd.Context())
 	if err != nil {
@@ -179,7 +179,7 @@ func AddReporterNames(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Rea
 	}
 }
 
-// ResolveReporterID returns an institution's reporting id. name may be that id, the
+// ResolveReporterID returns an institution's reporter id. name may be that id, the
 // institution's name, or an alias such as "institution C". Names are looked up in the file
 // openings.txt and verified against the ledger.
 func ResolveReporterID(cmd *cobra.Command, c *client.Client, name string) (string, error) {
@@ -196,9 +196,9 @@ func ResolveReporterID(cmd *cobra.Command, c *client.Client, name string) (strin
 	case !isKnown && letters != nil:
 		return findReporterByLetters(cmd, c, letters[1])
 	case !isKnown:
-		return "", cli.Usagef("reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or, as an auditor, put the hub's openings.txt next to your profile", name)
+		return "", cli.Usagef("reporter: no reporter id was found for %q; use an id from \"risknet institution list\", or, as an auditor, put the hub's openings.txt next to your profile", name)
 	case len(ids) != 1:
-		return "", problem.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporting id instead", len(ids), name)
+		return "", problem.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporter id instead", len(ids), name)
 	}
 	return ids[0], nil
 }

@@ -16,18 +16,32 @@ import (
 )
 
 // PrintScorecard prints what was stopped, the table by rule, and the comparison with an old system.
+// The table has only the rules that matched; [IdleRules] names the others.
 func PrintScorecard(w io.Writer, card *scorecard.Card) {
 	printStopped(w, card)
-	fmt.Fprintln(w)
 	if card.Passed.Payments() > 0 {
-		printPassed(w, card)
 		fmt.Fprintln(w)
+		printPassed(w, card)
 	}
-	printRows(w, card)
+	if rows := slices.DeleteFunc(slices.Clone(card.Rows), isIdle); len(rows) > 0 {
+		fmt.Fprintln(w)
+		printRows(w, card, rows)
+	}
 	if card.Old != nil {
 		fmt.Fprintln(w)
 		printOldSystem(w, card)
 	}
+}
+
+func isIdle(row *scorecard.Row) bool { return row.Matched.Payments() == 0 }
+
+// IdleRules returns the sorted names of the rules that matched no payment in any mode.
+func IdleRules(card *scorecard.Card) []string {
+	hasMatched := map[string]bool{}
+	for _, row := range card.Rows {
+		hasMatched[row.Rule] = hasMatched[row.Rule] || !isIdle(row)
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(hasMatched)), func(rule string) bool { return hasMatched[rule] })
 }
 
 func printStopped(w io.Writer, card *scorecard.Card) {
@@ -68,14 +82,14 @@ func stoppedLines(label string, stopped, all scorecard.Sum) (lines []table.Row) 
 	return lines
 }
 
-func printRows(w io.Writer, card *scorecard.Card) {
+func printRows(w io.Writer, card *scorecard.Card, rows []*scorecard.Row) {
 	hasNeither := card.All.Neither.Payments > 0
 	header := cli.Columns("rule", "mode", "frauds", "legitimate payments", "frauds alone", "legitimate alone")
 	if hasNeither {
 		header = append(header, cli.Columns("neither")...)
 	}
 	var lines []table.Row
-	for _, row := range card.Rows {
+	for _, row := range rows {
 		line := table.Row{row.Rule, modeText(row.Mode)}
 		line = append(line, countsWithShares(&row.Matched, &card.All)...)
 		line = append(line, cli.FormatCount(row.Alone.Frauds.Payments), cli.FormatCount(row.Alone.Good.Payments))

@@ -26,7 +26,7 @@ import (
 type statusJSON struct {
 	Institution string `json:"institution"`
 	Role        string `json:"role"`
-	Stage       string `json:"stage"` // empty if the profile has no reporting id
+	Stage       string `json:"stage"` // empty if the profile has no reporter id
 	Network     string `json:"network"`
 	Endpoint    string `json:"endpoint"`
 

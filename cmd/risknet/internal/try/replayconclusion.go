@@ -50,7 +50,7 @@ func (out *replayJSON) printReviewRate(w io.Writer) {
 func shareOrZero(part, whole int) string { return scorecard.Share(part, max(1, whole)) }
 
 func isMatchingOwnShadowRule(row *scorecard.Row) bool {
-	return row.Mode == scorecard.Shadow && strings.HasPrefix(row.Rule, rules.OwnPrefix) && !isIdleRule(row)
+	return row.Mode == scorecard.Shadow && strings.HasPrefix(row.Rule, rules.OwnPrefix) && row.Matched.Payments() > 0
 }
 
 // isBlacklistBetter reports whether a plain blacklist stops more frauds than risknet, and gains more frauds

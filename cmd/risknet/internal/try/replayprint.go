@@ -15,7 +15,6 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/backtest/summary"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/internal/payment/scorecard"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -27,9 +26,7 @@ func (out *replayJSON) print(w io.Writer) {
 	fmt.Fprintln(w)
 	out.printPolicies(w)
 	fmt.Fprintln(w)
-	card := out.Card
-	card.Rows = slices.DeleteFunc(slices.Clone(card.Rows), isIdleRule)
-	shared.PrintScorecard(w, &card)
+	shared.PrintScorecard(w, &out.Card)
 	out.Payees.print(w)
 	out.printIdleRules(w)
 }
@@ -129,23 +126,13 @@ func (out *replayJSON) printPolicies(w io.Writer) {
 	cli.Printf(w, "plain blacklist: stops every payment to a payee for %s after a fraud is reported\n", periodText(out.options.Life.Hours()))
 }
 
-func isIdleRule(row *scorecard.Row) bool {
-	return row.Matched.Payments() == 0
-}
-
 // printIdleRules accounts for the rules that the table leaves out.
 func (out *replayJSON) printIdleRules(w io.Writer) {
-	hasMatched := map[string]bool{}
-	for _, row := range out.Card.Rows {
-		hasMatched[row.Rule] = hasMatched[row.Rule] || !isIdleRule(row)
-	}
 	var unmatched, unusable []string
-	for _, rule := range slices.Sorted(maps.Keys(hasMatched)) {
-		switch {
-		case hasMatched[rule]:
-		case len(out.CannotMatch[rule]) > 0:
+	for _, rule := range shared.IdleRules(&out.Card) {
+		if len(out.CannotMatch[rule]) > 0 {
 			unusable = append(unusable, rule)
-		default:
+		} else {
 			unmatched = append(unmatched, rule)
 		}
 	}
