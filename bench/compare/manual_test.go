@@ -83,7 +83,7 @@ func TestTheManualShowsEveryRow(t *testing.T) {
 func TestTheReadmeHasTheMediansOfTheRawResults(t *testing.T) {
 	m := loadManualResults(t)
 	var want []string
-	for _, name := range []string{"real-json", tailRowName("rest", 99), "service-json-cpu", "service-batch-cpu"} {
+	for _, name := range []string{"payment-json-cpu", "payment-batch-cpu", "real-json", tailRowName("rest", 99)} {
 		want = append(want, formatValue(median(m.find(name).Ours)), formatValue(median(m.find(name).Theirs)))
 	}
 	speedRow := regexp.MustCompile(`(?m)^\| \[[^]]+\]\(docs/results/speed[^|]+(.*)$`)

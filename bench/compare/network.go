@@ -39,9 +39,10 @@ func outputOf(cmd *exec.Cmd) ([]byte, error) {
 
 // network is nodes of ours as processes, on loopback.
 type network struct {
-	size        int
-	environment []string // of the nodes, NAME=VALUE; see node.Config
-	rules       int      // of a benchmark set that is put in force; 0 leaves the starter rules
+	size         int
+	institutions string   // of the nodes, as for "testnet up"; empty gives each node its own
+	environment  []string // of the nodes, NAME=VALUE; see node.Config
+	rules        int      // of a benchmark set that is put in force; 0 leaves the starter rules
 
 	program   *program
 	dir       string
@@ -74,7 +75,11 @@ func (n *network) start(ctx context.Context, p *program) (err error) {
 			n.close()
 		}
 	}()
-	if err := n.testnet(ctx, "up", "--nodes", strconv.Itoa(n.size)); err != nil {
+	args := []string{"--nodes", strconv.Itoa(n.size)}
+	if n.institutions != "" {
+		args = append(args, "--institutions", n.institutions)
+	}
+	if err := n.testnet(ctx, "up", args...); err != nil {
 		return err
 	}
 	if err := n.load(); err != nil {

@@ -19,7 +19,7 @@ import (
 const (
 	// allPairedRows selects them all in --rows.
 	allPairedRows = "paired"
-	// pairedListings is small, because each of six nodes has to import it.
+	// pairedListings is small, because each of eight nodes has to import it.
 	pairedListings = 10_000
 	// savePause is the longest pause between two saves of a node's counters; see package velocity.
 	savePause   = 30 * time.Second
@@ -29,7 +29,7 @@ const (
 // pairedRow is a row for a node's CPU time, with a second row for its memory.
 type pairedRow struct {
 	name   string
-	checks int // in each turn, which takes about a second
+	checks int // or whole payments, in each turn, which takes about a second
 	load   pairedLoad
 	// isPython measures the library's process instead of the node, and has no load.
 	isPython bool
@@ -40,6 +40,7 @@ type pairing struct {
 	name        string
 	release     string
 	withWindows bool // adds rules on windows to the starter rules
+	isVerifying bool // stores identity checks
 	rows        []pairedRow
 }
 
@@ -52,6 +53,12 @@ var pairings = []pairing{
 	}},
 	{name: "batch", release: "v0.5.0", rows: []pairedRow{{name: "paired-batch", checks: 38_400, load: batchedGRPC}}},
 	{name: "windows", release: "v0.6.0", withWindows: true, rows: []pairedRow{{name: "paired-windows", checks: 38_400, load: batchedGRPC}}},
+	{name: "payments", release: "v0.8.0", withWindows: true, isVerifying: true, rows: []pairedRow{
+		{name: "paired-payment-batch", checks: 12_800, load: batchedPayments},
+		{name: "paired-payment-json", checks: 6_000, load: singlePayments},
+		{name: "paired-verified-batch", checks: 76_800, load: batchedGRPC},
+		{name: "paired-verified-json", checks: 20_000, load: singleJSON},
+	}},
 }
 
 func (r pairedRow) resultRows(release string) []row {
@@ -138,7 +145,11 @@ func (run *pairedRun) startSides(ctx context.Context, p pairing, sides [2]*paire
 		return err
 	}
 	for i, program := range []*program{release, run.current} {
-		if err := sides[i].prepare(ctx, program, p.withWindows); err != nil {
+		err := sides[i].prepare(ctx, program, p.withWindows)
+		if err == nil && p.isVerifying {
+			err = sides[i].storeIdentityChecks(ctx)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", sides[i].version, err)
 		}
 	}

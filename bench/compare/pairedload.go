@@ -20,6 +20,7 @@ import (
 type pairedLoad struct {
 	callers, batchSize int
 	open               func(ctx context.Context, s *pairedSide, caller int) (sendChecks, error)
+	report             reportOutcomes // nil for a load of checks alone
 }
 
 // sendChecks sends one message and waits for the response.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -35,31 +37,40 @@ func (s *pairedSide) prepare(ctx context.Context, p *program, withWindows bool) 
 	if err := s.start(ctx, p); err != nil {
 		return err
 	}
+	if withWindows {
+		if err := s.activateRealisticRules(ctx); err != nil {
+			return err
+		}
+	}
+	return errors.Join(s.connect(s.nodes[0].API, s.client.TLSConfig()), s.list(ctx, pairedListings))
+}
+
+func (s *pairedSide) connect(address string, config *tls.Config) error {
 	for range batchedGRPC.callers {
-		conn, err := client.DialNode(s.nodes[0].API, s.client.TLSConfig())
+		conn, err := client.DialNode(address, config)
 		if err != nil {
 			return err
 		}
 		s.conns = append(s.conns, conn)
 	}
 	for range singleJSON.callers {
-		s.transports = append(s.transports, &http.Transport{TLSClientConfig: s.client.TLSConfig().Clone(), DisableCompression: true})
+		s.transports = append(s.transports, &http.Transport{TLSClientConfig: config.Clone(), DisableCompression: true})
 	}
-	if withWindows {
-		if err := s.activateRealisticRules(ctx); err != nil {
-			return err
-		}
-	}
-	return s.list(ctx, pairedListings)
+	return nil
 }
 
-func (s *pairedSide) close() {
+func (s *pairedSide) disconnect() {
 	for _, conn := range s.conns {
 		_ = conn.Close()
 	}
 	for _, transport := range s.transports {
 		transport.CloseIdleConnections()
 	}
+	s.conns, s.transports = nil, nil
+}
+
+func (s *pairedSide) close() {
+	s.disconnect()
 	if s.dir != "" {
 		s.network.close()
 	}
@@ -130,7 +141,12 @@ func (s *pairedSide) sendPayments(ctx context.Context, load pairedLoad, checks i
 				if len(batch) == 0 {
 					return nil
 				}
-				if err := sendUntilAnswered(ctx, send, batch, &refusals); err != nil {
+				if load.report == nil {
+					err = sendUntilAnswered(ctx, send, batch, &refusals)
+				} else {
+					err = s.sendWholePayments(ctx, load, caller, send, batch, &refusals)
+				}
+				if err != nil {
 					return err
 				}
 			}
@@ -140,8 +156,8 @@ func (s *pairedSide) sendPayments(ctx context.Context, load pairedLoad, checks i
 	return int(refusals.Load()), err
 }
 
-// devicePosition is the index of the device among the subjects of a payment of benchload.
-const devicePosition = 2
+// The indexes of subjects in a payment of benchload.
+const devicePosition, merchantPosition = 2, 4
 
 // nextPayment gives every hundredth payment of a turn a listed device.
 func nextPayment(series *benchload.Payments, number int) *apiv1.CheckRequest {

@@ -163,19 +163,25 @@ func cpuName() string {
 	return runtime.GOARCH
 }
 
-// stateSize returns the disk space of the largest node's state, in MiB. It asks du, because Badger
-// has sparse files.
+// stateSize returns the disk space of the largest node's state, in MiB.
 func (n *network) stateSize(ctx context.Context) (largest float64, err error) {
 	for _, node := range n.nodes {
-		out, err := output(ctx, "du", "-sk", "--exclude=images", n.path("nodes", node.Name, "data", "state"))
+		size, err := diskUseOf(ctx, "--exclude=images", n.path("nodes", node.Name, "data", "state"))
 		if err != nil {
 			return 0, err
 		}
-		var kib float64
-		if _, err := fmt.Sscan(string(out), &kib); err != nil {
-			return 0, err
-		}
-		largest = max(largest, kib/1024)
+		largest = max(largest, size)
 	}
 	return largest, nil
+}
+
+// diskUseOf returns MiB. It passes its arguments to du, because Badger has sparse files.
+func diskUseOf(ctx context.Context, args ...string) (float64, error) {
+	out, err := output(ctx, "du", append([]string{"-sk"}, args...)...)
+	if err != nil {
+		return 0, err
+	}
+	var kib float64
+	_, err = fmt.Sscan(string(out), &kib)
+	return kib / 1024, err
 }

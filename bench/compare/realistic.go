@@ -30,7 +30,7 @@ func (n *network) realisticTrials(o options) []trial {
 	for _, state := range tailStates {
 		trials = append(trials, n.tailTrial(o, state))
 	}
-	return trials
+	return append(trials, n.redisPaymentTrial(o)) // last, because its identity checks stay
 }
 
 func (n *network) rateTrial(o options, mode string) trial {

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -25,11 +26,18 @@ import (
 type redisPipeline struct {
 	mode                  string
 	connections, payments int // payments share a round trip
+	// whole is the node's load if the pipeline sends whole payments. Otherwise it sends one check of each.
+	whole *pairedLoad
 }
 
 var (
 	batchPipeline  = redisPipeline{mode: "batch", connections: 4, payments: 64}
 	singlePipeline = redisPipeline{mode: "json", connections: 50, payments: 1}
+
+	wholePipelines = []redisPipeline{
+		{mode: "batch", connections: 4, payments: 64, whole: &batchedPayments},
+		{mode: "json", connections: 50, payments: 1, whole: &singlePayments},
+	}
 )
 
 func (n *network) redisServiceTrial(o options) trial {
@@ -62,6 +70,48 @@ func (n *network) redisServiceTrial(o options) trial {
 				return nil, nil, err
 			}
 			ours[name] = run.cpuMicros
+		}
+		return theirs, ours, nil
+	}
+	return t
+}
+
+// redisPaymentTrial is like redisServiceTrial, for whole payments at a node with stored identity checks.
+func (n *network) redisPaymentTrial(o options) trial {
+	var port string
+	var side *pairedSide
+	t := trial{prepare: func(ctx context.Context) (stop func(), err error) {
+		if _, err := n.warmedUp(o)(ctx); err != nil {
+			return nil, err
+		}
+		var stopRedis func()
+		if port, stopRedis, err = startRedis(ctx, 1); err != nil {
+			return nil, err
+		}
+		side = &pairedSide{network: *n}
+		stop = func() { side.disconnect(); stopRedis() }
+		err = errors.Join(prepareRedisService(ctx, port, n.customers), side.list(ctx, pairedListings), side.connect(n.nodes[0].API, n.client.TLSConfig()))
+		if err = errors.Join(err, side.storeIdentityChecks(ctx)); err != nil {
+			stop()
+		}
+		return stop, err
+	}}
+	for _, p := range wholePipelines {
+		t.rows = append(t.rows, row{name: "payment-" + p.mode + "-cpu", peer: "Redis", unit: "µs"})
+	}
+	t.measure = func(ctx context.Context) (theirs, ours valuesByRow, err error) {
+		const paymentsPerSecond = 8_000 // makes a run last about as long as the others
+		theirs, ours = valuesByRow{}, valuesByRow{}
+		for i, p := range wholePipelines {
+			name := t.rows[i].name
+			if theirs[name], err = p.cpuMicros(ctx, port, n.customers, o.runDuration); err != nil {
+				return nil, nil, err
+			}
+			run, err := side.nodeTurn(ctx, *p.whole, int(o.runDuration.Seconds()*paymentsPerSecond))
+			if err != nil {
+				return nil, nil, err
+			}
+			ours[name] = run.cpuMicros()
 		}
 		return theirs, ours, nil
 	}
@@ -118,17 +168,26 @@ func (p redisPipeline) send(ctx context.Context, port string, customers int, con
 			}
 			defer conn.Close()
 			in, payments := bufio.NewReader(conn), benchload.New(customers, listedShare)
-			var commands []byte
+			steps := redisSteps
+			if p.whole == nil {
+				steps = steps[:1]
+			}
+			commands := make([][]byte, len(steps))
 			for ctx.Err() == nil && continues(sent.Load()) {
-				commands = commands[:0]
 				for range p.payments {
-					commands = appendPaymentCommands(commands, payments.Next(), time.Now())
+					check := payments.Next()
+					for i, step := range steps {
+						commands[i] = step.appendCommands(commands[i], check, time.Now())
+					}
 				}
-				if _, err := conn.Write(commands); err != nil {
-					return err
-				}
-				if err := readRedisReplies(in, p.payments*commandsPerPayment); err != nil {
-					return err
+				for i, step := range steps {
+					if _, err := conn.Write(commands[i]); err != nil {
+						return err
+					}
+					if err := readRedisReplies(in, p.payments*step.commands); err != nil {
+						return err
+					}
+					commands[i] = commands[i][:0]
 				}
 				sent.Add(int64(p.payments))
 			}
@@ -142,9 +201,29 @@ func (p redisPipeline) send(ctx context.Context, port string, customers int, con
 // commandsPerPayment are a lookup, the deduplication, two for each of five counted subjects, and the record.
 const commandsPerPayment = 13
 
-// appendPaymentCommands counts what the benchmark's rules read: each payer identifier's payments in 24 hours, and each
-// payee identifier's payers in an hour. Like a node, it does not count a payer's address.
+// redisSteps are the round trips of a whole payment. The second check reads the counts, but adds nothing to them.
+var redisSteps = []struct {
+	commands       int
+	appendCommands func(dst []byte, check *apiv1.CheckRequest, now time.Time) []byte
+}{{commandsPerPayment, appendPaymentCommands}, {8, appendRepeatCommands}, {2, appendOutcomeCommands}}
+
 func appendPaymentCommands(dst []byte, check *apiv1.CheckRequest, now time.Time) []byte {
+	return appendCheckCommands(dst, check, now, true)
+}
+
+func appendRepeatCommands(dst []byte, check *apiv1.CheckRequest, now time.Time) []byte {
+	return appendCheckCommands(dst, check, now, false)
+}
+
+// appendOutcomeCommands confirms that the payment is known, and records its approval.
+func appendOutcomeCommands(dst []byte, check *apiv1.CheckRequest, _ time.Time) []byte {
+	id := check.Payment.TransactionId
+	return appendCommand(appendCommand(dst, "GET", "seen:"+id), "XADD", "outcomes", "*", "id", id, "result", "approved")
+}
+
+// appendCheckCommands counts what the benchmark's rules read: each payer identifier's payments in 24 hours, and each
+// payee identifier's payers in an hour. Like a node, it does not count a payer's address.
+func appendCheckCommands(dst []byte, check *apiv1.CheckRequest, now time.Time, isFirst bool) []byte {
 	millis := func(before time.Duration) string { return strconv.FormatInt(now.Add(-before).UnixMilli(), 10) }
 	id, amount := check.Payment.TransactionId, strconv.FormatInt(check.Payment.Amount, 10)
 	lookup := []string{"SMISMEMBER", "risk:listed"}
@@ -153,7 +232,11 @@ func appendPaymentCommands(dst []byte, check *apiv1.CheckRequest, now time.Time)
 		lookup, record = append(lookup, s.Value), append(record, s.Kind, s.Value)
 	}
 	dst = appendCommand(dst, lookup...)
-	dst = appendCommand(dst, "SET", "seen:"+id, "1", "NX", "EX", "86400")
+	if isFirst {
+		dst = appendCommand(dst, "SET", "seen:"+id, "1", "NX", "EX", "86400")
+	} else {
+		dst = appendCommand(dst, "GET", "seen:"+id)
+	}
 	for _, s := range check.Subjects {
 		if s.Kind == "ip" {
 			continue
@@ -163,7 +246,9 @@ func appendPaymentCommands(dst []byte, check *apiv1.CheckRequest, now time.Time)
 			element, window = check.Subjects[0].Value, time.Hour
 		}
 		dst = appendCommand(dst, "ZCOUNT", key, millis(window), "+inf")
-		dst = appendCommand(dst, "ZADD", key, millis(0), element)
+		if isFirst {
+			dst = appendCommand(dst, "ZADD", key, millis(0), element)
+		}
 	}
 	return appendCommand(dst, record...)
 }

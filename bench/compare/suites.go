@@ -21,6 +21,7 @@ func suitesOf(o options) []suite {
 		{trials: goTestTrials(o)},
 		{network: three, trials: three.manyTrials(o)},
 		scanSuite(o),
+		soakSuite(o),
 		{trials: []trial{truthTrial(o)}},
 	}
 }
