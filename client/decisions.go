@@ -169,14 +169,16 @@ const maxOutcomes = 1_000
 
 // ReportOutcomes tells our nodes how payments ended, and returns one result per outcome. It is
 // idempotent. Personal numbers in notes are masked, and identifiers are sent as keyed hashes, like those of
-// [Client.DecisionSubject]. On error, the results cover the outcomes sent so far.
+// [Client.DecisionSubject]. A node searches all its files for a finding, so findings are sent in calls that are
+// sized by time. On error, the results cover the completed calls, and the node may have recorded more.
 func (c *Client) ReportOutcomes(
 	ctx context.Context, outcomes []*apiv1.PaymentOutcome,
 ) (results []*apiv1.PaymentOutcomeResult, err error) {
 	if outcomes, err = c.fitDatesToProtocol(ctx, outcomes); err != nil {
 		return nil, err
 	}
-	for batch := range slices.Chunk(outcomes, maxOutcomes) {
+	isFinding := func(o *apiv1.PaymentOutcome) bool { return paymentoutcome.Parse(o.Result).IsFinding() }
+	for batch := range loop.TimedChunks(outcomes, maxOutcomes, askTimeout, isFinding) {
 		request := &apiv1.ReportOutcomesRequest{}
 		dropReasons := make([]string, len(batch))
 		var searched []searchedSubject

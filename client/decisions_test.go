@@ -70,6 +70,16 @@ func TestOutcomesAreSentInBatchesAndMasked(t *testing.T) {
 	}
 }
 
+func TestFindingsAreSentInCallsThatStartWithOne(t *testing.T) {
+	node := &fakeDecisionsServer{}
+	c := newClient(t, func(s *grpc.Server) { apiv1.RegisterDecisionsServer(s, node) })
+	outcomes := slices.Repeat([]*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "charged_back"}}, 50)
+	results, err := c.ReportOutcomes(t.Context(), outcomes)
+	if err != nil || len(results) != 50 || len(slices.Concat(node.reported...)) != 50 || len(node.reported[0]) != 1 {
+		t.Fatal(len(results), node.reported, err)
+	}
+}
+
 func TestSetOutcomeParsesResult(t *testing.T) {
 	for text, want := range map[string]string{"approved": "approved", "Charged back": "charged_back", "CHARGEBACK": "charged_back", "confirmed-fraud": "confirmed_fraud", "拒付": "charged_back", "lost": ""} {
 		o := &apiv1.PaymentOutcome{}

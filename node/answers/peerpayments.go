@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/sys/loop"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/internal/checklog"
 	"github.com/risknet/risknet/risk"
@@ -34,7 +35,7 @@ type soughtPayment struct {
 }
 
 func (s *Service) newPeerSearch(siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (*peerSearch, []soughtPayment) {
-	search := &peerSearch{service: s, siblings: slices.Clone(siblings), institution: institution, outcomes: outcomes}
+	search := &peerSearch{service: s, siblings: siblings, institution: institution, outcomes: outcomes}
 	if len(siblings) == 0 {
 		return search, nil
 	}
@@ -48,7 +49,7 @@ func (s *Service) newPeerSearch(siblings []*risk.NodeRecord, outcomes []*apiv1.P
 	return search, sought
 }
 
-// findPayments asks the other nodes, in one call each, for the answers with the outcomes' transaction ids.
+// findPayments asks the other nodes for the answers with the outcomes' transaction ids.
 func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
 	search, sought := s.newPeerSearch(siblings, outcomes, institution)
 	err = search.fetch(ctx, sought, maxBatchSize)
@@ -84,14 +85,15 @@ func (s *Service) findPaymentsOfOutcomes(ctx context.Context, siblings []*risk.N
 }
 
 func (s *peerSearch) fetch(ctx context.Context, sought []soughtPayment, perCall int) error {
-	for batch := range slices.Chunk(sought, perCall) {
+	searchesAllFiles := func(p soughtPayment) bool { return p.fromMs <= 0 }
+	for batch := range loop.TimedChunks(sought, perCall, SiblingTimeout, searchesAllFiles) {
 		request := s.requestFor(batch)
 		responses, unreachable, err := callNodes(ctx, s.service, s.siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.FindPaymentsResponse, error) {
 			return findAtSibling(ctx, c, request)
 		})
 		s.unreachable = append(s.unreachable, unreachable...)
 		s.found.IsIncomplete = len(s.unreachable) > 0
-		s.siblings = slices.DeleteFunc(s.siblings, func(n *risk.NodeRecord) bool { return slices.Contains(unreachable, n.Name) })
+		s.siblings = withoutNodes(s.siblings, unreachable)
 		for _, p := range batch {
 			s.found.Answers[p.index] = nil // a second search finds them again
 		}
@@ -109,6 +111,10 @@ func (s *peerSearch) fetch(ctx context.Context, sought []soughtPayment, perCall 
 		}
 	}
 	return nil
+}
+
+func withoutNodes(nodes []*risk.NodeRecord, names []string) []*risk.NodeRecord {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n *risk.NodeRecord) bool { return slices.Contains(names, n.Name) })
 }
 
 func (s *peerSearch) requestFor(batch []soughtPayment) *apiv1.FindPaymentsRequest {

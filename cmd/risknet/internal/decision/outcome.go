@@ -235,7 +235,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)",
+		return problem.Errorf("%w (recorded at least %s of the %s outcomes read so far; run the command again to continue)",
 			err, cli.FormatCount(out.Recorded), cli.FormatCount(out.Read))
 	}
 	for _, count := range rows.SkippedByReason() {
