@@ -79,8 +79,8 @@ func Open(dir string, o Options) (*Logs, error) {
 		l.Questions = open("questions", o.LogOptions("questions"))
 	}
 	allowed := o.LogOptions("allowed")
-	extraBytes := allowed.ExtraBytes
-	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes() }
+	extraBytes, outcomeQuota := allowed.ExtraBytes, o.LogOptions("outcomes").MaxBytes
+	allowed.ExtraBytes = func() int64 { return extraBytes() + l.unusedBytes(outcomeQuota) }
 	l.Allowed = open("allowed", allowed)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("decisions: %w", err), l.Close())

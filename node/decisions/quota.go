@@ -28,6 +28,7 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 	switch name {
 	case "outcomes":
 		options.MaxBytes = o.Bytes / 8
+		options.MaxBytesWithLoan = (o.Bytes + journal.Bytes) / 3
 		return options
 	case "findings":
 		options.NeverReplaces = true
@@ -55,8 +56,9 @@ func (o *Options) LogOptions(name string) recordlog.Options {
 }
 
 // unusedBytes returns the unused quota of the Outcomes and Advised logs. The much busier Allowed
-// log borrows this space until those two logs need it. It also gives up the space of the findings.
-func (l *Logs) unusedBytes() (bytes int64) {
+// log borrows this space until those two logs need it. It also gives up the space of the findings, and of
+// the outcomes beyond outcomeQuota.
+func (l *Logs) unusedBytes(outcomeQuota int64) (bytes int64) {
 	for _, log := range []*recordlog.Log{l.Advised, l.Outcomes} {
 		if log != nil {
 			stats := log.Stats()
@@ -64,7 +66,7 @@ func (l *Logs) unusedBytes() (bytes int64) {
 		}
 	}
 	if l.Findings != nil {
-		bytes -= l.Findings.Stats().Bytes
+		bytes -= l.Findings.Stats().Bytes + max(0, l.Outcomes.Stats().Bytes-outcomeQuota)
 	}
 	return bytes
 }

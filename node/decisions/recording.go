@@ -5,6 +5,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/internal/recordlog"
 )
 
 // The present rate is the mean of the last rateSamples intervals of gapInterval, which is five minutes.
@@ -13,10 +14,14 @@ const rateSamples = 30
 // minLoadBytes is about a hundred checks. Fewer, right after a start or an idle time, are not yet a load.
 const minLoadBytes = 64 << 10
 
-// sample has the bytes that were written to the logs Allowed and Advised until a time.
+// maxOutcomeRatio is the most bytes of outcomes per byte of checks, because outcomes get a third of the space.
+const maxOutcomeRatio = 0.5
+
+// sample has the bytes that were written to the logs Allowed, Advised and Outcomes until a time.
 type sample struct {
-	at      time.Time
-	written [2]int64
+	at       time.Time
+	written  [2]int64
+	outcomes int64
 }
 
 // writeRate remembers the last samples.
@@ -43,16 +48,23 @@ func (w *writeRate) oldest() (s sample, ok bool) {
 }
 
 func (r *Recorder) sampleRate(now time.Time) {
-	r.rate.add(sample{now, [2]int64{r.logs.Allowed.Stats().Written, r.logs.Advised.Stats().Written}})
+	r.rate.add(sample{now, [2]int64{r.logs.Allowed.Stats().Written, r.logs.Advised.Stats().Written}, r.logs.outcomeStats().Written})
 }
 
-// Recording says how long the disk holds the checks at the present rate, and how many were not recorded.
-// freeBytes is the space that the node may still take. The result is nil if no checks are recorded.
+func (l *Logs) outcomeStats() recordlog.Stats {
+	if l.Outcomes == nil {
+		return recordlog.Stats{}
+	}
+	return l.Outcomes.Stats()
+}
+
+// Recording says how long the disk holds the checks and their outcomes at the present rate, and how many checks
+// were not recorded. freeBytes is the space that the node may still take. The result is nil if no checks are recorded.
 func (r *Recorder) Recording(now time.Time, freeBytes int64) *apiv1.Recording {
 	if r.logs == nil {
 		return nil
 	}
-	allowed, advised := r.logs.Allowed.Stats(), r.logs.Advised.Stats()
+	allowed, advised, outcomes := r.logs.Allowed.Stats(), r.logs.Advised.Stats(), r.logs.outcomeStats()
 	wanted := r.logs.keepAllowed
 	if r.logs.journal != nil {
 		wanted = max(wanted, r.logs.journal.Keep)
@@ -70,10 +82,13 @@ func (r *Recorder) Recording(now time.Time, freeBytes int64) *apiv1.Recording {
 	}
 	// The Allowed log has borrowed the space that the Advised log does not use yet.
 	space := min(allowed.FullBytes, allowed.Bytes+max(0, freeBytes)) + advised.Bytes
-	periods := min(float64(space)/float64(allBytes), float64(advised.FullBytes)/float64(max(1, advisedBytes)))
+	// Outcomes may come in a daily file, so the stored ones count even if none has arrived lately.
+	outcomeRatio := max(float64(outcomes.Written-first.outcomes)/float64(allBytes), float64(outcomes.Bytes)/float64(max(1, space)))
+	withOutcomes := float64(allBytes) * (1 + min(outcomeRatio, maxOutcomeRatio))
+	periods := min(float64(space+outcomes.Bytes)/withOutcomes, float64(space)/float64(allBytes), float64(advised.FullBytes)/float64(max(1, advisedBytes)))
 	recording.HoldsMs = max(1, int64(periods*float64(elapsed.Milliseconds())))
 	// With many stricter answers, their three eighths of the space decide.
-	recording.NeededBytes = int64(float64(max(allBytes, advisedBytes*8/3)) * wanted.Seconds() / elapsed.Seconds())
+	recording.NeededBytes = int64(max(withOutcomes, float64(advisedBytes*8/3)) * wanted.Seconds() / elapsed.Seconds())
 	recording.DiskTooSmall = allowed.Bytes+freeBytes < allowed.FullBytes
 	return recording
 }
