@@ -137,7 +137,7 @@ func reportOneOutcome(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) e
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		answers := results[0].Decisions
 		cli.Printf(w, "%s recorded for %s\n",
-			cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
+			cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "decision"))
 		if o.outcome.Result == "confirmed_good" {
 			cli.Note(cmd, "this releases nobody; if the payment was stopped, risknet decision show prints the next steps")
 		}
