@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -61,6 +62,67 @@ func TestExceptionsKeepNewestChangePerKey(t *testing.T) {
 	ended := ExceptionChange{Exception{Kind: 1, Advice: risk.Deny, Changed: 400, Keep: 400}, []risk.Token{keyNumber(3000).Token}}
 	if _, applied := set.With(400, []ExceptionChange{ended}); len(applied) > 0 {
 		t.Errorf("a change whose record has ended was applied: %v", applied)
+	}
+}
+
+// Sets share their filter, so each set is compared with its model while later sets are derived from it.
+func TestExceptionsEqualAMapAcrossMerges(t *testing.T) {
+	seed := rand.Uint64()
+	t.Logf("seed %d", seed)
+	rng := rand.New(rand.NewPCG(seed, 0))
+	set, model := newChecker(t, newTestSource(), 0, Config{}).EmptyExceptions(), map[Key]Exception{}
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	merges := 0
+	for now := int64(1); now <= 600; now++ {
+		// Changes arrive out of order, but never after an older change of their key could have been dropped.
+		e := Exception{Kind: risk.Kind(1 + rng.IntN(2)), Advice: risk.Advice(rng.IntN(3)), Changed: now - rng.Int64N(20), By: uint64(now)}
+		e.Keep = e.Changed + 300
+		change := ExceptionChange{Exception: e}
+		for range rng.IntN(100) {
+			k := Key{e.Kind, keyNumber(rng.IntN(10_000)).Token}
+			change.Tokens = append(change.Tokens, k.Token)
+			if old := model[k]; old.Keep == 0 || e.Changed >= old.Changed {
+				model[k] = e
+			}
+		}
+		before := len(set.recentRows)
+		if set, _ = set.With(now, []ExceptionChange{change}); len(set.recentRows) < before {
+			merges++
+		}
+		if rng.IntN(200) == 0 {
+			set = set.Pruned(now)
+		}
+		if now%20 == 0 {
+			maps.DeleteFunc(model, func(_ Key, e Exception) bool { return e.Keep <= now })
+			set, model := set, maps.Clone(model)
+			readers.Go(func() { compareWithModel(t, set, model, now) })
+		}
+	}
+	if merges < 10 {
+		t.Errorf("got only %d merges", merges)
+	}
+}
+
+func compareWithModel(t *testing.T, set *Exceptions, model map[Key]Exception, now int64) {
+	all := map[Key]Exception{}
+	for token, e := range set.All() {
+		if e.Keep > now {
+			all[Key{e.Kind, token}] = *e
+		}
+	}
+	if !maps.Equal(all, model) {
+		t.Errorf("time %d: the set's %d keys differ from the model's %d", now, len(all), len(model))
+	}
+	for i := range 20_000 {
+		k, got := Key{risk.Kind(1 + i%2), keyNumber(i / 2).Token}, Exception{}
+		if e := set.Lookup(k); e != nil && e.Keep > now {
+			got = *e
+		}
+		if got != model[k] {
+			t.Errorf("time %d, key %v: got %v, want %v", now, k, got, model[k])
+			return
+		}
 	}
 }
 

@@ -193,6 +193,15 @@ func (x *index) addToBloom(p uint64) {
 	}
 }
 
+// addToSharedBloom is a slower addToBloom for a filter that checks are reading; see [Exceptions].
+func (x *index) addToSharedBloom(p uint64) {
+	var at [probesPerKey]uint64
+	x.locations(p, &at)
+	for _, bit := range at {
+		atomic.OrUint64(&x.bloom.BitSet().Words()[bit/64], 1<<(bit%64))
+	}
+}
+
 // keysPerBucket is an upper bound on the average bucket size. A bucket spans a few cache lines, and
 // a search reads one or two of them.
 const keysPerBucket = 64
@@ -229,7 +238,7 @@ func (x *index) prefetch(fingerprints []uint64) (sum uint64) {
 	words := x.bloom.BitSet().Words()
 	for _, p := range fingerprints {
 		block, _ := bits.Mul64(p, x.blocks)
-		sum ^= words[block*(blockBits/64)]
+		sum ^= atomic.LoadUint64(&words[block*(blockBits/64)])
 	}
 	return sum
 }
@@ -238,10 +247,10 @@ func (x *index) prefetch(fingerprints []uint64) (sum uint64) {
 func (x *index) bloomMayContain(p uint64) bool {
 	var at [probesPerKey]uint64
 	x.locations(p, &at)
-	// Nearly all absent keys lack one of three bits. The library would divide and branch for each.
+	// Nearly all absent keys lack one of the first three bits. The library would divide and branch for each.
 	words := x.bloom.BitSet().Words()
-	bit := func(i int) uint64 { return words[at[i]/64] >> (at[i] % 64) & 1 }
-	return bit(0)&bit(1)&bit(2) == 1 && x.bloom.TestLocations(at[:])
+	bit := func(i int) uint64 { return atomic.LoadUint64(&words[at[i]/64]) >> (at[i] % 64) & 1 }
+	return bit(0)&bit(1)&bit(2) == 1 && bit(3)&bit(4)&bit(5)&bit(6) == 1
 }
 
 // slot is the position of a key in an index. The zero slot has an unknown checksum and no hint.

@@ -302,6 +302,13 @@ groups:
           summary: "Some of your exceptions on {{ $labels.instance }} no longer apply, because their token key is no longer in use."
           log: "own exceptions have no effect any more"
           runbook: docs/desk/exceptions.md
+      - alert: RisknetIdentityChecksFull
+        expr: risknet_alarm{alarm="identity_checks_full"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is refusing passed identity checks, because its table is full."
+          log: "the table of identity checks is full"
+          runbook: docs/integrate/identity.md#capacity
       - alert: RisknetCountersFilling
         expr: risknet_alarm{alarm="counters_filling"} == 1
         for: 10m

@@ -215,6 +215,7 @@ tests:
       - {series: 'risknet_alarm{instance="n1", alarm="backup_failed"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="exceptions_old"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="exceptions_ended"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="identity_checks_full"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="counters_filling"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="payments_forgotten"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="journal_lost"}', values: 0x9 1x90}
@@ -262,6 +263,7 @@ tests:
           - {labels: '{alertname="RisknetBackupFailed", alarm="backup_failed"}', value: 1}
           - {labels: '{alertname="RisknetExceptionsOld", alarm="exceptions_old"}', value: 1}
           - {labels: '{alertname="RisknetExceptionsEnded", alarm="exceptions_ended"}', value: 1}
+          - {labels: '{alertname="RisknetIdentityChecksFull", alarm="identity_checks_full"}', value: 1}
           - {labels: '{alertname="RisknetCountersFilling", alarm="counters_filling"}', value: 1}
           - {labels: '{alertname="RisknetPaymentsForgotten", alarm="payments_forgotten"}', value: 1}
           - {labels: '{alertname="RisknetJournalLost", alarm="journal_lost"}', value: 1}

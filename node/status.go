@@ -71,6 +71,7 @@ func (n *Node) alarms() []error {
 		n.features.exceptions.KeyRotationAlarm(), // a new hashing key disabled some local overrides
 		n.rules.brake.Alarm(),                    // a new rule stopped too many legitimate payments and was reverted
 		n.features.backups.Alarm(),
+		n.features.identityChecks.Alarm(),
 		loadError(&n.rules.memory.tooSmallAlarm),
 		loadError(&n.replication.clocks.skewAlarm),
 		n.institution.membershipError(),

@@ -56,6 +56,7 @@ var kinds = []kind{
 	// This node may have missed changes and payments at the institution's other nodes.
 	{alarmkind.ExceptionsOld, []string{"the own exceptions may be old"}, condition},
 	{alarmkind.ExceptionsEnded, []string{"own exceptions have no effect any more"}, condition},
+	{alarmkind.IdentityChecksFull, []string{"the table of identity checks is full"}, condition},
 	{alarmkind.JournalLost, []string{"the journal begins anew, what it held is lost"}, event},
 	{alarmkind.MessagesDamaged, []string{"holds and warnings were damaged on the disk"}, event},
 	{alarmkind.RulesBraked, []string{"has stopped too many good payments here"}, condition},

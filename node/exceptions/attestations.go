@@ -4,12 +4,14 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/access/identity"
 	"github.com/risknet/risknet/internal/payment/verification"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/problem/alarmkind"
 	"github.com/risknet/risknet/internal/problem/rpcerror"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
@@ -56,6 +58,8 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	switch {
 	case expiresAt == 0:
 		return checks.addFailure(ctx, req, subjects, keys)
+	case checks.isOver(checks.maxTokens / 5 * 4):
+		return nil, checks.refusePassed()
 	case isForPayment:
 		passed := &verification.Passed{Payment: namedPayment(caller.Institution, subjects, req), Leaf: ledgerSize - 1, Expires: expiresAt}
 		passed.PlaceKeys = placeKeys(subjects, keys)
@@ -68,6 +72,24 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	}
 	checks.sendToInstitutionNodes(ctx, changes)
 	return &apiv1.IdentityCheckResponse{Changed: len(changes) > 0, ExpiresAtMs: expiresAt}, nil
+}
+
+var errTableFull = alarmkind.IdentityChecksFull.Errorf("the table of identity checks is full: passed identity checks are refused until older ones expire. Narrow the rules that ask for step_up")
+
+func (checks *IdentityChecks) refusePassed() error {
+	if checks.Alarm() == nil {
+		checks.Log.Error("alarm", "error", errTableFull)
+	}
+	checks.alarmUntil.Store(checks.Now().Add(time.Hour).UnixMilli())
+	return rpcerror.Errorf(problem.TooMuch, "the table of identity checks is full, so this result was not recorded; older identity checks must expire first")
+}
+
+// Alarm returns an error if a full table has refused a passed identity check in the last hour.
+func (checks *IdentityChecks) Alarm() error {
+	if checks.Now().UnixMilli() < checks.alarmUntil.Load() {
+		return errTableFull
+	}
+	return nil
 }
 
 // addFailure ends earlier identity checks, and frees the amount of the named payment.

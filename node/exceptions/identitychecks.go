@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -30,7 +31,8 @@ import (
 type IdentityChecks struct {
 	apiv1.UnimplementedAttestationsServer
 	*replicatedSet
-	payers Payers
+	payers     Payers
+	alarmUntil atomic.Int64
 	// Failures, if not nil, learns of each failed identity check that names a transaction id.
 	Failures interface {
 		RecordFailure(ctx context.Context, named *check.Query) error
@@ -49,6 +51,8 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 	checks := &IdentityChecks{replicatedSet: newReplicatedSet(e, checker, "identitychecks.log"), payers: payers}
 	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
 	checks.copyStep.Run = checks.fetch
+	// The extra quarter is for changes that end an identity check, and for other nodes' changes, which may do so.
+	checks.maxTokens += checks.maxTokens / 4
 	deletionTime := checks.DeletionTime()
 	_, _, err := checks.loadFile(deletionTime)
 	if durable.IsReadError(err) {
@@ -56,11 +60,11 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 	}
 	if err != nil {
 		checks.Log.Warn("cannot read the identity checks; payers will have to verify their identity again", "error", err)
-		if err := checks.file.rewrite(checks.snapshotParts(checks.set, deletionTime)); err != nil {
+		if err := checks.file.rewrite(checks.snapshotParts(checks.currentSet(), deletionTime)); err != nil {
 			return nil, err
 		}
 	}
-	checks.publish(checks.set)
+	checks.publish(checks.currentSet())
 	return checks, nil
 }
 

@@ -93,11 +93,11 @@ func (k *Keeper) load() error {
 	}
 	// Exceptions from the legacy file have no change time, so every change in the current file
 	// supersedes them. This makes it safe to read the legacy file at every start.
-	var applied []check.ExceptionChange
-	k.set, applied = k.set.With(deletionTime, legacy)
+	set, applied := k.currentSet().With(deletionTime, legacy)
+	k.set.Store(set)
 	scopes = scopes.union(requiredScopes(applied))
 	k.scopes.Store(&scopes)
-	k.publish(k.set)
+	k.publish(set)
 	k.raiseVersion(applied)
 	k.reportVersion()
 	return nil

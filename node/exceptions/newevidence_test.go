@@ -34,7 +34,7 @@ func TestLateRenewalKeepsTheStartOnlyWithTheSameAdvice(t *testing.T) {
 		node := newTestNode(t)
 		node.addException(risk.KindPhone, "+8613800138000", risk.DelaySettlement)
 		node.now = node.now.Add(48 * time.Hour)
-		node.set = node.set.Pruned(node.now.UnixMilli())
+		node.set.Store(node.currentSet().Pruned(node.now.UnixMilli()))
 		added := node.addException(risk.KindPhone, "+8613800138000", advice)
 		e := node.currentSet().Lookup(tokenKey(risk.KindPhone, added.Tokens[0]))
 		if age := node.now.Sub(time.UnixMilli(e.Since)); age != wantAge {
@@ -56,7 +56,7 @@ func TestLateExtensionOfAReleaseKeepsItsStart(t *testing.T) {
 			t.Errorf("the release starts at %d and leaf %d, want %d and 5", e.Since, e.Leaf, start)
 		}
 		node.now = node.now.Add(48 * time.Hour)
-		node.set = node.set.Pruned(node.now.UnixMilli())
+		node.set.Store(node.currentSet().Pruned(node.now.UnixMilli()))
 	}
 }
 

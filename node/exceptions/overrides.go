@@ -119,13 +119,17 @@ type changeList struct {
 
 func (c *changeList) addToken(e check.Exception, t *apiv1.AskedListing) {
 	e.Epoch = risk.Epoch(t.Epoch)
+	c.add(e, storedKey(&e, t).Token)
+}
+
+func (c *changeList) add(e check.Exception, tokens ...risk.Token) {
 	index, ok := c.indexes[e]
 	if !ok {
 		index = len(c.changes)
 		c.indexes[e] = index
 		c.changes = append(c.changes, check.ExceptionChange{Exception: e})
 	}
-	c.changes[index].Tokens = append(c.changes[index].Tokens, storedKey(&e, t).Token)
+	c.changes[index].Tokens = append(c.changes[index].Tokens, tokens...)
 }
 
 // parseReporter returns the institution that reported the exception's listing, or zero for a manual

@@ -65,12 +65,12 @@ func computeSums(set *check.Exceptions, now int64) checksumCache {
 // currentWithSums returns the set and its checksums. An empty set has no checksums.
 func (s *replicatedSet) currentWithSums() (*check.Exceptions, []uint64) {
 	now := s.Now().UnixMilli()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.sums.set != s.set || now < s.sums.validFrom || s.sums.validUntil <= now {
-		s.sums = computeSums(s.set, now)
+	s.sumsMu.Lock()
+	defer s.sumsMu.Unlock()
+	if set := s.currentSet(); s.sums.set != set || now < s.sums.validFrom || s.sums.validUntil <= now {
+		s.sums = computeSums(set, now)
 	}
-	return s.set, s.sums.sums
+	return s.sums.set, s.sums.sums
 }
 
 // AnswerPeer sends another node of the institution the exceptions that it may be missing.

@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -14,6 +16,7 @@ import (
 	"github.com/risknet/risknet/internal/sys/durable"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/risk"
 )
 
 // replicatedSet is a persistent set of exceptions, replicated among the nodes of one institution. An
@@ -27,19 +30,23 @@ type replicatedSet struct {
 	errorField string // request field that prefixes error messages
 	// onNewScopes is called when an exception uses a new IP prefix length or domain depth.
 	onNewScopes func()
-	scopes      atomic.Pointer[scopeSet] // nil or empty until an exception has a scope
+	scopes      atomic.Pointer[scopeSet]         // nil or empty until an exception has a scope
+	set         atomic.Pointer[check.Exceptions] // replaced only under mu
+	maxTokens   int                              // above this size, the set accepts no new token
+	sums        checksumCache
+	sumsMu      sync.Mutex
 
-	mu   sync.Mutex
-	set  *check.Exceptions // the set that was last published
-	file exceptionsFile
-	sums checksumCache
+	mu       sync.Mutex
+	file     exceptionsFile
+	prunedAt time.Time // see isOver
 	// version is the time of the newest change in the file; see [owndata.Registry.SetVersion].
 	version uint64
 }
 
 // newReplicatedSet returns an empty set. loadFile fills it.
 func newReplicatedSet(e *env.Env, checker *check.Checker, fileName string) *replicatedSet {
-	s := &replicatedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions()}
+	s := &replicatedSet{Env: e, checker: checker, onNewScopes: func() {}, maxTokens: maxExceptionTokens}
+	s.set.Store(checker.EmptyExceptions())
 	s.file.path = filepath.Join(e.Config.Data, fileName)
 	s.register(fileName)
 	return s
@@ -52,14 +59,22 @@ const maxExceptionTokens = 3 << 20
 // loadFile loads the set from its file. It returns the scopes in use, and the number of bytes
 // ignored because the last write to the file was incomplete.
 func (s *replicatedSet) loadFile(deletionTime int64) (scopes scopeSet, droppedBytes int64, err error) {
-	s.set = s.checker.EmptyExceptions()
+	// The set is built once, because each change copies a part of it. A compacted file repeats an exception for
+	// nearly every token, so the list joins them again.
+	list := changeList{indexes: map[check.Exception]int{}}
 	droppedBytes, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
 		changes, partScopes, err := decodePart(part)
-		s.set, _ = s.set.With(deletionTime, changes)
+		for _, c := range changes {
+			if c.Keep > deletionTime {
+				list.add(c.Exception, c.Tokens...)
+			}
+		}
 		s.raiseVersion(changes)
 		scopes = scopes.union(partScopes)
 		return err
 	})
+	set, _ := s.checker.EmptyExceptions().With(deletionTime, list.changes)
+	s.set.Store(set)
 	if durable.IsReadError(err) {
 		err = durable.WithReadAdvice(err)
 	}
@@ -69,19 +84,18 @@ func (s *replicatedSet) loadFile(deletionTime int64) (scopes scopeSet, droppedBy
 // change calls buildChanges with the current set and applies the result. It persists the changes
 // before publishing them, and returns the changes that took effect.
 func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int64) []check.ExceptionChange) ([]check.ExceptionChange, error) {
+	isFull := s.isOver(s.maxTokens)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.Now().UnixMilli()
 	deletionTime := s.TrustedTime.DeletionTime(now)
-	newSet, applied := s.set.With(deletionTime, buildChanges(s.set, now))
+	changes := buildChanges(s.currentSet(), now)
+	if isFull && slices.ContainsFunc(changes, s.addsToken) {
+		return nil, rpcerror.Errorf(problem.TooMuch, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, s.currentSet().Len(), s.maxTokens)
+	}
+	newSet, applied := s.currentSet().With(deletionTime, changes)
 	if len(applied) == 0 {
 		return nil, nil
-	}
-	if newSet.Len() > maxExceptionTokens {
-		newSet = newSet.Pruned(now) // a full set cannot wait until the clock is trusted
-	}
-	if newSet.Len() > maxExceptionTokens && newSet.Len() > s.set.Len() {
-		return nil, rpcerror.Errorf(problem.TooMuch, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptionTokens)
 	}
 	scopes := requiredScopes(applied)
 	for part := range encodeParts(applied, scopes) {
@@ -91,7 +105,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	}
 	// Add the scopes before publishing the set, or a check could miss the new exceptions.
 	s.addScopes(scopes)
-	s.set = newSet
+	s.set.Store(newSet)
 	s.publish(newSet)
 	s.raiseVersion(applied)
 	s.reportVersion()
@@ -101,16 +115,35 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	return applied, nil
 }
 
+func (s *replicatedSet) addsToken(c check.ExceptionChange) bool {
+	return slices.ContainsFunc(c.Tokens, func(t risk.Token) bool { return s.currentSet().Lookup(check.Key{Kind: c.Kind, Token: t}) == nil })
+}
+
+// isOver reports whether the set exceeds limit. It removes ended records at most once a minute, because that copies the set.
+func (s *replicatedSet) isOver(limit int) bool {
+	if s.currentSet().Len() <= limit {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now := s.Now(); now.Sub(s.prunedAt).Abs() >= time.Minute {
+		s.prunedAt = now
+		s.set.Store(s.currentSet().Pruned(now.UnixMilli())) // a full set cannot wait until the clock is trusted
+		s.publish(s.currentSet())
+	}
+	return s.currentSet().Len() > limit
+}
+
 // compact rewrites the file without the changes whose retention has ended. It requires s.mu.
 func (s *replicatedSet) compact(deletionTime int64) {
 	s.version = 0 // the newest change may be among those
-	for _, e := range s.set.All() {
+	for _, e := range s.currentSet().All() {
 		if e.Keep > deletionTime {
 			s.version = max(s.version, versionOf(e))
 		}
 	}
 	s.reportVersion()
-	if err := s.file.rewrite(s.snapshotParts(s.set, deletionTime)); err != nil {
+	if err := s.file.rewrite(s.snapshotParts(s.currentSet(), deletionTime)); err != nil {
 		s.file.rewriteThreshold = 2 * s.file.size // the old file is intact; retry later
 		s.Log.Warn("failed to compact the exceptions file; continuing with the old file", "error", err)
 	}
@@ -130,8 +163,4 @@ func (s *replicatedSet) reportVersion() { s.OwnData.SetVersion(s.copyStep.Name, 
 // nodeTiebreaker returns this node's tiebreaker for changes with the same timestamp.
 func (s *replicatedSet) nodeTiebreaker() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }
 
-func (s *replicatedSet) currentSet() *check.Exceptions {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.set
-}
+func (s *replicatedSet) currentSet() *check.Exceptions { return s.set.Load() }

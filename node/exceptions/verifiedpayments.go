@@ -69,7 +69,10 @@ func (checks *IdentityChecks) cancelForPayments(p *verification.Payment) (change
 // ApplyOutcomes ends the identity checks of approved payments, and those of payers and devices that took part in
 // a fraud. It writes to the disk at most once.
 func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []verification.Outcome) {
-	if !checks.tracksPayments() {
+	// Most approvals change nothing, so they do not wait for the lock, which is held during a sync. They may miss an
+	// identity check that is still being written. That call has not returned yet, so it counts as the later one.
+	known := recordsOf(checks.currentSet(), checks.Now().UnixMilli())
+	if !checks.tracksPayments() || !slices.ContainsFunc(outcomes, known.HasEffect) {
 		return
 	}
 	changes, err := checks.changeRecords(func(r verification.Records) (all []verification.Change) {
@@ -86,17 +89,20 @@ func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []veri
 	}
 }
 
+func recordsOf(set *check.Exceptions, now int64) verification.Records {
+	return verification.Records{Now: now, Lookup: func(token risk.Token) verification.Record {
+		e := set.Lookup(check.Key{Kind: risk.KindDevice, Token: token})
+		if e == nil {
+			return verification.Record{}
+		}
+		return verification.Record{Changed: e.Changed, Expires: e.Expires, Leaf: e.Leaf, Terms: e.Comment}
+	}}
+}
+
 func (checks *IdentityChecks) changeRecords(build func(verification.Records) []verification.Change) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		lookup := func(token risk.Token) verification.Record {
-			e := set.Lookup(check.Key{Kind: risk.KindDevice, Token: token})
-			if e == nil {
-				return verification.Record{}
-			}
-			return verification.Record{Changed: e.Changed, Expires: e.Expires, Leaf: e.Leaf, Terms: e.Comment}
-		}
 		list := changeList{indexes: map[check.Exception]int{}}
-		for _, c := range build(verification.Records{Lookup: lookup, Now: now}) {
+		for _, c := range build(recordsOf(set, now)) {
 			e := check.Exception{
 				Kind: risk.KindDevice, Leaf: c.Leaf, Expires: c.Expires, Comment: c.Terms,
 				Changed: c.Changed, By: checks.nodeTiebreaker(), Keep: c.Changed + maxIdentityValidityMillis,

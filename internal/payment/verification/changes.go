@@ -46,12 +46,12 @@ func (r Records) Pass(passed *Passed) []Change {
 	if passed.IsPartial && p.Amount == 0 {
 		changes[0].Record = anyAmount
 	}
-	if r.lastChange(p.keys(distrust)) != 0 || r.wasRevoked(p, kind) {
+	if r.lastChange(p, distrust) != 0 || r.wasRevoked(p, kind) {
 		// The new clearance hides the revocation from the next repeat, so the payment needs a mark.
 		return r.stamp(p, append(changes, r.mark(p.keys(distrust))))
 	}
 	changes = append(changes, Change{anyAmount, p.keys(waiver)})
-	if _, isRepeat := r.findUnrevoked(p, kind); !isRepeat && r.lastChange(p.keys(approval)) == 0 {
+	if _, isRepeat := r.findUnrevoked(p, kind); !isRepeat && r.lastChange(p, approval) == 0 {
 		upToAmount.Expires = min(passed.Expires, r.Now+retryMillis)
 		changes = append(changes, Change{upToAmount, p.keys(retry)})
 	}
@@ -90,23 +90,30 @@ type Outcome struct {
 	NeededVerification bool
 }
 
-// Apply returns the changes that follow from an outcome. Most approvals cause none.
+// HasEffect reports whether an outcome changes any record. Most approvals do not. It does not allocate.
+func (r Records) HasEffect(o Outcome) bool {
+	if o.IsFraud || o.NeededVerification {
+		return true
+	}
+	openedAt := r.lastChange(&o.Payment, retry)
+	return openedAt != 0 && o.CheckedAt >= openedAt
+}
+
+// Apply returns the changes that follow from an outcome.
 func (r Records) Apply(o *Outcome) []Change {
 	p := &o.Payment
 	if o.IsFraud {
 		keys := p.revocationKeys((*Subject).isPayerOrDevice)
 		return r.stamp(p, []Change{r.mark(append(keys, p.keys(distrust)...))})
 	}
-	retryKeys := p.keys(retry)
-	openedAt := r.lastChange(retryKeys)
-	if !o.NeededVerification && (openedAt == 0 || o.CheckedAt < openedAt) {
+	if !r.HasEffect(*o) {
 		return nil
 	}
 	changes := append(r.endProgress(p), r.mark(p.keys(approval)))
 	// A later identity check for another payment keeps its retry. An unknown retry is ended too, because another
 	// node may have it.
-	if clearedAt := r.lastChange(p.keys(clearance)); clearedAt == 0 || clearedAt >= openedAt {
-		changes = append(changes, Change{Keys: retryKeys})
+	if clearedAt := r.lastChange(p, clearance); clearedAt == 0 || clearedAt >= r.lastChange(p, retry) {
+		changes = append(changes, Change{Keys: p.keys(retry)})
 	}
 	return r.stamp(p, changes)
 }
@@ -124,13 +131,15 @@ func (r Records) mark(keys []Key) Change {
 	return Change{Record{Expires: r.Now + MaxValidityMillis}, keys}
 }
 
-// lastChange returns the time of the newest unexpired record under any of the keys, or zero.
-func (r Records) lastChange(keys []Key) (changed int64) {
-	for _, k := range keys {
-		if record := r.Lookup(k.Token); record.Expires > r.Now {
-			changed = max(changed, record.Changed)
-		}
-	}
+// lastChange returns the time of the payment's newest unexpired record of a kind, or zero.
+func (r Records) lastChange(p *Payment, kind recordKind) (changed int64) {
+	p.eachParties(kind, func(of parties) {
+		p.eachKey(kind, of, func(k Key) {
+			if record := r.Lookup(k.Token); record.Expires > r.Now {
+				changed = max(changed, record.Changed)
+			}
+		})
+	})
 	return changed
 }
 

@@ -36,6 +36,7 @@ const (
 	Diverged            Kind = "diverged"
 	ExceptionsOld       Kind = "exceptions_old"
 	ExceptionsEnded     Kind = "exceptions_ended"
+	IdentityChecksFull  Kind = "identity_checks_full"
 	JournalLost         Kind = "journal_lost"
 	MessagesDamaged     Kind = "messages_damaged"
 	RulesBraked         Kind = "rules_braked"

@@ -25,6 +25,7 @@ var Kinds = []string{
 	"{alarm}the automatic backup has failed",
 	"{alarm}the own exceptions may be old",
 	"{alarm}own exceptions have no effect any more",
+	"{alarm}the table of identity checks is full",
 	"{alarm}holds and warnings were damaged on the disk",
 	"{alarm}the journal begins anew, what it held is lost",
 	"{alarm}has stopped too many good payments here",
