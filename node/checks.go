@@ -171,7 +171,7 @@ func queryOfAnswer(d *apiv1.Decision) (*check.Query, risk.Advice) {
 	if c.IsRefused() {
 		advice = risk.Deny // it was counted as not paid
 	}
-	q.Subjects, _ = trials.AppendSubjects(nil, d)
+	q.Subjects, _ = trials.AppendSubjects(make([]check.Subject, 0, len(d.Subjects)), d)
 	return q, advice
 }
 

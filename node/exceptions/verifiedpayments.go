@@ -72,7 +72,8 @@ func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []veri
 	// Most approvals change nothing, so they do not wait for the lock, which is held during a sync. They may miss an
 	// identity check that is still being written. That call has not returned yet, so it counts as the later one.
 	known := recordsOf(checks.currentSet(), checks.Now().UnixMilli())
-	if !checks.tracksPayments() || !slices.ContainsFunc(outcomes, known.HasEffect) {
+	outcomes = slices.DeleteFunc(slices.Clone(outcomes), func(o verification.Outcome) bool { return !known.HasEffect(o) })
+	if len(outcomes) == 0 || !checks.tracksPayments() {
 		return
 	}
 	changes, err := checks.changeRecords(func(r verification.Records) (all []verification.Change) {

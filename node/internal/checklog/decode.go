@@ -16,13 +16,15 @@ var errMalformed = errors.New("the record is incomplete")
 
 // ReadDecision decodes a record that [IsFor] Decisions, LookUps or Refunds.
 func ReadDecision(record []byte) (*apiv1.Decision, error) {
-	d := &apiv1.Decision{}
-	var subject *apiv1.Subject
+	subjects := make([]decodedSubject, record[countOffset])
+	d := &apiv1.Decision{Subjects: make([]*apiv1.Subject, 0, len(subjects))}
+	var subject *decodedSubject
 	addSubject := func(s store.NoteSubject) {
-		subject = &apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}
-		d.Subjects = append(d.Subjects, subject)
+		subject = &subjects[len(d.Subjects)]
+		subject.Kind, subject.Role = s.Kind.String(), s.Role.String()
+		d.Subjects = append(d.Subjects, &subject.Subject)
 	}
-	addToken := func(lookup risk.TokenLookup) { addTokenTo(subject, lookup) }
+	addToken := func(lookup risk.TokenLookup) { subject.addToken(lookup) }
 	if err := decodeMessage(d, readSubjects(record, addSubject, addToken)); err != nil {
 		return nil, err
 	}
@@ -37,23 +39,43 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 func SubjectsOf(q *check.Query) []*apiv1.Subject {
 	subjects := make([]*apiv1.Subject, len(q.Subjects))
 	for i, s := range q.Subjects {
-		subjects[i] = &apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}
+		subject := &decodedSubject{Subject: apiv1.Subject{Kind: s.Kind.String(), Role: s.Role.String()}}
 		for _, lookup := range s.Asked {
-			addTokenTo(subjects[i], lookup)
+			subject.addToken(lookup)
 		}
+		subjects[i] = &subject.Subject
 	}
 	return subjects
 }
 
-func addTokenTo(subject *apiv1.Subject, lookup risk.TokenLookup) {
-	token := &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}
+// decodedSubject includes the memory of its first token, because every outcome decodes its checks.
+type decodedSubject struct {
+	apiv1.Subject
+	first  decodedToken
+	tokens [1]*apiv1.AskedToken
+}
+
+type decodedToken struct {
+	apiv1.AskedToken
+	bytes risk.Token
+}
+
+func (subject *decodedSubject) addToken(lookup risk.TokenLookup) {
+	token := &subject.first
+	if subject.Tokens == nil {
+		subject.Tokens = subject.tokens[:0]
+	} else {
+		token = &decodedToken{}
+	}
+	token.bytes = lookup.Token
+	token.Epoch, token.Token = uint32(lookup.Epoch), token.bytes[:]
 	if kind := lookup.Kind.String(); kind != subject.Kind {
 		token.Kind = kind
 	}
 	if lookup.Scope != (risk.Scope{}) {
 		token.Scope = &apiv1.Scope{Family: uint32(lookup.Scope.Family), Length: uint32(lookup.Scope.Length)}
 	}
-	subject.Tokens = append(subject.Tokens, token)
+	subject.Tokens = append(subject.Tokens, &token.AskedToken)
 }
 
 func decodeMessage(d *apiv1.Decision, message []byte) error {
