@@ -3,6 +3,9 @@ package client
 import (
 	"slices"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/listing/effects"
 	"github.com/risknet/risknet/risk"
@@ -10,7 +13,7 @@ import (
 
 // A complaint can clear one identifier of a case, such as a phone number that has a new holder. The network judges
 // a record only by its first identifier, so it would list the phone again, or refuse the whole record. An import
-// therefore leaves the identifier out while the rest of the case is listed.
+// therefore leaves the identifier out. If it is reported again alone, that listing starts and ends by itself.
 
 // maxClearedLookups is how many records are looked up one by one, before all our listings are exported instead.
 const maxClearedLookups = 2000
@@ -29,7 +32,7 @@ func (run *importRun) omitClearedUnderAnyKey(row Row, report *Report, parts []ca
 	if err != nil {
 		return nil, err
 	}
-	return run.withoutCleared(row, parts, run.matchAllTypes(index, parts, tokens)), nil
+	return run.withoutCleared(row, parts, tokens, index)
 }
 
 // omitCleared removes the cleared identifiers from a command's records, and reports whether there were any.
@@ -43,11 +46,13 @@ func (run *importRun) omitCleared(command *pendingCommand, compared comparedReco
 		row, parts := command.sourceRows[start], command.parts(start, end)
 		_, isMatched := compared.matches[start]
 		if d, isKnown := compared.differences[start]; len(parts) > 1 && !isMatched && (!isKnown || d.IsPartlyListed || d.Refusal == risk.Cleared) {
-			matches, err := run.findListingsOf(parts)
+			index, err := run.findListingsOf(parts)
+			if err == nil {
+				parts, err = run.withoutCleared(row, parts, keyTokens(parts), index)
+			}
 			if err != nil {
 				return false, err
 			}
-			parts = run.withoutCleared(row, parts, matches)
 		}
 		reduced.add(row, parts)
 	}
@@ -57,17 +62,11 @@ func (run *importRun) omitCleared(command *pendingCommand, compared comparedReco
 }
 
 // findListingsOf returns our listings under the tokens that a record is about to be sent with.
-func (run *importRun) findListingsOf(parts []casePart) ([]earlierMatch, error) {
-	tokens := keyTokens(parts)
-	load := run.lookupEarlierListings
+func (run *importRun) findListingsOf(parts []casePart) (*earlierListings, error) {
 	if run.clearedLookups++; run.earlier != nil || run.clearedLookups > maxClearedLookups {
-		load = run.loadEarlierListings
+		return run.loadEarlierListings(parts, keyTokens(parts))
 	}
-	index, err := load(parts, tokens)
-	if err != nil {
-		return nil, err
-	}
-	return run.matchAllTypes(index, parts, tokens), nil
+	return run.lookupEarlierListings(parts, keyTokens(parts))
 }
 
 // matchAllTypes is like matchListings, but for any list and risk code, because a correction of these is no new evidence.
@@ -77,39 +76,85 @@ func (run *importRun) matchAllTypes(index *earlierListings, parts []casePart, to
 		for i := range retyped {
 			retyped[i].item.List, retyped[i].item.Code = listed.list, listed.code
 		}
-		for _, m := range run.matchListings(index, retyped, tokens) {
-			m.hasOtherType = listed.list != parts[0].item.List || listed.code != parts[0].item.Code
-			matches = append(matches, m)
-		}
+		matches = append(matches, run.matchListings(index, retyped, tokens)...)
 	}
 	return matches
 }
 
-// withoutCleared returns the parts that are not cleared, given their earlier listings.
-func (run *importRun) withoutCleared(row Row, parts []casePart, matches []earlierMatch) (kept []casePart) {
-	isContinued := slices.ContainsFunc(continuedReports(matches, parts), func(r earlierReport) bool { return r[0].isCurrent })
-	isCleared := make([]bool, len(parts))
-	for _, m := range matches {
-		isRestOfCase := func(other earlierMatch) bool {
-			return other.isCurrent && m.complaint != "" && other.complaint == m.complaint
+// wasCleared reports whether m stands for a clearing of its identifier. A listing that has merely ended after a
+// complaint does, unless the identifier is listed again, or the complaint has cleared another one.
+func (m *earlierMatch) wasCleared(matches []earlierMatch) bool {
+	return m.isFalse || m.decision == decided.Cleared && !slices.ContainsFunc(matches, func(other earlierMatch) bool {
+		return other.isCurrent && other.part == m.part || other.isFalse && other.complaint == m.complaint
+	})
+}
+
+// addReplacedClearings adds the cleared listings that a new report has replaced, which nodes no longer show. The rest
+// of the case still names the complaint, so an identifier that we have reported since counts as the cleared one.
+func (run *importRun) addReplacedClearings(matches []earlierMatch) ([]earlierMatch, error) {
+	for _, rest := range matches {
+		isShown := func(m earlierMatch) bool { return m.isFalse && m.complaint == rest.complaint }
+		if rest.complaint == "" || slices.ContainsFunc(matches, isShown) {
+			continue
 		}
-		isListedAgain := func(other earlierMatch) bool { return other.isCurrent && other.part == m.part && !other.hasOtherType }
-		if m.decision == decided.Cleared && m.hasSource(parts[0].item.Origin) && !slices.ContainsFunc(matches, isListedAgain) {
-			isCleared[m.part] = isCleared[m.part] || isContinued || slices.ContainsFunc(matches, isRestOfCase)
+		c, err := run.node.Complaint(run.ctx, rest.complaint, 0)
+		if err != nil && status.Code(err) != codes.NotFound {
+			return nil, err
+		}
+		if c.GetGround() != risk.NotMe.String() || c.State != risk.Conceded.String() && c.State != risk.Overturned.String() {
+			continue
+		}
+		for _, m := range matches {
+			isInCase := func(other earlierMatch) bool { return other.part == m.part && other.complaint == c.Id }
+			if m.reportedAt >= c.Steps[0].AtMs && !slices.ContainsFunc(matches, isInCase) {
+				matches = append(matches, earlierMatch{earlierListing: &earlierListing{origin: m.origin, complaint: c.Id, isFalse: true}, part: m.part})
+			}
 		}
 	}
+	return matches, nil
+}
+
+// findClearings returns the cleared listings whose identifiers a record must leave out.
+func (run *importRun) findClearings(parts []casePart, matches []earlierMatch) (earlierReport, error) {
+	continued := slices.DeleteFunc(continuedReports(matches, parts), func(r earlierReport) bool { return !r[0].isCurrent })
+	if slices.ContainsFunc(continued, func(r earlierReport) bool { return len(r) == len(parts) }) {
+		return nil, nil // the record adds no identifier to its case
+	}
+	matches, err := run.addReplacedClearings(matches)
+	clearings := slices.DeleteFunc(earlierReport(slices.Clone(matches)), func(m earlierMatch) bool {
+		return !m.wasCleared(matches) || !m.hasSource(parts[0].item.Origin)
+	})
+	isNewRow := len(continued) == 0 && !run.isSingleReport() && !clearings.hasPart(0) // the network would not ask for evidence
+	return slices.DeleteFunc(clearings, func(m earlierMatch) bool {
+		wouldJoin := slices.ContainsFunc(continued, func(r earlierReport) bool { return !r.hasPart(m.part) })
+		isRestOfCase := func(other earlierMatch) bool { // a later listing of the rest has no complaint
+			return other.part != m.part && !other.wasCleared(matches) && (other.complaint == m.complaint || m.size == 1)
+		}
+		wouldReturn := m.isFalse && m.complaint != "" && (isNewRow || slices.ContainsFunc(matches, isRestOfCase))
+		return !wouldJoin && !wouldReturn
+	}), err
+}
+
+// withoutCleared returns the parts that are not cleared. index covers their tokens.
+func (run *importRun) withoutCleared(row Row, parts []casePart, tokens [][]risk.TokenLookup, index *earlierListings) (kept []casePart, err error) {
+	clearings, err := run.findClearings(parts, run.matchAllTypes(index, parts, tokens))
 	for i, part := range parts {
-		switch {
-		case part.item.IsAddedCard && !slices.ContainsFunc(kept, func(p casePart) bool { return p.item.Kind == risk.KindAccount }):
-		case isCleared[i]:
-			run.Effects.Cleared = append(run.Effects.Cleared, effects.Cell{Line: row.Line, Kind: part.item.Kind})
-		default:
+		hasAccount := slices.ContainsFunc(kept, func(p casePart) bool { return p.item.Kind == risk.KindAccount })
+		if !clearings.hasPart(i) && (hasAccount || !part.item.IsAddedCard) {
 			kept = append(kept, part)
 		}
 	}
-	if len(kept) == 0 { // only the added card is listed
-		return parts
+	if len(kept) == 0 { // the network decides
+		return parts, nil
+	}
+	for i, part := range parts {
+		if clearings.hasPart(i) && !part.item.IsAddedCard {
+			run.Effects.Cleared = append(run.Effects.Cleared, effects.Cell{Line: row.Line, Kind: part.item.Kind})
+			for n := 0; n < len(tokens[i]) && run.subjects != nil; n++ { // or the row would keep another listing from being lifted
+				run.subjects.listingRows[run.subjects.key(claimOf(part.item.Kind, &part.item), tokens[i][n].Token)]--
+			}
+		}
 	}
 	kept[0].item.Op, kept[0].expirySource = risk.ItemPublish, parts[0].expirySource
-	return kept
+	return kept, err
 }

@@ -20,6 +20,7 @@ func (run *importRun) fitExpiry(parts []casePart, tokens [][]risk.TokenLookup) e
 	for _, r := range reports {
 		if r[0].isCurrent && (r.hasOldToken() || run.Source == SingleReportsSource) {
 			latest = max(latest, r[0].expiry)
+			parts[0].expirySource.IsRevision = parts[0].expirySource.IsRevision || r.differsFrom(parts)
 		}
 	}
 	parts[0].expirySource.ListingExpiry = latest

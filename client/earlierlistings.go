@@ -20,10 +20,13 @@ type earlierListing struct {
 	plainToken risk.Token
 	expiry     int64
 	sourceDate int64
+	reportedAt int64
 	advice     risk.Advice
 	decision   decided.Decision
 	ruling     string // see package rulingstate; always None before protocol 11
 	complaint  string // the ID of the newest one
+	content    uint64 // see hashContent; zero if the listing has ended
+	isFalse    bool   // lifted as a false report
 	isVictim   bool
 	isCurrent  bool
 }
@@ -34,8 +37,6 @@ type earlierListings struct {
 	types []listingKey // each list and risk code that occurs in byKey
 	// withRuling holds one listing with a ruling per subject. Its keys have only a kind and a token.
 	withRuling map[listingKey]*earlierListing
-	// mayRestrictMoves is false if no listing has a decision or a ruling, can have a link, or outlasts the default expiry.
-	mayRestrictMoves bool
 	// hasFormerOrigin is set if a current listing has one of the imported list's former origins.
 	hasFormerOrigin bool
 }
@@ -54,7 +55,7 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 		id: id, report: id, size: uint8(max(1, len(l.Identifiers))),
 		origin: stored.origin, source: stored.origin, expiry: l.ExpiresAtMs, sourceDate: l.SourceDateMs,
 		decision: decided.Of(l, now), isVictim: l.Role == risk.CaseRoleVictim.String(), isCurrent: !decided.HasEnded(l, now),
-		complaint: l.Complaint,
+		reportedAt: l.ReportedAtMs, complaint: l.Complaint, isFalse: l.State == risk.LiftedError.String(),
 	}
 	if current, isFormer := run.sources[e.origin]; isFormer {
 		e.source = current
@@ -70,6 +71,9 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 			return err
 		}
 	}
+	if item, body, err := itemAndBody(l); err == nil && e.isCurrent {
+		e.content = hashContent(item.Level, body)
+	}
 	copy(e.plainToken[:], l.PlainToken)
 	if l.Ruling != rulingstate.None && run.Keys.keepsRulings {
 		e.ruling = l.Ruling
@@ -80,8 +84,6 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	if listed := (listingKey{list: stored.list, code: stored.code}); !slices.Contains(index.types, listed) {
 		index.types = append(index.types, listed)
 	}
-	outlastsDefault := run.HasDefaultExpiry && e.isCurrent && e.expiry > run.Template.Item.Expiry
-	index.mayRestrictMoves = index.mayRestrictMoves || outlastsDefault || e.decision != decided.None || stored.kind == risk.KindCompany
 	return nil
 }
 
@@ -90,7 +92,6 @@ func (index *earlierListings) addRuling(key listingKey, e earlierListing) {
 		index.withRuling = map[listingKey]*earlierListing{}
 	}
 	index.withRuling[listingKey{kind: key.kind, token: key.token}] = &e
-	index.mayRestrictMoves = true
 }
 
 // mayMoveAcrossOrigins reports whether the import may replace a listing that has a former origin of its list.
@@ -112,9 +113,6 @@ func (run *importRun) loadEarlierListings(parts []casePart, tokens [][]risk.Toke
 	add := func(l *apiv1.Listing) error { return run.indexListing(index, l) }
 	if err := run.exportOwn(run.ctx, run.Past, true, add); err != nil {
 		return nil, err
-	}
-	if !index.mayRestrictMoves {
-		index.byKey, index.types = nil, nil
 	}
 	run.earlier = index
 	return index, nil
@@ -177,15 +175,13 @@ type earlierMatch struct {
 	part  int // the identifier's index in the record
 	under risk.TokenLookup
 	isOld bool // under is not the newest token, or the case must move to get its list's name
-
-	hasOtherType bool // its list or risk code is not the record's
 }
 
-// findEarlierListings returns our listings of a record's identifiers with the same list and risk code, or nil
-// if none can restrict a move. tokens has each identifier's tokens, the newest first.
+// findEarlierListings returns our listings of a record's identifiers with the same list and risk code.
+// tokens has each identifier's tokens, the newest first.
 func (run *importRun) findEarlierListings(parts []casePart, tokens [][]risk.TokenLookup) ([]earlierMatch, error) {
 	index, err := run.loadEarlierListings(parts, tokens)
-	if err != nil || !index.mayRestrictMoves {
+	if err != nil {
 		return nil, err
 	}
 	return run.matchListings(index, parts, tokens), nil
@@ -227,6 +223,10 @@ func continuedReports(matches []earlierMatch, parts []casePart) []earlierReport 
 		}
 	}
 	return slices.DeleteFunc(reports, func(r earlierReport) bool { return len(r) != len(parts) && len(r) != int(r[0].size) })
+}
+
+func (r earlierReport) hasPart(part int) bool {
+	return slices.ContainsFunc(r, func(m earlierMatch) bool { return m.part == part })
 }
 
 func (r earlierReport) hasOldToken() bool {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"hash/maphash"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -51,18 +52,39 @@ func (p *preview) isInShrinkingCase(l *apiv1.Listing) bool {
 	return p != nil && slices.ContainsFunc(l.Identifiers, func(m *apiv1.CaseListing) bool { return p.shrinkingCases[m.Listing] })
 }
 
-// countChange counts the outcome of the record that starts at this index. The caller holds run.mu.
+var contentSeed = maphash.MakeSeed()
+
+// hashContent returns a hash of what a listing says, apart from its token.
+func hashContent(level risk.Level, body risk.ListingBody) uint64 {
+	body.Token, body.PlainToken, body.Epoch = risk.Token{1}, risk.Token{}, 1
+	data, _ := body.Encode() // it was decoded from a valid body
+	return maphash.Bytes(contentSeed, append(data, byte(level)))
+}
+
+// differsFrom reports whether a record has other identifiers or content than the report.
+func (r earlierReport) differsFrom(parts []casePart) bool {
+	return int(r[0].size) != len(parts) || slices.ContainsFunc(r, func(m earlierMatch) bool {
+		body, err := risk.DecodeListingBody(parts[m.part].body.Data)
+		return err != nil || m.content != hashContent(parts[m.part].item.Level, *body)
+	})
+}
+
+// countChange counts the outcome of the record that starts at this index. A listing that moves to a new token is
+// new only to the network. The caller holds run.mu.
 func (run *importRun) countChange(command *pendingCommand, start int, status string) {
+	expiry, source := command.items[start].Expiry, command.expirySources[start]
 	switch {
 	case status == risk.Unchanged.String() || status == risk.Refused.String():
 	case status == risk.Extended.String():
 		run.changes.Extended++
-	case command.items[start].Expiry < command.expirySources[start].ListingExpiry:
+	case expiry < source.ListingExpiry:
 		run.changes.EndingEarlier++
-	case status == risk.Created.String():
-		run.changes.New++
-	default:
+	case status != risk.Created.String() || source.IsRevision:
 		run.changes.Changed++
+	case source.ListingExpiry == 0:
+		run.changes.New++
+	case expiry > source.ListingExpiry:
+		run.changes.Extended++
 	}
 }
 

@@ -39,9 +39,10 @@ func claimOf(kind risk.Kind, item *risk.Item) claim {
 // claims. Each map entry therefore stores a claim's number instead of the claim, which keeps the
 // entry at 24 bytes.
 type fileSubjects struct {
-	isListed map[subjectClaim]bool // false if the file only delists the subject
-	claims   map[claim]uint32
-	count    int
+	listingRows map[subjectClaim]int32 // how many rows list the subject
+	removedAt   map[subjectClaim]int64 // its latest date of removal
+	claims      map[claim]uint32
+	count       int
 }
 
 // subjectClaim is a subject's token (keyed hash) and its claim number.
@@ -51,7 +52,7 @@ type subjectClaim struct {
 }
 
 func newFileSubjects(template *Report, kinds []risk.Kind) *fileSubjects {
-	subjects := &fileSubjects{isListed: map[subjectClaim]bool{}, claims: map[claim]uint32{}}
+	subjects := &fileSubjects{listingRows: map[subjectClaim]int32{}, removedAt: map[subjectClaim]int64{}, claims: map[claim]uint32{}}
 	for _, kind := range kinds {
 		subjects.registerClaim(claimOf(kind, &template.Item))
 	}
@@ -77,12 +78,16 @@ func (f *fileSubjects) hasClaim(c claim) bool {
 // find looks up a subject under claim c. If the file only delists the subject, isInFile is true and
 // isListed is false.
 func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool) {
-	n, hasNumber := f.claims[c]
-	if !hasNumber {
+	if !f.hasClaim(c) {
 		return false, false
 	}
-	isListed, isInFile = f.isListed[subjectClaim{token, n}]
-	return isListed, isInFile
+	key := f.key(c, token)
+	isListed = f.listingRows[key] > 0
+	return isListed, isListed || f.removedAt[key] != 0
+}
+
+func (f *fileSubjects) key(c claim, token risk.Token) subjectClaim {
+	return subjectClaim{token, f.registerClaim(c)}
 }
 
 // add records a subject under each of its tokens. The subject counts as listed if any record
@@ -90,19 +95,16 @@ func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool)
 //
 // isRepeated is true if an earlier record already listed the subject. The import skips such
 // duplicates, which would otherwise overwrite each other on every run.
-func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
-	n := f.registerClaim(c)
-	for i, token := range tokens {
-		key := subjectClaim{token, n}
-		wasListed, isInFile := f.isListed[key]
-		if i == 0 {
-			isRepeated = wasListed
-			if !isInFile {
-				f.count++
-			}
-		}
-		if !isInFile || isListed && !wasListed {
-			f.isListed[key] = wasListed || isListed
+func (f *fileSubjects) add(c claim, tokens []risk.Token, report *Report) (isRepeated bool) {
+	isRepeated, isInFile := f.find(c, tokens[0])
+	if !isInFile {
+		f.count++
+	}
+	for _, token := range tokens {
+		if key := f.key(c, token); report.isDelisted() {
+			f.removedAt[key] = max(f.removedAt[key], report.Delisted)
+		} else {
+			f.listingRows[key]++
 		}
 	}
 	return isRepeated

@@ -19,6 +19,7 @@ type expirySource struct {
 	AsOf       int64 // the date of the file or the row; zero means now
 
 	ListingExpiry int64 // of the listing that the record updates or replaces; zero if there is none, or it is not needed
+	IsRevision    bool  // the record's content differs from that of a listing that it replaces
 }
 
 // expiryCorrections is the state of these corrections in an [importRun]. Only the reading goroutine uses it.

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/listing/decided"
 	"github.com/risknet/risknet/internal/listing/terminated"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -95,6 +96,7 @@ type comparison struct {
 	droppedFromCase []risk.ListingID // missing from the file, but others from the same record remain
 	replacedByCopy  []string         // see isReplacedByCopy
 	terminations    []string         // kept, although the file lacks their merchants
+	later           []string         // kept, because they are later than the file's removals
 
 	hasUnnamed                bool  // a missing listing belongs to no named list
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
@@ -107,7 +109,7 @@ func (c *comparison) isDifferentList() bool { return c.newestDropped < c.oldestK
 
 // liftRemoved lifts (ends) the listings that the source has removed. It runs after the new listings
 // are sent. If the program is interrupted in between, repeating the import completes the work.
-func (run *importRun) liftRemoved(ctx context.Context) error {
+func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 	if run.Standing == nil || !run.Sync && run.result.Ended == 0 {
 		return nil
 	}
@@ -115,24 +117,27 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	if err != nil {
 		return problem.InField("sync", err)
 	}
-	run.Effects.Terminations = found.terminations
+	run.Effects.Terminations, run.Effects.Later = found.terminations, found.later
 	if err := run.liftReplaced(ctx, found.replacedByCopy); err != nil {
 		return err
 	}
-	var notLiftedErr error
 	if shrunk := run.findShrinkage(&found); run.To == nil {
 		run.result.PredictedShrinkage = shrunk
 	} else if shrunk != nil {
-		notLiftedErr = shrunk
+		run.Effects.HeldBack = shrunk
 		found.dropped, found.droppedFromCase = nil, nil
 	}
 	if missing := len(found.dropped) + len(found.droppedFromCase); missing > 0 && run.unreadableRows.count > 0 {
-		notLiftedErr = &UnreadableLinesError{
+		run.Effects.HeldBack = &UnreadableLinesError{
 			Lines:   run.unreadableRows.lines,
 			Count:   run.unreadableRows.count,
 			Dropped: missing,
 		}
 		found.dropped, found.droppedFromCase = nil, nil
+	}
+	if err := rows.RefuseMixedNotice(); err != nil && len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0 {
+		run.Effects.HeldBack = problem.Errorf("%w; nothing was lifted", err)
+		return nil
 	}
 	if run.BeforeWithdrawal != nil {
 		run.BeforeWithdrawal(slices.Concat(found.ended, found.dropped))
@@ -146,10 +151,7 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	if err := run.liftWithdrawn(ctx, found.ended, "The source has taken it back."); err != nil {
 		return err
 	}
-	if err := run.liftWithdrawn(ctx, found.dropped, "The source does not name it any more."); err != nil {
-		return err
-	}
-	return notLiftedErr
+	return run.liftWithdrawn(ctx, found.dropped, "The source does not name it any more.")
 }
 
 // compareWithHistory is like compare, but also considers older token keys if the size guard needs them.
@@ -240,6 +242,12 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return nil
 		}
 		listed, known := run.subjects.find(c, key.token)
+		if known && !listed && run.node != nil && decided.FollowsRemoval(l, run.subjects.removedAt[run.subjects.key(c, key.token)], run.Template.now) {
+			known = false // the removal is about an earlier listing, so the file lacks this one
+			if !run.Sync {
+				found.later = append(found.later, l.Id)
+			}
+		}
 		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
 		if !known && run.Sync && c.kind == risk.KindMerchant && terminated.IsListing(l) {
 			found.terminations = append(found.terminations, l.Id)

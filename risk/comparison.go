@@ -147,9 +147,6 @@ func (s *stateMachine) compareCase(firstID ItemID, n int) (d Difference, isMatch
 	if err != nil {
 		return d, false, err
 	}
-	isUnlisted := func(p reportIdentifier) bool { return p.current == nil && p.outcome.Status == Created }
-	isListed := func(p reportIdentifier) bool { return !isUnlisted(p) }
-	isPartlyListed := slices.ContainsFunc(parts, isUnlisted) && slices.ContainsFunc(parts, isListed)
 	parts = slices.DeleteFunc(parts, func(p reportIdentifier) bool { return p.outcome.Status == TooManyListings })
 	if len(parts) == 0 {
 		return Difference{Status: Unchanged}, false, nil
@@ -161,16 +158,21 @@ func (s *stateMachine) compareCase(firstID ItemID, n int) (d Difference, isMatch
 		}
 	}
 	if base == nil {
-		for i := 0; i < len(parts) && !isPartlyListed && err == nil; i++ {
-			var others []ListingID
-			others, err = findSubjectListings(s.State, parts[i].key)
-			isPartlyListed = len(others) > 0
+		for _, p := range parts {
+			for _, p.key.Token = range []Token{p.key.Token, computeMark(p.key.Token, p.key.Reporter, p.item.Origin)} {
+				if others, err := findSubjectListings(s.State, p.key); err != nil || len(others) > 0 {
+					return Difference{Status: Created, IsPartlyListed: true}, false, err
+				}
+			}
 		}
-		return Difference{Status: Created, IsPartlyListed: isPartlyListed}, false, err
+		return Difference{Status: Created}, false, nil
 	}
 	c, err := s.compareWithCases(parts, base, false)
 	d = base.current.updateBy(&base.item, c.isUnchanged)
-	d.EndsOmitted, d.IsPartlyListed = c.withdrawOmitted, isPartlyListed
+	isOutside := func(p reportIdentifier) bool {
+		return p.current == nil || !hasMember(base.current.members(), p.current.ID)
+	}
+	d.EndsOmitted, d.IsPartlyListed = c.withdrawOmitted, slices.ContainsFunc(parts, isOutside)
 	return d, c.isUnchanged && len(c.omitted) == 0 && len(parts) == n, err
 }
 

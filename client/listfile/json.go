@@ -154,7 +154,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
-		if keep = r.fillRow(row, cellAt); keep && r.onlyRemoved {
+		if keep = r.fillRow(row, cellAt); keep && r.noteIfRemoval(row) {
 			for _, key := range slices.Concat(r.layout.titles, r.Unused) {
 				text, _ := scalarText(object[key])
 				r.watchNoticeCell(key, text)

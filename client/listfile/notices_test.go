@@ -36,6 +36,7 @@ func TestMixedNoticesAreRefused(t *testing.T) {
 		"Review Result|approved|rejected":                         true,
 		"decision|granted|denied":                                 true,
 		"解除日期,审核结果|2026-01-05,通过|2026-01-05,不通过":                  true,
+		"解除日期,复核结果|2026-01-05,不通过|2026-01-05,不通过":                 true,
 		"备注|解除|维持":                                                true,
 		"remark|2026-01-05|":                                      true,
 		"处置|解除|维持":                                                true,
@@ -61,6 +62,31 @@ func TestMixedNoticesAreRefused(t *testing.T) {
 	r, _ := openBlacklist(t, `{"merchant":"0102/A","verdict":"ok"}`+"\n"+`{"merchant":"0102/B"}`+"\n", RowOptions{OnlyRemoved: true})
 	if r.RefuseMixedNotice() == nil {
 		t.Error("a verdict in JSON is not noticed")
+	}
+}
+
+func TestAnImportWatchesOnlyTheRowsThatItLifts(t *testing.T) {
+	future := time.Now().AddDate(1, 0, 0).Format(time.DateOnly)
+	for columns, isRefused := range map[string]bool{ // the titles and the rows
+		"审核结果,移出日期|通过,2026-01-05|不通过,2026-01-05":                     true,
+		"审核结果,移出日期|通过,25/01/2026|不通过,25/01/2026|待审,":                 true,
+		"复核结果,移出日期|通过,2026-01-05|不通过,2026-01-05":                     true,
+		"是否同意,移出日期|是,2026-01-05|否,2026-01-05":                        true,
+		"复核结果,移出日期|误报,2026-01-05|不属实,2026-01-05":                     false,
+		"审核结果,移出日期|通过,2026-01-05|不通过,|待审,0":                          false,
+		"审核结果,移出日期|通过,2026-01-05|不通过," + future:                      false,
+		"处理结果,移出日期|已整改,2026-01-05|已注销,2026-01-05|冻结,":                false,
+		"备注,移出日期|误报,2026-01-05|已整改,2026-01-05|2026-01-05,2026-01-05": false,
+	} {
+		titles, rows, _ := strings.Cut(columns, "|")
+		r, _ := openBlacklist(t, "商户号,"+titles+"\n0102/A,"+strings.ReplaceAll(rows, "|", "\n0102/B,")+"\n", RowOptions{})
+		if err := r.RefuseMixedNotice(); (err != nil) != isRefused {
+			t.Errorf("%s: got %v", columns, err)
+		}
+	}
+	r, _ := openBlacklist(t, `{"merchant":"0102/A","delisted":"2026-01-05","verdict":"rejected"}`+"\n", RowOptions{})
+	if r.RefuseMixedNotice() == nil {
+		t.Error("a refusal in JSON is not noticed")
 	}
 }
 

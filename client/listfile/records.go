@@ -48,7 +48,8 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 		return row, true, nil
 	}
 	keep = r.fillRow(&row, cellAt)
-	for col := 0; keep && r.onlyRemoved && col < len(r.layout.titles); col++ {
+	isRemoval := keep && r.noteIfRemoval(&row)
+	for col := 0; isRemoval && col < len(r.layout.titles); col++ {
 		r.watchNoticeCell(r.layout.titles[col], cellAt(col))
 	}
 	r.setRowZone(&row, cellAt)

@@ -246,7 +246,6 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 	if err := p.prepare(ctx, importer); err != nil {
 		return ImportResult{}, err
 	}
-	importer.Effects = &effects.Import{}
 	silence := watcher.watchWithdrawals(ctx, p.node, importer)
 	result, err := p.runUrgently(ctx, importer, author)
 	result.Warnings = append(result.Warnings, *silence...)
@@ -256,6 +255,7 @@ func (p *ImportPlan) Apply(ctx context.Context, author *client.Author, watcher I
 		result.Warnings.add(WarnNotCompared, i18n.Textf("the records were not compared with your listings, which needs an up-to-date node"))
 	}
 	result.Warnings.addKeptTerminations(importer.Effects.Terminations)
+	result.Warnings.addLaterListings(importer.Effects.Later)
 	p.warnOfClearedCells(&result.Warnings, importer.Effects.Cleared)
 	p.recordComparison(ctx, &result)
 	if err == nil && result.HeldBack == nil && result.Ended+result.Rejected == result.Read {
@@ -270,7 +270,7 @@ func (p *ImportPlan) newImporter(watcher ImportWatcher) *client.Importer {
 		Template: p.Template, Sync: r.Sync, Anyway: r.Anyway, Exact: r.Exact, Strict: r.Strict, AskCodeTable: r.AskCodeTable,
 		Reject: watcher.Reject, Progress: watcher.Progress, Stage: watcher.Stage, HasRead: watcher.HasRead,
 		HasDefaultExpiry: !r.HasChosenExpiry && !r.NamesOwnPayees, // fraud reports compute their own lifetimes
-		CorrectsExpiry:   !r.NamesOwnPayees,
+		CorrectsExpiry:   !r.NamesOwnPayees, Effects: &effects.Import{},
 	}
 	if r.Here != nil {
 		p.victims.includesStolenCards = r.Input.Open == nil
@@ -322,9 +322,7 @@ func (p *ImportPlan) run(ctx context.Context, importer *client.Importer) (Import
 	}
 	counts, err := importer.Run(ctx, p.Rows)
 	result := ImportResult{ImportResult: counts, Warnings: p.warningsAfter(&counts, importer.Keys)}
-	_, isShrunk := errors.AsType[*client.ShrunkError](err)
-	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
-	if isShrunk || isUnread {
+	if _, isShrunk := errors.AsType[*client.ShrunkError](err); isShrunk || errors.Is(err, importer.Effects.HeldBack) {
 		result.HeldBack = err
 		return result, nil
 	}

@@ -147,16 +147,74 @@ func TestAWonAppealStaysWon(t *testing.T) {
 		})
 	}
 
-	t.Run("until the phone is reported alone with new evidence", func(t *testing.T) {
+	for i, source := range []string{"again.csv", "alone.csv"} {
+		t.Run("a report with new evidence in "+source+" starts and ends by itself", func(t *testing.T) {
+			l := newLister(t, n, "hub")
+			merchant, phone := fmt.Sprint("0102/AGAIN", i), fmt.Sprint("1380013821", i)
+			lines := []string{"merchant,phone,reference", merchant + "," + phone + ",K-1"}
+			l.apply(l.file("again.csv", lines...))
+			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
+			l.wantChanges(l.apply(l.file(source, "phone,merchant,reference", phone+",,K-2")), effects.Changes{New: 1})
+			l.wantChanges(l.applyAsPreviewed(l.file("again.csv", lines...)), effects.Changes{Unchanged: 1})
+			if listings := l.currentOf(risk.KindPhone, phone); len(listings) != 1 || listings[0].CaseId != "" {
+				t.Fatalf("the phone has returned to its case: %v", listings)
+			}
+			removal := l.file(source, "merchant,phone,reference,delisted", ","+phone+",,"+l.inDays(-1))
+			if source == "again.csv" {
+				removal = l.file(source, "merchant,phone,reference,delisted", lines[1]+",", ","+phone+",,"+l.inDays(-1))
+			}
+			l.applyAsPreviewed(removal)
+			l.applyAsPreviewed(l.file("again.csv", lines...))
+			l.wantUnlisted(risk.KindPhone, phone)
+			l.want(merchant, defaultDays)
+		})
+	}
+
+	t.Run("another merchant's case keeps the phone until its row goes", func(t *testing.T) {
 		l := newLister(t, n, "hub")
-		lines := []string{"merchant,phone", "0102/AGAIN,13800138200"}
-		l.apply(l.file("again.csv", lines...))
-		l.loseAppeal(risk.KindPhone, "13800138200", risk.NotMe)
-		l.wantChanges(l.apply(l.file("alone.csv", "phone,merchant,reference", "13800138200,,K-2")), effects.Changes{New: 1})
-		if result := l.apply(l.file("again.csv", lines...)); result.Warnings.Has(usecase.WarnCleared) {
-			t.Errorf("the phone is still left out: %v", result.Warnings)
+		lines := []string{"merchant,phone", "0102/FIRST,13800138220", "0102/SECOND,13800138220"}
+		l.apply(l.sync("shared.csv", lines[:2]...))
+		first := l.currentOf(risk.KindPhone, "13800138220")[0]
+		l.apply(l.sync("shared.csv", lines...))
+		l.concede(first, risk.NotMe)
+		l.wantChanges(l.applyAsPreviewed(l.sync("shared.csv", lines...)), effects.Changes{Unchanged: 2})
+		if listings := l.currentOf(risk.KindPhone, "13800138220"); len(listings) != 1 || listings[0].CaseId != l.current("0102/SECOND")[0].CaseId {
+			t.Fatalf("the phone's listings: %v", listings)
 		}
+		l.wantChanges(l.applyAsPreviewed(l.sync("shared.csv", lines[:2]...)), effects.Changes{Unchanged: 1, Lifted: 1})
+		l.wantUnlisted(risk.KindPhone, "13800138220")
 	})
+
+	t.Run("a corrected phone joins the case", func(t *testing.T) {
+		l := newLister(t, n, "hub")
+		l.apply(l.file("corrected.csv", "merchant,phone", "0102/CORRECTED,13800138250", "0102/SIBLING,13800138251"))
+		l.loseAppeal(risk.KindPhone, "13800138250", risk.NotMe)
+		l.wantChanges(l.applyAsPreviewed(l.file("corrected.csv", "merchant,phone", "0102/CORRECTED,13800138251")), effects.Changes{Changed: 1})
+	})
+
+	t.Run("a new row does not list the phone", func(t *testing.T) {
+		l := newLister(t, n, "hub")
+		lines := []string{"merchant,phone", "0102/OLDROW,13800138230", "0102/NEWROW,13800138230"}
+		l.apply(l.file("rows.csv", lines[:2]...))
+		l.loseAppeal(risk.KindPhone, "13800138230", risk.NotMe)
+		l.wantChanges(l.applyAsPreviewed(l.file("rows.csv", lines...)), effects.Changes{New: 1, Unchanged: 1})
+		l.wantUnlisted(risk.KindPhone, "13800138230")
+	})
+
+	for i, lines := range [][]string{{"merchant,phone", "%s,%s"}, {"phone,merchant", "%[2]s,%[1]s"}} {
+		t.Run("after an undo or a lift of "+lines[0], func(t *testing.T) {
+			l := newLister(t, n, "hub")
+			merchant, phone := fmt.Sprint("0102/UNDONE", i), fmt.Sprint("1380013824", i)
+			request := func() usecase.Import { return l.file("undone.csv", lines[0], fmt.Sprintf(lines[1], merchant, phone)) }
+			result := l.apply(request())
+			l.loseAppeal(risk.KindPhone, phone, risk.NotMe)
+			for _, end := range []func(){func() { l.undo(result) }, func() { l.lift(merchant) }} {
+				end()
+				l.wantChanges(l.applyAsPreviewed(request()), effects.Changes{New: 1})
+				l.wantUnlisted(risk.KindPhone, phone)
+			}
+		})
+	}
 
 	t.Run("a case that was conceded as a whole stays rejected", func(t *testing.T) {
 		l := newLister(t, n, "hub")

@@ -157,6 +157,13 @@ func (w *Warnings) addListingsKept(result *client.ImportResult, missingFile stri
 	}
 }
 
+func (w *Warnings) addLaterListings(ids []string) {
+	if len(ids) > 0 {
+		w.add(WarnListingsKept, i18n.Textf("kept %s, because your report, or its fraud, is later than the removal; to lift anyway, run risknet list lift %s",
+			i18n.Count(len(ids), "listing"), strings.Join(ids, " ")))
+	}
+}
+
 func (w *Warnings) addSuspended(result *client.ImportResult) {
 	listings := i18n.Count(result.Suspended, "listing")
 	switch {

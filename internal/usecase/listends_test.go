@@ -95,17 +95,22 @@ func (l *lister) extend(listing *apiv1.Listing) {
 func (l *lister) loseAppeal(kind risk.Kind, value string, ground risk.Ground) {
 	l.t.Helper()
 	for _, listing := range l.currentOf(kind, value) {
-		id, err := risk.ParseItemID(listing.Id)
-		must(l.t, err)
-		_, complaint := client.NewComplaintReceipt()
-		filing := risk.Filing{Listing: id, Complaint: complaint, Ground: ground}
-		_, err = client.Complain(l.t.Context(), l.author, []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
-		must(l.t, err)
-		answer := risk.ComplaintAnswer{Complaint: complaint, Act: risk.Concede}
-		_, err = client.AnswerComplaints(l.t.Context(), l.author, []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
-		must(l.t, err)
+		l.concede(listing, ground)
 	}
 	l.wantUnlisted(kind, value)
+}
+
+func (l *lister) concede(listing *apiv1.Listing, ground risk.Ground) {
+	l.t.Helper()
+	id, err := risk.ParseItemID(listing.Id)
+	must(l.t, err)
+	_, complaint := client.NewComplaintReceipt()
+	filing := risk.Filing{Listing: id, Complaint: complaint, Ground: ground}
+	_, err = client.Complain(l.t.Context(), l.author, []client.PreparedComplaint{{Filing: filing, Words: risk.NewBody(nil)}})
+	must(l.t, err)
+	answer := risk.ComplaintAnswer{Complaint: complaint, Act: risk.Concede}
+	_, err = client.AnswerComplaints(l.t.Context(), l.author, []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
+	must(l.t, err)
 }
 
 func (l *lister) wantUnlisted(kind risk.Kind, value string) {
@@ -250,11 +255,7 @@ func (m *listModel) playFile(l *lister, random *rand.Rand) {
 			if row.isRemoved = row.days >= 0 && random.IntN(8) == 0; row.isRemoved {
 				delisted = l.now.Format(time.DateOnly)
 			}
-			phone := m.phones[merchant]
-			if _, isListed := m.listings[key]; m.isCleared[merchant] && !isListed { // it would be a new case
-				phone = ""
-			}
-			lines = append(lines, join(merchant, phone, expires, row.note, delisted))
+			lines = append(lines, join(merchant, m.phones[merchant], expires, row.note, delisted))
 		}
 		if m.applyRow(key, row, file) {
 			reverted = append(reverted, key)
@@ -574,4 +575,37 @@ func TestNoticeLeavesLaterListings(t *testing.T) {
 		l.want("0102/REPORTEDLATER", defaultDays)
 		l.want("0102/FRAUDLATER", defaultDays)
 	}
+}
+
+func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	day := func(days int) string { return l.now.AddDate(0, 0, days).Format(time.DateOnly) }
+	l.apply(l.file("fraud.csv", "merchant,phone,occurred_to", "0102/GRANTED,,", "0102/REFUSED,,", "0102/LATER,13800138000,", "0102/FRAUD,,"+day(-1)))
+
+	result := l.applyAsPreviewed(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+day(0), "0102/REFUSED,不通过,"+day(0), "0102/NEW,,"))
+	if l.wantChanges(result, effects.Changes{New: 1}); problem.FieldOf(result.HeldBack) != "column" {
+		t.Errorf("the mixed notice has the error %v", result.HeldBack)
+	}
+	if text := problem.ForConsole(result.HeldBack.Error(), result.HeldBack); strings.Contains(text, "--column") {
+		t.Errorf("the console names a flag: %s", text)
+	}
+
+	export := []string{"商户号,手机号,审核结果,移出日期",
+		"0102/GRANTED,,通过," + day(0), "0102/REFUSED,,不通过,", "0102/LATER,13800138000,通过," + day(-300), "0102/FRAUD,,通过," + day(-3), "0102/NEW,,,"}
+	for _, want := range []effects.Changes{{Unchanged: 2, Lifted: 1}, {Unchanged: 2}} {
+		result = l.applyAsPreviewed(l.file("fraud.csv", export...))
+		must(t, result.HeldBack)
+		l.wantChanges(result, want)
+		for _, merchant := range []string{"0102/LATER", "0102/FRAUD"} {
+			id := l.current(merchant)[0].Id
+			if !slices.ContainsFunc(result.Warnings, func(w usecase.Warning) bool { return slices.Contains(strings.Fields(w.Text.String()), id) }) {
+				t.Errorf("%s is not named in %v", id, result.Warnings)
+			}
+		}
+	}
+	l.want("0102/GRANTED")
+
+	// For a sync, the file lacks those subjects.
+	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", export...)), effects.Changes{Unchanged: 2, Lifted: 2})
 }

@@ -57,6 +57,15 @@ func HasEnded(l *apiv1.Listing, now time.Time) bool {
 	return l.EndedAtMs != 0 || l.ExpiresAtMs <= now.UnixMilli()
 }
 
+// maxReportDelay is how long after a removal a report may still stem from an older copy of the list.
+const maxReportDelay = 7 * 24 * time.Hour
+
+// FollowsRemoval reports whether a listing is about something that happened after its source removed the subject.
+func FollowsRemoval(l *apiv1.Listing, removedAt int64, now time.Time) bool {
+	fraud := min(max(l.OccurredFromMs, l.OccurredToMs), now.UnixMilli()) // today's date lasts until midnight
+	return fraud > removedAt || l.ReportedAtMs > removedAt+maxReportDelay.Milliseconds()
+}
+
 // LinkSource returns the listing that a current link depends on. ok is false for any other listing.
 func LinkSource(l *apiv1.Listing, now time.Time) (source risk.ListingID, ok bool) {
 	if l.Origin != risk.OriginLink.String() || HasEnded(l, now) {

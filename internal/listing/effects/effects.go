@@ -11,6 +11,10 @@ type Import struct {
 	Cleared []Cell
 	// Terminations lists the IDs of the terminations that a sync kept, although the file lacks their merchants.
 	Terminations []string
+	// Later lists the IDs of the listings that were kept, because they are later than the file's removals.
+	Later []string
+	// HeldBack is the import's error if the records were imported, but a safeguard has kept the listings to lift.
+	HeldBack error
 }
 
 // Changes counts each record once, unless its source has removed it. Lifted counts listings.
