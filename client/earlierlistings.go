@@ -25,7 +25,7 @@ type earlierListing struct {
 	decision   decided.Decision
 	ruling     string // see package rulingstate; always None before protocol 11
 	complaint  string // the ID of the newest one
-	content    uint64 // see hashContent; zero if the listing has ended
+	content    uint64 // see hashContent; only of a listing that may move
 	isFalse    bool   // lifted as a false report
 	isVictim   bool
 	isCurrent  bool
@@ -37,8 +37,11 @@ type earlierListings struct {
 	types []listingKey // each list and risk code that occurs in byKey
 	// withRuling holds one listing with a ruling per subject. Its keys have only a kind and a token.
 	withRuling map[listingKey]*earlierListing
+	// mayRestrictMoves is false if no listing has a decision or a ruling, can have a link, outlasts the default expiry, or may move.
+	mayRestrictMoves bool
 	// hasFormerOrigin is set if a current listing has one of the imported list's former origins.
 	hasFormerOrigin bool
+	hasOlderForm    bool // a record has an older token under the newest key, as after a merger
 }
 
 func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) error {
@@ -71,7 +74,9 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 			return err
 		}
 	}
-	if item, body, err := itemAndBody(l); err == nil && e.isCurrent {
+	isOld := risk.Epoch(l.Epoch) != run.Keys.ring.Newest() || e.origin != e.source
+	if e.isCurrent && (isOld || index.hasOlderForm) {
+		item, body, _ := itemAndBody(l) // an unknown value makes it differ
 		e.content = hashContent(item.Level, body)
 	}
 	copy(e.plainToken[:], l.PlainToken)
@@ -84,6 +89,8 @@ func (run *importRun) indexListing(index *earlierListings, l *apiv1.Listing) err
 	if listed := (listingKey{list: stored.list, code: stored.code}); !slices.Contains(index.types, listed) {
 		index.types = append(index.types, listed)
 	}
+	mayBeReplaced := e.isCurrent && (isOld || run.HasDefaultExpiry && e.expiry > run.Template.Item.Expiry)
+	index.mayRestrictMoves = index.mayRestrictMoves || mayBeReplaced || e.decision != decided.None || e.ruling != "" || stored.kind == risk.KindCompany
 	return nil
 }
 
@@ -100,19 +107,26 @@ func (run *importRun) mayMoveAcrossOrigins() bool {
 	return len(run.moves) > 0 && run.earlier != nil && run.earlier.hasFormerOrigin
 }
 
-// loadEarlierListings returns an index that covers the tokens of a record. It exports all our listings once.
+// loadEarlierListings returns an index that covers the tokens of a record. It exports all our listings once,
+// and again for the first record with an older normal form.
 // A single report has no run.Past, and looks up only its own subjects.
 func (run *importRun) loadEarlierListings(parts []casePart, tokens [][]risk.TokenLookup) (*earlierListings, error) {
-	if run.earlier != nil {
+	hasOlderForm := slices.ContainsFunc(tokens, func(t []risk.TokenLookup) bool {
+		return slices.ContainsFunc(t[1:], func(older risk.TokenLookup) bool { return older.Epoch == t[0].Epoch })
+	})
+	if run.earlier != nil && (run.earlier.hasOlderForm || !hasOlderForm) {
 		return run.earlier, nil
 	}
 	if run.Past == nil {
 		return run.lookupEarlierListings(parts, tokens)
 	}
-	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
+	index := &earlierListings{byKey: map[listingKey][]earlierListing{}, hasOlderForm: hasOlderForm, mayRestrictMoves: hasOlderForm}
 	add := func(l *apiv1.Listing) error { return run.indexListing(index, l) }
 	if err := run.exportOwn(run.ctx, run.Past, true, add); err != nil {
 		return nil, err
+	}
+	if !index.mayRestrictMoves {
+		index.byKey, index.types = nil, nil
 	}
 	run.earlier = index
 	return index, nil
@@ -177,11 +191,11 @@ type earlierMatch struct {
 	isOld bool // under is not the newest token, or the case must move to get its list's name
 }
 
-// findEarlierListings returns our listings of a record's identifiers with the same list and risk code.
-// tokens has each identifier's tokens, the newest first.
+// findEarlierListings returns our listings of a record's identifiers with the same list and risk code, or nil
+// if none can restrict a move. tokens has each identifier's tokens, the newest first.
 func (run *importRun) findEarlierListings(parts []casePart, tokens [][]risk.TokenLookup) ([]earlierMatch, error) {
 	index, err := run.loadEarlierListings(parts, tokens)
-	if err != nil {
+	if err != nil || !index.mayRestrictMoves {
 		return nil, err
 	}
 	return run.matchListings(index, parts, tokens), nil

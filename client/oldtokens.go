@@ -63,7 +63,7 @@ func (run *importRun) chooseTokens(parts []casePart) error {
 // the rulings that move with it.
 func (run *importRun) findDecisions(parts []casePart, tokens [][]risk.TokenLookup) (staying []earlierMatch, err error) {
 	index, err := run.loadEarlierListings(parts, tokens)
-	if err != nil {
+	if err != nil || !index.mayRestrictMoves {
 		return nil, err
 	}
 	matches := run.matchListings(index, parts, tokens)
