@@ -160,7 +160,23 @@ func (s *soak) restart(ctx context.Context, node string) (err error) {
 		return err
 	}
 	s.values["soak-restart"] = time.Since(start).Seconds()
-	return errors.Join(s.load(), s.together(ctx))
+	return errors.Join(s.load(), s.together(ctx), s.awaitSibling(ctx, s.nodes[2]))
+}
+
+// awaitSibling waits until a node has reconnected to its sibling. Until then, it asks for each outcome again.
+func (s *soak) awaitSibling(ctx context.Context, node plannedNode) error {
+	conn, err := client.DialNode(node.API, s.member.TLSConfig())
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for pause(ctx, 100*time.Millisecond) {
+		page, err := apiv1.NewDecisionsClient(conn).ListDecisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: "unknown-payment"})
+		if err != nil || len(page.Unreachable) == 0 {
+			return err
+		}
+	}
+	return ctx.Err()
 }
 
 // watchDisk stores the largest size of a node's directory when it is stopped.
