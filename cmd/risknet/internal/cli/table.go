@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,8 @@ type TableFlags struct {
 	AcceptsLists bool
 	// DefaultFormat applies if the format cannot be detected from the content. Empty means CSV.
 	DefaultFormat client.Format
+	// MayBeLogged is true if a service runs the command. A dry run then prints rows only at a terminal.
+	MayBeLogged bool
 }
 
 const (
@@ -79,7 +82,11 @@ func (f *TableFlags) Open(cmd *cobra.Command, in io.Reader, openRows TableOpener
 			}
 		}
 	}
-	NoteTable(cmd, rows)
+	if f.MayBeLogged && !IsTerminal(os.Stderr) {
+		noteLayout(cmd, rows)
+	} else {
+		NoteTable(cmd, rows)
+	}
 	return rows, nil
 }
 
@@ -127,6 +134,16 @@ func (f *TableFlags) Options() (options client.RowOptions, err error) {
 // NoteTable prints one line about how the file is interpreted. In a dry run, it also prints the
 // first rows.
 func NoteTable(cmd *cobra.Command, rows *client.RowReader) {
+	noteLayout(cmd, rows)
+	dryRun, _ := cmd.Flags().GetBool("dry-run")
+	if dryRun && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
+		for _, line := range client.PreviewRowTexts(rows, previewRowCount) {
+			Note(cmd, "%s", line)
+		}
+	}
+}
+
+func noteLayout(cmd *cobra.Command, rows *client.RowReader) {
 	var parts []string
 	if layout := rows.LayoutText(); layout.String() != "" {
 		parts = append(parts, Tr("read as %s", layout))
@@ -151,12 +168,6 @@ func NoteTable(cmd *cobra.Command, rows *client.RowReader) {
 	}
 	if len(parts) > 0 {
 		Note(cmd, "%s", strings.Join(parts, Tr("{table notes}; ")))
-	}
-	dryRun, _ := cmd.Flags().GetBool("dry-run")
-	if dryRun && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
-		for _, line := range client.PreviewRowTexts(rows, previewRowCount) {
-			Note(cmd, "%s", line)
-		}
 	}
 }
 

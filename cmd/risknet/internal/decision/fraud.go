@@ -105,6 +105,7 @@ as in "risknet list import".`,
 	f.StringArrayVar(&o.subjects, "subject", nil,
 		"`field` that contains the subject to report, such as payee.merchant; may be repeated")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
+	o.table.MayBeLogged = true
 	o.table.AddCodeFlag(cmd)
 	f.StringVar(&o.since, "since", "180d",
 		"include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
