@@ -72,13 +72,18 @@ func (checks *IdentityChecks) ApplyOutcomes(ctx context.Context, outcomes []veri
 	// Most approvals change nothing, so they do not wait for the lock, which is held during a sync. They may miss an
 	// identity check that is still being written. That call has not returned yet, so it counts as the later one.
 	known := recordsOf(checks.currentSet(), checks.Now().UnixMilli())
-	outcomes = slices.DeleteFunc(slices.Clone(outcomes), func(o verification.Outcome) bool { return !known.HasEffect(o) })
-	if len(outcomes) == 0 || !checks.tracksPayments() {
+	var effective []verification.Outcome
+	for _, o := range outcomes {
+		if known.HasEffect(o) {
+			effective = append(effective, o)
+		}
+	}
+	if len(effective) == 0 || !checks.tracksPayments() {
 		return
 	}
 	changes, err := checks.changeRecords(func(r verification.Records) (all []verification.Change) {
-		for i := range outcomes {
-			all = append(all, r.Apply(&outcomes[i])...)
+		for i := range effective {
+			all = append(all, r.Apply(&effective[i])...)
 		}
 		return all
 	})
