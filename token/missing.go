@@ -25,7 +25,8 @@ const maxMissingBytes = 32
 // It returns false for "". NA is also a country code, so callers that parse countries must handle
 // NA first.
 func IsMissing(text string) bool {
-	if text == "" || len(text) > maxMissingBytes || text[0] >= '0' && text[0] <= '9' {
+	isDigitAt := func(i int) bool { return text[i] >= '0' && text[i] <= '9' } // no marker has a digit
+	if text == "" || len(text) > maxMissingBytes || isDigitAt(0) || isDigitAt(len(text)-1) {
 		return false
 	}
 	word := strings.ToLower(strings.TrimSpace(norm.NFKC.String(text)))

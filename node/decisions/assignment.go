@@ -211,8 +211,13 @@ func suggestsOtherAttempt(o *apiv1.PaymentOutcome, p *stored.Payment) bool {
 	return p.Authorization() == outcome.Declined
 }
 
+// filter returns the items that match. If all do, it returns list itself.
 func filter[T any](list []T, matches func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(item T) bool { return !matches(item) })
+	differs := func(item T) bool { return !matches(item) }
+	if !slices.ContainsFunc(list, differs) {
+		return slices.Clip(list)
+	}
+	return slices.DeleteFunc(slices.Clone(list), differs)
 }
 
 // prefer is like filter, but returns the whole list if nothing matches.

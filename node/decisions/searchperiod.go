@@ -45,8 +45,10 @@ func hasWholePayment(o *apiv1.PaymentOutcome, answers []*apiv1.Decision, from in
 		if d.AtMs < from+payment.RepeatWindowMillis {
 			return false
 		}
-		c := stored.CheckOf(d, d)
-		isFound = isFound || c.IsPayment() && !c.IsPast
+		if !isFound {
+			c := stored.CheckOf(d, d)
+			isFound = c.IsPayment() && !c.IsPast
+		}
 	}
 	return isFound
 }

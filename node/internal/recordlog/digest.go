@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// keysPerWord gives each key a byte of the filter. About 4% of the absent keys then pass it.
-const keysPerWord = 8
+// keysPerWord lets about 1% of the absent keys pass the filter. Each of them costs a read of the index.
+const keysPerWord = 5
 
 // indexDigest spares most reads of a sealed segment's index: an absent key needs none, and a present key one.
 type indexDigest struct {

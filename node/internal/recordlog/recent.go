@@ -10,7 +10,7 @@ import (
 // This file keeps a search for recent records cheap, however many older segments there are.
 
 // recentSegments is how many of the newest segments get a digest from [Log.Find]. They hold up to 8 GiB, and their
-// digests take up to about 1 MiB each.
+// digests take up to about 2 MiB each.
 const recentSegments = 128
 
 // recentPeriod is how long a segment can get a digest, however many follow it. Every approval searches two days. The
