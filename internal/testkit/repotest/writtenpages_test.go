@@ -7,7 +7,7 @@ import (
 )
 
 // maxManualWords limits the written English pages. Lower it when the manual shrinks.
-const maxManualWords = 102_000
+const maxManualWords = 101_550
 
 var generatedMark = regexp.MustCompile(`generated.*go generate`)
 
