@@ -252,6 +252,7 @@ func TestStreamKeepsOrderOfAnswersAndErrors(t *testing.T) {
 func TestExceptionAppliesOnlyToItsInstitution(t *testing.T) {
 	n := start(t, 2, 1)
 	r := n.report("hub", "n1", risk.KindPhone, "+8613800138000")
+	n.check("n2", "phone", "+8613800138000", r.Size) // an exception does not cover a listing that arrives after it
 	own := n.client("member-1", "n2")
 	if _, err := own.PutOverride(n.ctx, client.Exception{Kind: risk.KindPhone, Value: "+8613800138000", Advice: risk.Observe,
 		Until: time.Now().Add(time.Hour), Comment: "a customer of ours, seen in person"}); err != nil {
