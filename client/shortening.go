@@ -29,6 +29,9 @@ type expiryCorrections struct {
 	keySeed       maphash.Seed
 	expiryLookups int
 	longListings  *earlierListings // nil until maxExpiryLookups is exceeded
+
+	hasRemovalDates      bool
+	hasKeptLongerListing bool // see rejectDoubtfulRemoval
 }
 
 // maxExpiryLookups is how many records are looked up one by one, before all our listings are exported instead.
@@ -43,9 +46,28 @@ func (run *importRun) isSingleReport() bool {
 }
 
 func (run *importRun) startCorrections(rows *RowReader) {
+	run.hasRemovalDates = rows.HasDelistingDates()
 	if run.correctsExpiries() && slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "expires" }) {
 		run.latestExpiry, run.keySeed = map[uint64]int64{}, maphash.MakeSeed()
 	}
+}
+
+// rejectDoubtfulRemoval rejects a record whose future date of removal would shorten a listing, if the table may
+// refuse the removal. A new or unchanged record passes, because a list may have such columns too.
+func (run *importRun) rejectDoubtfulRemoval(rows *RowReader, row Row, report *Report, parts []casePart) (isRejected bool, err error) {
+	if report.Delisted == 0 || run.node == nil || run.To == nil && run.preview == nil {
+		return false, nil
+	}
+	doubt := rows.RefuseMixedNotice(true)
+	if doubt == nil {
+		return false, nil
+	}
+	listing, err := run.findLongestListing(parts, run.allTokens(parts))
+	if err != nil || listing == nil || listing.expiry <= report.Delisted {
+		return false, err
+	}
+	run.hasKeptLongerListing, run.Effects.HeldBack = true, doubt
+	return true, run.reject(row, doubt)
 }
 
 // recordExpiry notes a record's expiry, and where it came from.
@@ -157,7 +179,12 @@ func (run *importRun) correctExpiries(command *pendingCommand, matches map[int]r
 // the listing, it gets the listing's expiry. d is nil if the node has not said what the record would update.
 func (run *importRun) correctExpiry(command *pendingCommand, start, end int, d *risk.Difference) (shortens bool, err error) {
 	parts := command.parts(start, end)
-	listing, err := run.findLongestListing(parts, d)
+	var listing *earlierListing
+	if d != nil {
+		listing = &earlierListing{expiry: d.Expiry, sourceDate: d.SourceDate}
+	} else {
+		listing, err = run.findLongestListing(parts, keyTokens(parts))
+	}
 	if err != nil || listing == nil || listing.expiry <= parts[0].item.Expiry {
 		return false, err
 	}
@@ -179,11 +206,7 @@ func (run *importRun) correctExpiry(command *pendingCommand, start, end int, d *
 }
 
 // findLongestListing returns the current listing with the latest expiry that a record would update, or nil.
-func (run *importRun) findLongestListing(parts []casePart, d *risk.Difference) (longest *earlierListing, err error) {
-	if d != nil {
-		return &earlierListing{expiry: d.Expiry, sourceDate: d.SourceDate}, nil
-	}
-	tokens := keyTokens(parts)
+func (run *importRun) findLongestListing(parts []casePart, tokens [][]risk.TokenLookup) (longest *earlierListing, err error) {
 	index := run.longListings
 	if run.expiryLookups++; run.expiryLookups <= maxExpiryLookups || run.Past == nil {
 		index, err = run.lookupEarlierListings(parts, tokens)
@@ -207,7 +230,7 @@ func (run *importRun) findLongestListing(parts []casePart, d *risk.Difference) (
 func (run *importRun) exportLongListings() (*earlierListings, error) {
 	index := &earlierListings{byKey: map[listingKey][]earlierListing{}}
 	return index, run.exportOwn(run.ctx, run.Past, true, func(l *apiv1.Listing) error {
-		if decided.HasEnded(l, run.Template.now) || run.latestExpiry == nil && l.ExpiresAtMs <= run.Template.Item.Expiry {
+		if decided.HasEnded(l, run.Template.now) || run.latestExpiry == nil && !run.hasRemovalDates && l.ExpiresAtMs <= run.Template.Item.Expiry {
 			return nil
 		}
 		return run.indexListing(index, l)

@@ -135,7 +135,7 @@ func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 		}
 		found.dropped, found.droppedFromCase = nil, nil
 	}
-	if err := rows.RefuseMixedNotice(); err != nil && len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0 {
+	if err := rows.RefuseMixedNotice(run.hasKeptLongerListing); err != nil && len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0 {
 		run.Effects.HeldBack = problem.Errorf("%w; nothing was lifted", err)
 		return nil
 	}

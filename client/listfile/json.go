@@ -154,11 +154,12 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
-		if keep = r.fillRow(row, cellAt); keep && r.noteIfRemoval(row) {
-			for _, key := range slices.Concat(r.layout.titles, r.Unused) {
-				text, _ := scalarText(object[key])
-				r.watchNoticeCell(key, text)
-			}
+		if keep = r.fillRow(row, cellAt); keep && r.isBlacklist {
+			keys := slices.Concat(r.layout.titles, r.Unused)
+			r.watchNoticeRow(row, keys, func(i int) string {
+				text, _ := scalarText(object[keys[i]])
+				return text
+			})
 		}
 		r.setRowZone(row, cellAt)
 		return keep

@@ -31,6 +31,8 @@ func TestMixedNoticesAreRefused(t *testing.T) {
 		"审核结果（必填）|通过|":                                            true,
 		"复核意见|同意|驳回":                                              true,
 		"结论|成立|不成立":                                               true,
+		"是否同意|否|否":                                                true,
+		"是否涉案|否|否":                                                false,
 		"是否同意|是|否":                                                true,
 		"审批状态|已批准|已驳回":                                            true,
 		"Review Result|approved|rejected":                         true,
@@ -50,17 +52,17 @@ func TestMixedNoticesAreRefused(t *testing.T) {
 		lines := strings.Split(columns, "|")
 		text := "商户号," + lines[0] + "\n0102/A," + lines[1] + "\n0102/B," + lines[2] + "\n"
 		r, _ := openBlacklist(t, text, RowOptions{OnlyRemoved: true})
-		if err := r.RefuseMixedNotice(); (err != nil) != isRefused {
+		if err := r.RefuseMixedNotice(false); (err != nil) != isRefused {
 			t.Errorf("%s: got %v", columns, err)
 		}
 		titles := strings.Split(lines[0], ",")
 		r, _ = openBlacklist(t, text, RowOptions{OnlyRemoved: true, Columns: []Column{{Name: titles[len(titles)-1], Field: "-"}}})
-		if err := r.RefuseMixedNotice(); err != nil {
+		if err := r.RefuseMixedNotice(false); err != nil {
 			t.Errorf("%s, without the last column: %v", columns, err)
 		}
 	}
 	r, _ := openBlacklist(t, `{"merchant":"0102/A","verdict":"ok"}`+"\n"+`{"merchant":"0102/B"}`+"\n", RowOptions{OnlyRemoved: true})
-	if r.RefuseMixedNotice() == nil {
+	if r.RefuseMixedNotice(false) == nil {
 		t.Error("a verdict in JSON is not noticed")
 	}
 }
@@ -80,12 +82,12 @@ func TestAnImportWatchesOnlyTheRowsThatItLifts(t *testing.T) {
 	} {
 		titles, rows, _ := strings.Cut(columns, "|")
 		r, _ := openBlacklist(t, "商户号,"+titles+"\n0102/A,"+strings.ReplaceAll(rows, "|", "\n0102/B,")+"\n", RowOptions{})
-		if err := r.RefuseMixedNotice(); (err != nil) != isRefused {
+		if err := r.RefuseMixedNotice(false); (err != nil) != isRefused {
 			t.Errorf("%s: got %v", columns, err)
 		}
 	}
 	r, _ := openBlacklist(t, `{"merchant":"0102/A","delisted":"2026-01-05","verdict":"rejected"}`+"\n", RowOptions{})
-	if r.RefuseMixedNotice() == nil {
+	if r.RefuseMixedNotice(false) == nil {
 		t.Error("a refusal in JSON is not noticed")
 	}
 }

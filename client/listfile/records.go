@@ -47,10 +47,8 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 	if row.err != nil {
 		return row, true, nil
 	}
-	keep = r.fillRow(&row, cellAt)
-	isRemoval := keep && r.noteIfRemoval(&row)
-	for col := 0; isRemoval && col < len(r.layout.titles); col++ {
-		r.watchNoticeCell(r.layout.titles[col], cellAt(col))
+	if keep = r.fillRow(&row, cellAt); keep {
+		r.watchNoticeRow(&row, r.layout.titles, cellAt)
 	}
 	r.setRowZone(&row, cellAt)
 	if r.lines.rows != nil && r.lines.rows.book.countsFrom1904 {

@@ -577,6 +577,77 @@ func TestNoticeLeavesLaterListings(t *testing.T) {
 	}
 }
 
+func TestAFutureDateOfRemovalShortensOnlyWhatItsNoticeClears(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	l.apply(l.file("fraud.csv", "merchant,phone", "0102/GRANTED,", "0102/REFUSED,13800138000"))
+	soon := l.inDays(3)
+	for _, notice := range []struct {
+		lines    []string
+		rejected int
+	}{
+		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,不通过," + soon}, 2},
+		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, 2},
+		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + l.inDays(-1), "0102/GRANTED,成立," + soon}, 1},
+		{[]string{"商户号,是否同意,移出日期", "0102/REFUSED,否," + soon}, 1},
+		{[]string{`{"merchant":"0102/REFUSED","verdict":"rejected","delisted":"` + soon + `"}`}, 1},
+	} {
+		result := l.applyAsPreviewed(l.file("fraud.csv", notice.lines...))
+		if l.wantChanges(result, effects.Changes{Rejected: notice.rejected}); problem.FieldOf(result.HeldBack) != "column" {
+			t.Errorf("%v: the import has the error %v", notice.lines, result.HeldBack)
+		}
+		l.want("0102/GRANTED", defaultDays)
+		l.want("0102/REFUSED", defaultDays)
+	}
+	result := l.applyAsPreviewed(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+soon))
+	l.wantChanges(result, effects.Changes{EndingEarlier: 1})
+	l.want("0102/GRANTED", 3)
+}
+
+func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	for _, step := range []struct {
+		verdict    string
+		days       int
+		isHeldBack bool // so the earlier import stays in force
+	}{{"不通过", 20, false}, {"不通过", 20, false}, {"不通过", 3, true}, {"不通过", 3, true}, {"通过", 3, false}} {
+		request := l.sync("own.csv", "商户号,审核结果,移出日期", "0102/A,通过,"+l.inDays(20), "0102/B,"+step.verdict+","+l.inDays(step.days))
+		request.Here, request.OnlyHere = new(risk.Deny), true
+		result := l.apply(request)
+		lists, err := l.c.OwnLists(t.Context())
+		must(t, err)
+		if (result.HeldBack != nil) != step.isHeldBack || (len(lists) > 1) != step.isHeldBack {
+			t.Fatalf("%+v: %d imports are in force, and the error is %v", step, len(lists), result.HeldBack)
+		}
+	}
+}
+
+// A list may give every subject a planned date of removal, and say why or how it was punished.
+func TestAListWithPlannedRemovalsIsNoNotice(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	lines := []string{"商户号,审核结果,处理结果,移出日期"}
+	for i := range 150 { // more than are looked up one by one
+		lines = append(lines, fmt.Sprintf("0102/SHOP%d,不通过,%s,%s", i, []string{"冻结", "关停"}[i%2], l.inDays(20)))
+	}
+	for _, step := range []struct {
+		lines []string
+		want  effects.Changes
+	}{
+		{lines, effects.Changes{New: 150}},
+		{lines, effects.Changes{Unchanged: 150}},
+		{lines[:150], effects.Changes{Unchanged: 149, Lifted: 1}},
+	} {
+		result := l.applyAsPreviewed(l.sync("refused.csv", step.lines...))
+		must(t, result.HeldBack)
+		l.wantChanges(result, step.want)
+	}
+	lines[149] = "0102/SHOP148,不通过,冻结," + l.inDays(3)
+	l.wantChanges(l.applyAsPreviewed(l.sync("refused.csv", lines[:150]...)), effects.Changes{Unchanged: 148, Rejected: 1})
+	l.want("0102/SHOP148", 20)
+}
+
 func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
