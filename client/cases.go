@@ -257,6 +257,7 @@ type existingCase struct {
 	endedCount int              // identifiers that the file marks as ended
 	dropped    []risk.ListingID // listings whose identifiers are not in the file
 	date       int64
+	reportedAt int64
 }
 
 // existingCases is keyed by case ID.
@@ -267,7 +268,7 @@ func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded 
 	entry := c[l.CaseId]
 	if entry == nil {
 		isFirst = true
-		entry = &existingCase{size: countNamedIdentifiers(l), date: l.SourceDateMs}
+		entry = &existingCase{size: countNamedIdentifiers(l), date: l.SourceDateMs, reportedAt: l.ReportedAtMs}
 		if entry.listing, err = risk.ParseItemID(l.Id); err != nil {
 			return true, err
 		}
@@ -305,6 +306,9 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 		}
 	}
 	for _, entry := range c {
+		if len(entry.keysInFile) > 0 {
+			result.oldestKept = min(result.oldestKept, entry.reportedAt)
+		}
 		isListedElsewhere := !slices.ContainsFunc(entry.keysInFile, func(key listingKey) bool { return !inFullCase[key] })
 		switch {
 		case len(entry.keysInFile) == entry.size || len(entry.keysInFile)+entry.endedCount+len(entry.dropped) < entry.size:
@@ -316,6 +320,7 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 			run.result.Kept++
 		case isListedElsewhere:
 			result.dropped = append(result.dropped, entry.listing) // end the whole case
+			result.newestDropped = max(result.newestDropped, entry.reportedAt, entry.date)
 		default:
 			result.droppedFromCase = append(result.droppedFromCase, entry.dropped...) // remove only these listings from the case
 		}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/risknet/risknet/risk"
@@ -88,6 +89,7 @@ func (run *importRun) inheritExpiry(parts []casePart, expiry int64) error {
 		run.lifetimes = &risk.MaxLifetimes{Longest: longest}
 	}
 	item := &parts[0].item
+	expiry = min(expiry, cmp.Or(parts[0].expirySource.RemovalDate, expiry))
 	if limit := run.Template.now.UnixMilli() + run.lifetimes.Of(item.Code); expiry > limit {
 		expiry = max(item.Expiry, limit-time.Minute.Milliseconds()) // leave a minute for clock skew
 	}

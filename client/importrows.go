@@ -41,8 +41,15 @@ func claimOf(kind risk.Kind, item *risk.Item) claim {
 type fileSubjects struct {
 	listingRows map[subjectClaim]int32 // how many rows list the subject
 	removedAt   map[subjectClaim]int64 // its latest date of removal
+	refusals    map[subjectClaim]refusedRemoval
 	claims      map[claim]uint32
 	count       int
+}
+
+// refusedRemoval is a date of removal that another cell of its row refuses.
+type refusedRemoval struct {
+	date int64
+	err  error
 }
 
 // subjectClaim is a subject's token (keyed hash) and its claim number.
@@ -52,7 +59,10 @@ type subjectClaim struct {
 }
 
 func newFileSubjects(template *Report, kinds []risk.Kind) *fileSubjects {
-	subjects := &fileSubjects{listingRows: map[subjectClaim]int32{}, removedAt: map[subjectClaim]int64{}, claims: map[claim]uint32{}}
+	subjects := &fileSubjects{
+		listingRows: map[subjectClaim]int32{}, removedAt: map[subjectClaim]int64{},
+		refusals: map[subjectClaim]refusedRemoval{}, claims: map[claim]uint32{},
+	}
 	for _, kind := range kinds {
 		subjects.registerClaim(claimOf(kind, &template.Item))
 	}
@@ -101,10 +111,14 @@ func (f *fileSubjects) add(c claim, tokens []risk.Token, report *Report) (isRepe
 		f.count++
 	}
 	for _, token := range tokens {
-		if key := f.key(c, token); report.isDelisted() {
-			f.removedAt[key] = max(f.removedAt[key], report.Delisted)
-		} else {
+		key := f.key(c, token)
+		if report.refusal != nil && !isRepeated {
+			f.refusals[key] = refusedRemoval{report.Delisted, report.refusal}
+		}
+		if !report.isDelisted() {
 			f.listingRows[key]++
+		} else if report.refusal == nil {
+			f.removedAt[key] = max(f.removedAt[key], report.Delisted)
 		}
 	}
 	return isRepeated

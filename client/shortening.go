@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"hash/maphash"
 	"slices"
 
@@ -18,20 +19,20 @@ type expirySource struct {
 	IsExplicit bool  // it was chosen for this record, so it shortens a listing that is not newer
 	AsOf       int64 // the date of the file or the row; zero means now
 
+	RemovalDate int64 // the row's, which no inherited expiry may exceed; zero if it has none
+
 	ListingExpiry int64 // of the listing that the record updates or replaces; zero if there is none, or it is not needed
 	IsRevision    bool  // the record's content differs from that of a listing that it replaces
 }
 
 // expiryCorrections is the state of these corrections in an [importRun]. Only the reading goroutine uses it.
 type expiryCorrections struct {
-	shortening    heldRecords      // records that wait for the end of the file
-	latestExpiry  map[uint64]int64 // in the file, by the hash of a [listingKey]; nil without an expiry column
-	keySeed       maphash.Seed
-	expiryLookups int
-	longListings  *earlierListings // nil until maxExpiryLookups is exceeded
-
-	hasRemovalDates      bool
-	hasKeptLongerListing bool // see rejectDoubtfulRemoval
+	shortening      heldRecords      // records that wait for the end of the file
+	latestExpiry    map[uint64]int64 // in the file, by the hash of a [listingKey]; nil without an expiry column
+	keySeed         maphash.Seed
+	expiryLookups   int
+	longListings    *earlierListings // nil until maxExpiryLookups is exceeded
+	hasRemovalDates bool
 }
 
 // maxExpiryLookups is how many records are looked up one by one, before all our listings are exported instead.
@@ -52,22 +53,18 @@ func (run *importRun) startCorrections(rows *RowReader) {
 	}
 }
 
-// rejectDoubtfulRemoval rejects a record whose future date of removal would shorten a listing, if the table may
-// refuse the removal. A new or unchanged record passes, because a list may have such columns too.
-func (run *importRun) rejectDoubtfulRemoval(rows *RowReader, row Row, report *Report, parts []casePart) (isRejected bool, err error) {
-	if report.Delisted == 0 || run.node == nil || run.To == nil && run.preview == nil {
-		return false, nil
-	}
-	doubt := rows.RefuseMixedNotice(true)
-	if doubt == nil {
+// rejectRefusedRemoval rejects a record whose future date of removal is refused, if the date would shorten a listing.
+// A new or unchanged record passes, because in an ordinary list the refusal is about an earlier request.
+func (run *importRun) rejectRefusedRemoval(row Row, report *Report, parts []casePart) (isRejected bool, err error) {
+	if report.refusal == nil || run.node == nil || run.To == nil && run.preview == nil {
 		return false, nil
 	}
 	listing, err := run.findLongestListing(parts, run.allTokens(parts))
 	if err != nil || listing == nil || listing.expiry <= report.Delisted {
 		return false, err
 	}
-	run.hasKeptLongerListing, run.Effects.HeldBack = true, doubt
-	return true, run.reject(row, doubt)
+	run.Effects.HeldBack = cmp.Or(run.Effects.HeldBack, report.refusal)
+	return true, run.reject(row, report.refusal)
 }
 
 // recordExpiry notes a record's expiry, and where it came from.
@@ -78,7 +75,7 @@ func (run *importRun) recordExpiry(report *Report, parts []casePart) {
 	if report.hasExpiry || run.isSingleReport() && !run.HasDefaultExpiry {
 		parts[0].expirySource.IsExplicit, parts[0].expirySource.AsOf = true, report.Item.SourceDate
 	} else {
-		parts[0].expirySource.IsDefault = run.HasDefaultExpiry && report.Delisted == 0
+		parts[0].expirySource.IsDefault = run.HasDefaultExpiry && parts[0].item.Expiry != report.Delisted
 	}
 	for i := 0; i < len(parts) && run.latestExpiry != nil; i++ {
 		hash := maphash.Comparable(run.keySeed, parts[i].key)

@@ -97,14 +97,16 @@ type comparison struct {
 	replacedByCopy  []string         // see isReplacedByCopy
 	terminations    []string         // kept, although the file lacks their merchants
 	later           []string         // kept, because they are later than the file's removals
+	refusal         error            // why a listing was kept despite its row's date of removal
 
-	hasUnnamed                bool  // a missing listing belongs to no named list
-	oldestKept, newestDropped int64 // report times, in Unix milliseconds
+	hasUnnamed    bool  // a missing listing belongs to no named list
+	oldestKept    int64 // a report time, in Unix milliseconds
+	newestDropped int64 // the time of a report or a renewal
 }
 
-// isDifferentList reports whether every listing in the file was reported later than every missing
-// listing. If so, the file is a different list with the same name, not a newer version of the old
-// list. Report times never change, so a repeated import gives the same result.
+// isDifferentList reports whether every listing in the file was reported after the last import of every missing
+// listing. If so, the file is a different list with the same name, not a newer version of the old list. A list
+// whose oldest rows drop out has renewed them since its other rows were reported.
 func (c *comparison) isDifferentList() bool { return c.newestDropped < c.oldestKept }
 
 // liftRemoved lifts (ends) the listings that the source has removed. It runs after the new listings
@@ -135,10 +137,11 @@ func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 		}
 		found.dropped, found.droppedFromCase = nil, nil
 	}
-	if err := rows.RefuseMixedNotice(run.hasKeptLongerListing); err != nil && len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0 {
+	if err := rows.RefuseMixedNotice(); err != nil && (found.refusal != nil || len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0) {
 		run.Effects.HeldBack = problem.Errorf("%w; nothing was lifted", err)
 		return nil
 	}
+	run.Effects.HeldBack = cmp.Or(run.Effects.HeldBack, found.refusal)
 	if run.BeforeWithdrawal != nil {
 		run.BeforeWithdrawal(slices.Concat(found.ended, found.dropped))
 	}
@@ -248,6 +251,10 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 				found.later = append(found.later, l.Id)
 			}
 		}
+		refused := run.subjects.refusals[run.subjects.key(c, key.token)]
+		if refused.err != nil && refused.date < l.ExpiresAtMs && (!known || refused.date > run.Template.now.UnixMilli()) {
+			listed, known, found.refusal = true, true, refused.err
+		}
 		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
 		if !known && run.Sync && c.kind == risk.KindMerchant && terminated.IsListing(l) {
 			found.terminations = append(found.terminations, l.Id)
@@ -293,7 +300,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			found.ended = append(found.ended, id)
 		} else {
 			found.dropped = append(found.dropped, id)
-			found.newestDropped = max(found.newestDropped, l.ReportedAtMs)
+			found.newestDropped = max(found.newestDropped, l.ReportedAtMs, l.SourceDateMs)
 		}
 		return err
 	})

@@ -182,6 +182,25 @@ func TestSyncMayReplaceAllEntriesOfCopiedList(t *testing.T) {
 	}
 }
 
+// A list with a fixed term loses its oldest rows every night. Another list's rows were not renewed along with the file's.
+func TestSyncLiftsTheOldestRowsOfItsOwnList(t *testing.T) {
+	for _, isOneList := range []bool{true, false} {
+		n := newNetwork(t)
+		s := newSource(t, n, risk.KindDevice)
+		oldest, newer := numberedLines(5), strings.ReplaceAll(numberedLines(20), "device", "new")
+		s.importList(oldest)
+		awaitLaterStamp(t)
+		s.importList(newer)
+		awaitLaterStamp(t)
+		if s.fileModTime = time.Now(); isOneList {
+			s.importList(oldest + newer)
+		}
+		if got := s.syncList(newer); (got.err == nil) != isOneList || (got.Lifted == 5) != isOneList {
+			t.Errorf("one list: %t; lifted %d (%v)", isOneList, got.Lifted, got.err)
+		}
+	}
+}
+
 // Two teams of one institution each have a list. If the lists have no names, a sync can tell them
 // apart only because they share no subject.
 func TestSyncOfAnotherTeamsListLiftsNothing(t *testing.T) {

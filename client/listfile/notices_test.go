@@ -31,6 +31,23 @@ func TestMixedNoticesAreRefused(t *testing.T) {
 		"审核结果（必填）|通过|":                                            true,
 		"复核意见|同意|驳回":                                              true,
 		"结论|成立|不成立":                                               true,
+		"解除日期,是否解除|2026-01-05,是|2026-01-05,否":                     true,
+		"解除日期,是否有效|2026-01-05,是|2026-01-05,否":                     true,
+		"解除日期,removed|2026-01-05,yes|2026-01-05,no":               true,
+		"解除日期,状态|2026-01-05,已解除|2026-01-05,有效":                    true,
+		"解除日期,状态|2026-01-05,通过|2026-01-05,不通过":                    true,
+		"解除日期,状态|2026-01-05,驳回|2026-01-05,驳回":                     true,
+		"解除日期,状态|2026-01-05,已解除|2026-01-05,已过期":                   false,
+		"解除日期,状态|2026-01-05,已解除|2026-01-05,":                      false,
+		"解除日期,状态|2026-01-05,有效|2026-01-05,有效":                     false,
+		"解除日期,是否误报|2026-01-05,是|2026-01-05,否":                     false,
+		"审核结果|拒绝|拒绝":                                              true,
+		"申诉结果|维持原判|维持原判":                                          true,
+		"调查结论|不成立|不成立":                                            false,
+		"批复|准予|不予":                                                true,
+		"解除原因|通过|不通过":                                             true,
+		"处置措施|拒绝|限额":                                              false,
+		"是否通过实名认证|否|否":                                            false,
 		"是否同意|否|否":                                                true,
 		"是否涉案|否|否":                                                false,
 		"是否同意|是|否":                                                true,
@@ -52,43 +69,66 @@ func TestMixedNoticesAreRefused(t *testing.T) {
 		lines := strings.Split(columns, "|")
 		text := "商户号," + lines[0] + "\n0102/A," + lines[1] + "\n0102/B," + lines[2] + "\n"
 		r, _ := openBlacklist(t, text, RowOptions{OnlyRemoved: true})
-		if err := r.RefuseMixedNotice(false); (err != nil) != isRefused {
+		if err := r.RefuseMixedNotice(); (err != nil) != isRefused {
 			t.Errorf("%s: got %v", columns, err)
 		}
 		titles := strings.Split(lines[0], ",")
 		r, _ = openBlacklist(t, text, RowOptions{OnlyRemoved: true, Columns: []Column{{Name: titles[len(titles)-1], Field: "-"}}})
-		if err := r.RefuseMixedNotice(false); err != nil {
+		if err := r.RefuseMixedNotice(); err != nil {
 			t.Errorf("%s, without the last column: %v", columns, err)
 		}
 	}
 	r, _ := openBlacklist(t, `{"merchant":"0102/A","verdict":"ok"}`+"\n"+`{"merchant":"0102/B"}`+"\n", RowOptions{OnlyRemoved: true})
-	if r.RefuseMixedNotice(false) == nil {
+	if r.RefuseMixedNotice() == nil {
 		t.Error("a verdict in JSON is not noticed")
 	}
 }
 
-func TestAnImportWatchesOnlyTheRowsThatItLifts(t *testing.T) {
-	future := time.Now().AddDate(1, 0, 0).Format(time.DateOnly)
-	for columns, isRefused := range map[string]bool{ // the titles and the rows
-		"审核结果,移出日期|通过,2026-01-05|不通过,2026-01-05":                     true,
-		"审核结果,移出日期|通过,25/01/2026|不通过,25/01/2026|待审,":                 true,
-		"复核结果,移出日期|通过,2026-01-05|不通过,2026-01-05":                     true,
-		"是否同意,移出日期|是,2026-01-05|否,2026-01-05":                        true,
-		"复核结果,移出日期|误报,2026-01-05|不属实,2026-01-05":                     false,
-		"审核结果,移出日期|通过,2026-01-05|不通过,|待审,0":                          false,
-		"审核结果,移出日期|通过,2026-01-05|不通过," + future:                      false,
-		"处理结果,移出日期|已整改,2026-01-05|已注销,2026-01-05|冻结,":                false,
-		"备注,移出日期|误报,2026-01-05|已整改,2026-01-05|2026-01-05,2026-01-05": false,
+func TestAListRefusesSingleRemovals(t *testing.T) {
+	dates := strings.NewReplacer("PAST", "2026-01-05", "SOON", time.Now().AddDate(1, 0, 0).Format(time.DateOnly))
+	for columns, want := range map[string]string{ // the titles and the rows; an x for each refused row
+		"审核结果,移出日期|通过,PAST|不通过,PAST|不通过,|待审,0":           "-x--",
+		"审核结果,移出日期|通过,25/01/2026|不通过,25/01/2026|待审,":     "-x-",
+		"审核结果,移出日期|待审核,PAST|,PAST|通过,PAST|,":             "x---",
+		"审核结果,移出日期|拒绝,PAST|N,SOON|declined,SOON|维持,PAST": "xxxx",
+		"审核结果,移出日期|通过,PAST|不通过,SOON":                     "-x",
+		"结论,移出日期|不成立,PAST|成立,SOON":                       "x-",
+		"是否同意,移出日期|是,SOON|否,SOON":                        "-x",
+		"是否解除,移出日期|是,PAST|否,PAST|否,":                     "-x-",
+		"是否解除,移出日期|是,SOON|否,SOON":                        "-x",
+		"是否解除,移出日期|是,PAST|否,SOON":                        "--",
+		"状态,移出日期|已解除,PAST|有效,SOON":                       "--",
+		"是否报案,移出日期|是,SOON|否,SOON|否,PAST":                 "---",
+		"复核结果,移出日期|误报,PAST|不属实,PAST|,":                   "---",
+		"处理结果,移出日期|已整改,PAST|已注销,PAST|拒绝,SOON|冻结,SOON":    "----",
+		"备注,移出日期|误报,PAST|已整改,PAST|PAST,PAST|,":           "----",
 	} {
-		titles, rows, _ := strings.Cut(columns, "|")
-		r, _ := openBlacklist(t, "商户号,"+titles+"\n0102/A,"+strings.ReplaceAll(rows, "|", "\n0102/B,")+"\n", RowOptions{})
-		if err := r.RefuseMixedNotice(false); (err != nil) != isRefused {
-			t.Errorf("%s: got %v", columns, err)
+		titles, lines, _ := strings.Cut(dates.Replace(columns), "|")
+		r, rows := openBlacklist(t, "商户号,"+titles+"\n0102/A,"+strings.ReplaceAll(lines, "|", "\n0102/B,")+"\n", RowOptions{})
+		got := []byte(strings.Repeat("-", len(rows)))
+		for i := range rows {
+			if r.RefuseRemoval(&rows[i]) != nil {
+				got[i] = 'x'
+			}
+		}
+		if err := r.RefuseMixedNotice(); string(got) != want || err != nil {
+			t.Errorf("%s: got %s and %v, want %s", columns, got, err, want)
 		}
 	}
-	r, _ := openBlacklist(t, `{"merchant":"0102/A","delisted":"2026-01-05","verdict":"rejected"}`+"\n", RowOptions{})
-	if r.RefuseMixedNotice(false) == nil {
-		t.Error("a refusal in JSON is not noticed")
+}
+
+func TestAnImportRefusesAMixedNotice(t *testing.T) {
+	for text, isRefused := range map[string]bool{
+		"商户号,审核结果,移出日期\n0102/A,通过,2026-01-05\n0102/B,不通过,2026-01-05\n":              true,
+		"商户号,复核结果,移出日期\n0102/A,通过,2026-01-05\n0102/B,不通过,2026-01-05\n":              true,
+		"商户号,是否同意,移出日期\n0102/A,是,2026-01-05\n0102/B,否,2026-01-05\n":                 true,
+		"商户号,复核结果,移出日期\n0102/A,误报,2026-01-05\n0102/B,不属实,2026-01-05\n":              false,
+		"商户号,备注,移出日期\n0102/A,误报,2026-01-05\n0102/B,2026-01-05,2026-01-05\n":         false,
+		`{"merchant":"0102/A","delisted":"2026-01-05","verdict":"rejected"}` + "\n": true,
+	} {
+		if r, _ := openBlacklist(t, text, RowOptions{}); (r.RefuseMixedNotice() != nil) != isRefused {
+			t.Errorf("%q: got %v", text, r.RefuseMixedNotice())
+		}
 	}
 }
 

@@ -577,31 +577,55 @@ func TestNoticeLeavesLaterListings(t *testing.T) {
 	}
 }
 
-func TestAFutureDateOfRemovalShortensOnlyWhatItsNoticeClears(t *testing.T) {
+func TestARefusedRemovalLeavesItsListing(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
 	l.apply(l.file("fraud.csv", "merchant,phone", "0102/GRANTED,", "0102/REFUSED,13800138000"))
-	soon := l.inDays(3)
+	past, soon := l.inDays(-1), l.inDays(3)
 	for _, notice := range []struct {
-		lines    []string
-		rejected int
+		lines []string
+		want  effects.Changes
 	}{
-		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,不通过," + soon}, 2},
-		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, 2},
-		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + l.inDays(-1), "0102/GRANTED,成立," + soon}, 1},
-		{[]string{"商户号,是否同意,移出日期", "0102/REFUSED,否," + soon}, 1},
-		{[]string{`{"merchant":"0102/REFUSED","verdict":"rejected","delisted":"` + soon + `"}`}, 1},
+		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + past, "0102/REFUSED,不通过," + past}, effects.Changes{}},
+		{[]string{"商户号,审核结果,移出日期", "0102/GRANTED,通过," + soon, "0102/REFUSED,不通过," + soon}, effects.Changes{EndingEarlier: 1, Rejected: 1}},
+		{[]string{"商户号,手机号,结论,移出日期", "0102/REFUSED,13800138000,不成立," + soon, "0102/GRANTED,,成立," + soon}, effects.Changes{Unchanged: 1, Rejected: 1}},
+		{[]string{"商户号,结论,移出日期", "0102/REFUSED,不成立," + past, "0102/GRANTED,成立," + soon}, effects.Changes{Unchanged: 1}},
+		{[]string{"商户号,是否同意,移出日期", "0102/REFUSED,否," + soon}, effects.Changes{Rejected: 1}},
+		{[]string{`{"merchant":"0102/REFUSED","verdict":"rejected","delisted":"` + soon + `"}`}, effects.Changes{Rejected: 1}},
 	} {
 		result := l.applyAsPreviewed(l.file("fraud.csv", notice.lines...))
-		if l.wantChanges(result, effects.Changes{Rejected: notice.rejected}); problem.FieldOf(result.HeldBack) != "column" {
+		if l.wantChanges(result, notice.want); problem.FieldOf(result.HeldBack) != "column" {
 			t.Errorf("%v: the import has the error %v", notice.lines, result.HeldBack)
 		}
-		l.want("0102/GRANTED", defaultDays)
 		l.want("0102/REFUSED", defaultDays)
 	}
-	result := l.applyAsPreviewed(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+soon))
-	l.wantChanges(result, effects.Changes{EndingEarlier: 1})
 	l.want("0102/GRANTED", 3)
+	l.wantChanges(l.applyAsPreviewed(l.sync("fraud.csv", "商户号,手机号,是否解除,移出日期",
+		"0102/GRANTED,,是,"+past, "0102/REFUSED,13800138000,否,"+past, "0102/NEW,,否,")), effects.Changes{New: 1, Lifted: 1})
+	l.want("0102/REFUSED", defaultDays)
+}
+
+func TestADistantDateOfRemovalDoesNotApplyTheDefaultLifetime(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	l.apply(l.file("fraud.csv", "merchant,note,expires", "0102/LATER,ring,"+l.inDays(300), "0102/SOONER,ring,"+l.inDays(300)))
+	result := l.applyAsPreviewed(l.file("fraud.csv", "merchant,delisted", "0102/LATER,"+l.inDays(340), "0102/SOONER,"+l.inDays(200)))
+	l.wantChanges(result, effects.Changes{Changed: 1, EndingEarlier: 1})
+	l.want("0102/LATER", 300)
+	l.want("0102/SOONER", 200)
+}
+
+func TestASyncDropsCasesBesideASingleListing(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	lines := []string{"merchant,phone", "0102/SINGLE,"}
+	for i := range 20 {
+		lines = append(lines, fmt.Sprintf("0102/CASE%d,136000000%02d", i, i))
+	}
+	l.apply(l.sync("cases.csv", lines...))
+	result := l.applyAsPreviewed(l.sync("cases.csv", lines[:16]...))
+	must(t, result.HeldBack)
+	l.want("0102/CASE19")
 }
 
 func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
@@ -611,7 +635,7 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 		verdict    string
 		days       int
 		isHeldBack bool // so the earlier import stays in force
-	}{{"不通过", 20, false}, {"不通过", 20, false}, {"不通过", 3, true}, {"不通过", 3, true}, {"通过", 3, false}} {
+	}{{"不通过", 20, false}, {"不通过", 20, false}, {"不通过", 3, true}, {"不通过", 3, true}, {"不通过", -1, true}, {"通过", 3, false}} {
 		request := l.sync("own.csv", "商户号,审核结果,移出日期", "0102/A,通过,"+l.inDays(20), "0102/B,"+step.verdict+","+l.inDays(step.days))
 		request.Here, request.OnlyHere = new(risk.Deny), true
 		result := l.apply(request)
@@ -627,24 +651,24 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 func TestAListWithPlannedRemovalsIsNoNotice(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
-	lines := []string{"商户号,审核结果,处理结果,移出日期"}
+	lines := []string{"商户号,审核结果,处理结果,移出日期", "0102/HISTORY,不通过,关停," + l.inDays(-400), "0102/APPEALED,,冻结," + l.inDays(20)}
 	for i := range 150 { // more than are looked up one by one
 		lines = append(lines, fmt.Sprintf("0102/SHOP%d,不通过,%s,%s", i, []string{"冻结", "关停"}[i%2], l.inDays(20)))
 	}
-	for _, step := range []struct {
-		lines []string
-		want  effects.Changes
-	}{
-		{lines, effects.Changes{New: 150}},
-		{lines, effects.Changes{Unchanged: 150}},
-		{lines[:150], effects.Changes{Unchanged: 149, Lifted: 1}},
-	} {
-		result := l.applyAsPreviewed(l.sync("refused.csv", step.lines...))
-		must(t, result.HeldBack)
-		l.wantChanges(result, step.want)
+	apply := func(want effects.Changes) error {
+		t.Helper()
+		result := l.applyAsPreviewed(l.sync("refused.csv", lines...))
+		l.wantChanges(result, want)
+		return result.HeldBack
 	}
-	lines[149] = "0102/SHOP148,不通过,冻结," + l.inDays(3)
-	l.wantChanges(l.applyAsPreviewed(l.sync("refused.csv", lines[:150]...)), effects.Changes{Unchanged: 148, Rejected: 1})
+	must(t, apply(effects.Changes{New: 151}))
+	must(t, apply(effects.Changes{Unchanged: 151}))
+	lines[2], lines = "0102/APPEALED,,冻结,"+l.inDays(3), lines[:len(lines)-1]
+	must(t, apply(effects.Changes{Unchanged: 149, EndingEarlier: 1, Lifted: 1}))
+	lines[len(lines)-1] = "0102/SHOP148,不通过,冻结," + l.inDays(3)
+	if err := apply(effects.Changes{Unchanged: 149, Rejected: 1}); problem.FieldOf(err) != "column" {
+		t.Errorf("the refused removal has the error %v", err)
+	}
 	l.want("0102/SHOP148", 20)
 }
 
@@ -655,19 +679,20 @@ func TestAnImportLiftsOnlyWhatItsNoticeClears(t *testing.T) {
 	l.apply(l.file("fraud.csv", "merchant,phone,occurred_to", "0102/GRANTED,,", "0102/REFUSED,,", "0102/LATER,13800138000,", "0102/FRAUD,,"+day(-1)))
 
 	result := l.applyAsPreviewed(l.file("fraud.csv", "商户号,审核结果,移出日期", "0102/GRANTED,通过,"+day(0), "0102/REFUSED,不通过,"+day(0), "0102/NEW,,"))
-	if l.wantChanges(result, effects.Changes{New: 1}); problem.FieldOf(result.HeldBack) != "column" {
+	if l.wantChanges(result, effects.Changes{New: 1, Lifted: 1}); problem.FieldOf(result.HeldBack) != "column" {
 		t.Errorf("the mixed notice has the error %v", result.HeldBack)
 	}
+	l.want("0102/REFUSED", defaultDays)
 	if text := problem.ForConsole(result.HeldBack.Error(), result.HeldBack); strings.Contains(text, "--column") {
 		t.Errorf("the console names a flag: %s", text)
 	}
 
 	export := []string{"商户号,手机号,审核结果,移出日期",
 		"0102/GRANTED,,通过," + day(0), "0102/REFUSED,,不通过,", "0102/LATER,13800138000,通过," + day(-300), "0102/FRAUD,,通过," + day(-3), "0102/NEW,,,"}
-	for _, want := range []effects.Changes{{Unchanged: 2, Lifted: 1}, {Unchanged: 2}} {
+	for range 2 {
 		result = l.applyAsPreviewed(l.file("fraud.csv", export...))
 		must(t, result.HeldBack)
-		l.wantChanges(result, want)
+		l.wantChanges(result, effects.Changes{Unchanged: 2})
 		for _, merchant := range []string{"0102/LATER", "0102/FRAUD"} {
 			id := l.current(merchant)[0].Id
 			if !slices.ContainsFunc(result.Warnings, func(w usecase.Warning) bool { return slices.Contains(strings.Fields(w.Text.String()), id) }) {

@@ -131,9 +131,6 @@ func (p *ImportPlan) holdBackOwnList(list *ownList, read *ImportResult) error {
 	if read.HeldBack == nil && !p.request.Sync && read.Ended > 0 && read.Lifted+list.uncomparedEntries() > 0 {
 		return problem.Errorf("delisted: entries that the file marks as delisted stay in force, because they are removed from an own list only when the list is replaced; import the whole list with --sync")
 	}
-	if doubt := p.Rows.RefuseMixedNotice(true); doubt != nil && p.request.Sync && list.shortensEntry() {
-		return problem.Errorf("%w; nothing was lifted", doubt)
-	}
 	return read.HeldBack
 }
 

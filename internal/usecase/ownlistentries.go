@@ -43,9 +43,9 @@ type ownList struct {
 	groups map[ownGroup]*apiv1.OwnListGroup // of the last part
 	tokens int
 
-	compared map[string]bool      // the earlier imports whose entries were read, by id
-	exported map[risk.Token]int64 // the latest expiry of each earlier entry
-	missing  []missingEntry       // the id of such a listing has its index
+	compared map[string]bool // the earlier imports whose entries were read, by id
+	exported map[risk.Token]bool
+	missing  []missingEntry // the id of such a listing has its index
 }
 
 const (
@@ -71,7 +71,7 @@ type missingEntry struct {
 func newOwnList(node *client.Client, source listname.Source, before []*apiv1.OwnList, template risk.Item, epochs []uint32) *ownList {
 	return &ownList{
 		node: node, source: source, before: before, template: template, epochs: epochs, epoch: slices.Max(epochs),
-		claimOf: map[risk.Token]int32{}, compared: map[string]bool{}, exported: map[risk.Token]int64{},
+		claimOf: map[risk.Token]int32{}, compared: map[string]bool{}, exported: map[risk.Token]bool{},
 		currentTokens: map[risk.Token]risk.Token{}, accountCards: map[risk.Token]risk.Token{},
 	}
 }
@@ -194,25 +194,11 @@ func (l *ownList) hasOlderKey() bool {
 func (l *ownList) countNewRecords() int {
 	isNew := map[risk.Token]bool{}
 	for _, token := range l.recordTokens {
-		if l.exported[token] == 0 {
+		if !l.exported[token] {
 			isNew[token] = true
 		}
 	}
 	return len(isNew)
-}
-
-// shortensEntry reports whether the file has an earlier entry with an earlier expiry.
-func (l *ownList) shortensEntry() bool {
-	for _, part := range l.parts {
-		for _, group := range part.Groups {
-			for token := range slices.Chunk(group.Tokens, len(risk.Token{})) {
-				if group.ExpiresAtMs < l.exported[risk.Token(token)] {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }
 
 // canCompare reports whether the importer can find the entries of an import in the file. Under an older key
@@ -261,13 +247,10 @@ func (l *ownList) Export(ctx context.Context, _ bool, visit func(*apiv1.Listing)
 		for _, group := range groups[i] {
 			for chunk := range slices.Chunk(group.Tokens, len(risk.Token{})) {
 				token := l.currentToken(risk.Token(chunk))
-				if l.claimOf[token] == plainSpelling {
+				if l.exported[token] || l.claimOf[token] == plainSpelling {
 					continue
 				}
-				earlier := l.exported[token]
-				if l.exported[token] = max(earlier, group.ExpiresAtMs); earlier != 0 {
-					continue
-				}
+				l.exported[token] = true
 				if err := visit(l.listingOf(token, group, old)); err != nil {
 					return err
 				}
@@ -317,7 +300,7 @@ func (l *ownList) listingOf(token risk.Token, group *apiv1.OwnListGroup, old *ap
 		claim = l.claims[index]
 	}
 	listing := &apiv1.Listing{
-		Kind: group.Kind, Token: token[:], Epoch: old.Epoch, ReportedAtMs: old.AtMs, SourceDateMs: l.earlierDate,
+		Kind: group.Kind, Token: token[:], Epoch: old.Epoch, ReportedAtMs: old.AtMs, SourceDateMs: l.earlierDate, ExpiresAtMs: group.ExpiresAtMs,
 		Reporter: risk.ID{}.String(), List: claim.List.String(), Code: uint32(claim.Code),
 		Origin: claim.Origin.Kind.String(), OriginRef: claim.Origin.Ref.String(),
 	}

@@ -157,6 +157,7 @@ func (r *submittedReport) request(triedAt, now time.Time) (request usecase.Impor
 	request.Input.Value = r.values.Get("value")
 	if r.file != nil {
 		request.Input.Name = r.file.Name
+		request.Input.ModTime = triedAt // so a second upload on the same day can extend a listing again
 		request.Input.Open = func() (io.Reader, error) { return r.file.open(), nil }
 	}
 	request.HasChosenExpiry = r.values.Get("expires") != triedAt.Add(defaultListingPeriod).Format(time.DateOnly)

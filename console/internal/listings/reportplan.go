@@ -1,6 +1,8 @@
 package listings
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +13,8 @@ import (
 	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/internal/desk/team"
 	"github.com/risknet/risknet/internal/desk/trail"
+	"github.com/risknet/risknet/internal/sys/wallclock"
+	"github.com/risknet/risknet/internal/usecase"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -38,9 +42,39 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 	} else {
 		plan.Add(pc.Translate("{field}File"), r.file.Name)
 	}
+	isTooLong := tried.Read > maxRecountedRecords
+	if pc.Proposal != nil && !isTooLong {
+		if tried, err = h.recount(pc.Context(), r, *tried); err != nil {
+			return nil, err
+		}
+	}
 	describeImport(pc.Locale, plan, tried)
+	if isTooLong {
+		plan.Lines = append(plan.Lines, pc.Translate("The file is too long to compare again, so these figures are from %s.", web.FormatTime(r.triedAt.UnixMilli())))
+	}
 	describeReportForm(pc, plan, r)
 	return plan, h.attachReport(pc, plan, r)
+}
+
+// maxRecountedRecords keeps a recount well within the time limit of a request.
+const maxRecountedRecords = 100_000
+
+// recount repeats a proposal's dry run, because the listings may have changed since. It keeps the warnings, whose
+// counts of payments would change between the review and the approval.
+func (h *Handlers) recount(ctx context.Context, r *report, tried importResult) (*importResult, error) {
+	request, err := r.request(r.triedAt, wallclock.Now())
+	if err != nil {
+		return nil, err
+	}
+	request.DryRun = true
+	plan, err := request.Plan(ctx, struct{ usecase.ImportNode }{h.Node}) // only a whole client compares with payments
+	if err != nil {
+		return nil, err
+	}
+	current, err := plan.Apply(ctx, nil, usecase.ImportWatcher{})
+	current.Warnings = tried.Warnings
+	tried.ImportResult = current
+	return &tried, cmp.Or(err, current.HeldBack)
 }
 
 // attachReport gives a new proposal its copy of the report, and an approved one the start of its ledger range.

@@ -7,7 +7,7 @@ import (
 )
 
 // maxManualWords limits the written English pages. Lower it when the manual shrinks.
-const maxManualWords = 101_550
+const maxManualWords = 101_537
 
 var generatedMark = regexp.MustCompile(`generated.*go generate`)
 
