@@ -319,8 +319,7 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 		case !run.Template.fileIsAtLeastAsNewAs(entry.date):
 			run.result.Kept++
 		case isListedElsewhere:
-			result.dropped = append(result.dropped, entry.listing) // end the whole case
-			result.newestDropped = max(result.newestDropped, entry.reportedAt, entry.date)
+			result.addDropped(entry.listing, entry.reportedAt, entry.date) // end the whole case
 		default:
 			result.droppedFromCase = append(result.droppedFromCase, entry.dropped...) // remove only these listings from the case
 		}

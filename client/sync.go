@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -99,15 +100,24 @@ type comparison struct {
 	later           []string         // kept, because they are later than the file's removals
 	refusal         error            // why a listing was kept despite its row's date of removal
 
-	hasUnnamed    bool  // a missing listing belongs to no named list
-	oldestKept    int64 // a report time, in Unix milliseconds
-	newestDropped int64 // the time of a report or a renewal
+	hasUnnamed                bool  // a missing listing belongs to no named list
+	hasFutureRefusal          bool  // a refused date of removal has not come yet
+	oldestKept, newestDropped int64 // report times, in Unix milliseconds
+	lastRenewal               int64 // the latest source date of a missing listing
 }
 
-// isDifferentList reports whether every listing in the file was reported after the last import of every missing
-// listing. If so, the file is a different list with the same name, not a newer version of the old list. A list
-// whose oldest rows drop out has renewed them since its other rows were reported.
-func (c *comparison) isDifferentList() bool { return c.newestDropped < c.oldestKept }
+// isDifferentList reports whether every listing in the file was reported later than every missing
+// listing. If so, the file is a different list with the same name, not a newer version of the old
+// list. But a list with a fixed term also loses its oldest rows: a few at a time, and renewed until then.
+func (c *comparison) isDifferentList() bool {
+	losesOldestRows := c.lastRenewal >= c.oldestKept && 5*len(c.dropped) < c.current
+	return c.newestDropped < c.oldestKept && !losesOldestRows
+}
+
+func (c *comparison) addDropped(id risk.ListingID, reportedAt, sourceDate int64) {
+	c.dropped = append(c.dropped, id)
+	c.newestDropped, c.lastRenewal = max(c.newestDropped, reportedAt), max(c.lastRenewal, sourceDate)
+}
 
 // liftRemoved lifts (ends) the listings that the source has removed. It runs after the new listings
 // are sent. If the program is interrupted in between, repeating the import completes the work.
@@ -141,7 +151,9 @@ func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 		run.Effects.HeldBack = problem.Errorf("%w; nothing was lifted", err)
 		return nil
 	}
-	run.Effects.HeldBack = cmp.Or(run.Effects.HeldBack, found.refusal)
+	if run.Effects.HeldBack == nil && found.refusal != nil {
+		run.Effects.HeldBack, run.Effects.KeptOnlyRefused = found.refusal, !found.hasFutureRefusal
+	}
 	if run.BeforeWithdrawal != nil {
 		run.BeforeWithdrawal(slices.Concat(found.ended, found.dropped))
 	}
@@ -252,8 +264,11 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			}
 		}
 		refused := run.subjects.refusals[run.subjects.key(c, key.token)]
-		if refused.err != nil && refused.date < l.ExpiresAtMs && (!known || refused.date > run.Template.now.UnixMilli()) {
-			listed, known, found.refusal = true, true, refused.err
+		isFuture := refused.date > run.Template.now.UnixMilli()
+		isPlanned := l.ExpiresAtMs <= refused.date+(24*time.Hour).Milliseconds() // the listing ends on that day anyway
+		if refused.err != nil && !isPlanned && (!known || isFuture) {
+			listed, known = true, true
+			found.refusal, found.hasFutureRefusal = refused.err, found.hasFutureRefusal || isFuture
 		}
 		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
 		if !known && run.Sync && c.kind == risk.KindMerchant && terminated.IsListing(l) {
@@ -299,8 +314,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		if known {
 			found.ended = append(found.ended, id)
 		} else {
-			found.dropped = append(found.dropped, id)
-			found.newestDropped = max(found.newestDropped, l.ReportedAtMs, l.SourceDateMs)
+			found.addDropped(id, l.ReportedAtMs, l.SourceDateMs)
 		}
 		return err
 	})

@@ -182,21 +182,24 @@ func TestSyncMayReplaceAllEntriesOfCopiedList(t *testing.T) {
 	}
 }
 
-// A list with a fixed term loses its oldest rows every night. Another list's rows were not renewed along with the file's.
+// A list with a fixed term loses its oldest rows every night. Another list's rows are many, or no longer renewed.
 func TestSyncLiftsTheOldestRowsOfItsOwnList(t *testing.T) {
-	for _, isOneList := range []bool{true, false} {
+	for _, test := range []struct {
+		oldest, lifted int
+		isRenewed      bool
+	}{{5, 5, true}, {5, 0, false}, {20, 0, true}} {
 		n := newNetwork(t)
 		s := newSource(t, n, risk.KindDevice)
-		oldest, newer := numberedLines(5), strings.ReplaceAll(numberedLines(20), "device", "new")
+		oldest, newer := numberedLines(test.oldest), strings.ReplaceAll(numberedLines(30), "device", "new")
 		s.importList(oldest)
 		awaitLaterStamp(t)
 		s.importList(newer)
 		awaitLaterStamp(t)
-		if s.fileModTime = time.Now(); isOneList {
+		if s.fileModTime = time.Now(); test.isRenewed {
 			s.importList(oldest + newer)
 		}
-		if got := s.syncList(newer); (got.err == nil) != isOneList || (got.Lifted == 5) != isOneList {
-			t.Errorf("one list: %t; lifted %d (%v)", isOneList, got.Lifted, got.err)
+		if got := s.syncList(newer); (got.err == nil) != (test.lifted > 0) || got.Lifted != test.lifted {
+			t.Errorf("%+v: lifted %d (%v)", test, got.Lifted, got.err)
 		}
 	}
 }

@@ -635,7 +635,7 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 		verdict    string
 		days       int
 		isHeldBack bool // so the earlier import stays in force
-	}{{"不通过", 20, false}, {"不通过", 20, false}, {"不通过", 3, true}, {"不通过", 3, true}, {"不通过", -1, true}, {"通过", 3, false}} {
+	}{{"不通过", 20, false}, {"不通过", 20, false}, {"不通过", 3, true}, {"不通过", 3, true}, {"通过", 3, false}} {
 		request := l.sync("own.csv", "商户号,审核结果,移出日期", "0102/A,通过,"+l.inDays(20), "0102/B,"+step.verdict+","+l.inDays(step.days))
 		request.Here, request.OnlyHere = new(risk.Deny), true
 		result := l.apply(request)
@@ -645,6 +645,37 @@ func TestAFutureDateOfRemovalKeepsARefusedEntryOfAnOwnList(t *testing.T) {
 			t.Fatalf("%+v: %d imports are in force, and the error is %v", step, len(lists), result.HeldBack)
 		}
 	}
+}
+
+func TestASyncOfAnOwnListKeepsOnlyTheRefusedEntry(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	apply := func(rows ...string) error {
+		request := l.sync("own.csv", append([]string{"商户号,申诉结果,移出日期", "0102/STAYS,,"}, rows...)...)
+		request.Here, request.OnlyHere = new(risk.Deny), true
+		return l.apply(request).HeldBack
+	}
+	must(t, apply("0102/REFUSED,,", "0102/GRANTED,,", "0102/DROPPED,,"))
+	for range 2 {
+		if err := apply("0102/REFUSED,驳回,"+l.inDays(-1), "0102/GRANTED,通过,"+l.inDays(-1)); problem.FieldOf(err) != "column" {
+			t.Errorf("the refused removal has the error %v", err)
+		}
+		for merchant, want := range map[string]bool{"STAYS": true, "REFUSED": true, "GRANTED": false, "DROPPED": false} {
+			if isDenied(t, l.c, "payee.merchant=0102/"+merchant) != want {
+				t.Errorf("%s: denied is not %t", merchant, want)
+			}
+		}
+	}
+}
+
+func TestAPlannedRemovalPassesWithAnOutdatedStatus(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	for _, date := range []time.Time{l.now.Add(time.Hour), l.now.Add(-time.Hour)} { // both ends of the planned day
+		must(t, l.apply(l.sync("list.csv", "商户号,名单状态,解除日期", "0102/A,有效,", "0102/OLD,已解除,"+l.inDays(-100),
+			"0102/PLANNED,有效,"+date.UTC().Format(time.RFC3339))).HeldBack)
+	}
+	l.want("0102/PLANNED")
 }
 
 // A list may give every subject a planned date of removal, and say why or how it was punished.

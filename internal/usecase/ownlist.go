@@ -56,9 +56,10 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 		result.Warnings = append(result.Warnings, list.warnOfAllowedEntries(ctx)...)
 	}
 	isOlderFile := read.Kept > 0
+	mayReplace := result.HeldBack == nil || importer.Effects.KeptOnlyRefused && list.uncarriedEntries() == 0
 	head := &apiv1.OwnList{
 		Source: list.source.String(), Advice: p.request.ownAdvice(), Epoch: list.epoch,
-		Entries: uint32(read.Own), Sync: p.request.Sync && result.HeldBack == nil && !isOlderFile,
+		Entries: uint32(read.Own), Sync: p.request.Sync && mayReplace && !isOlderFile,
 	}
 	if head.Sync {
 		head.Entries += list.carryOver()
@@ -77,7 +78,7 @@ func (p *ImportPlan) applyOnlyHere(ctx context.Context, importer *client.Importe
 	}
 	result.OwnList = &OwnListResult{response.Changed, response.LaggingNodes}
 	if head.Sync {
-		result.HeldBack = list.requireReplaced(response.Lists)
+		result.HeldBack = cmp.Or(list.requireReplaced(response.Lists), result.HeldBack)
 	}
 	return result, nil
 }

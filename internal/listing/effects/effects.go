@@ -15,6 +15,8 @@ type Import struct {
 	Later []string
 	// HeldBack is the import's error if the records were imported, but a safeguard has kept the listings to lift.
 	HeldBack error
+	// KeptOnlyRefused is set if HeldBack is only about refused removals whose date has come. All other lifts were sent.
+	KeptOnlyRefused bool
 }
 
 // Changes counts each record once, unless its source has removed it. Lifted counts listings.
