@@ -49,7 +49,12 @@ type fileSubjects struct {
 // refusedRemoval is a date of removal that another cell of its row refuses.
 type refusedRemoval struct {
 	date int64
-	err  error
+	line int
+	err  error // nil if the removal is not refused
+}
+
+func (r refusedRemoval) message() error {
+	return problem.Errorf("%w; the listing of line %d stays as it is", r.err, r.line)
 }
 
 // subjectClaim is a subject's token (keyed hash) and its claim number.
@@ -112,12 +117,12 @@ func (f *fileSubjects) add(c claim, tokens []risk.Token, report *Report) (isRepe
 	}
 	for _, token := range tokens {
 		key := f.key(c, token)
-		if report.refusal != nil && !isRepeated {
-			f.refusals[key] = refusedRemoval{report.Delisted, report.refusal}
+		if report.refusal.err != nil && !isRepeated {
+			f.refusals[key] = report.refusal
 		}
 		if !report.isDelisted() {
 			f.listingRows[key]++
-		} else if report.refusal == nil {
+		} else if report.refusal.err == nil {
 			f.removedAt[key] = max(f.removedAt[key], report.Delisted)
 		}
 	}

@@ -34,9 +34,9 @@ type Report struct {
 
 	ambiguousTypeText string // the risk type as entered, if its meaning depends on CodeTable
 	hasRole           bool
-	hasExpiry         bool  // in an import, the row has an expiry of its own
-	hasPastExpiry     bool  // that expiry was rejected, because it has passed
-	refusal           error // another cell of the row refuses its date of removal
+	hasExpiry         bool // in an import, the row has an expiry of its own
+	hasPastExpiry     bool // that expiry was rejected, because it has passed
+	refusal           refusedRemoval
 
 	extraIdentifiers          []identifier // additional identifiers in the same case
 	acceptsSeveralIdentifiers bool         // the network accepts several identifiers per report

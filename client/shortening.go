@@ -20,6 +20,7 @@ type expirySource struct {
 	AsOf       int64 // the date of the file or the row; zero means now
 
 	RemovalDate int64 // the row's, which no inherited expiry may exceed; zero if it has none
+	IsRefused   bool  // that date would shorten a listing, but another cell refuses the removal
 
 	ListingExpiry int64 // of the listing that the record updates or replaces; zero if there is none, or it is not needed
 	IsRevision    bool  // the record's content differs from that of a listing that it replaces
@@ -33,6 +34,7 @@ type expiryCorrections struct {
 	expiryLookups   int
 	longListings    *earlierListings // nil until maxExpiryLookups is exceeded
 	hasRemovalDates bool
+	refusalByLine   map[int]refusedRemoval // of the rows with a future date of removal
 }
 
 // maxExpiryLookups is how many records are looked up one by one, before all our listings are exported instead.
@@ -47,24 +49,10 @@ func (run *importRun) isSingleReport() bool {
 }
 
 func (run *importRun) startCorrections(rows *RowReader) {
-	run.hasRemovalDates = rows.HasDelistingDates()
+	run.hasRemovalDates, run.refusalByLine = rows.HasDelistingDates(), map[int]refusedRemoval{}
 	if run.correctsExpiries() && slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == "expires" }) {
 		run.latestExpiry, run.keySeed = map[uint64]int64{}, maphash.MakeSeed()
 	}
-}
-
-// rejectRefusedRemoval rejects a record whose future date of removal is refused, if the date would shorten a listing.
-// A new or unchanged record passes, because in an ordinary list the refusal is about an earlier request.
-func (run *importRun) rejectRefusedRemoval(row Row, report *Report, parts []casePart) (isRejected bool, err error) {
-	if report.refusal == nil || run.node == nil || run.To == nil && run.preview == nil {
-		return false, nil
-	}
-	listing, err := run.findLongestListing(parts, run.allTokens(parts))
-	if err != nil || listing == nil || listing.expiry <= report.Delisted {
-		return false, err
-	}
-	run.Effects.HeldBack = cmp.Or(run.Effects.HeldBack, report.refusal)
-	return true, run.reject(row, report.refusal)
 }
 
 // recordExpiry notes a record's expiry, and where it came from.
@@ -176,16 +164,19 @@ func (run *importRun) correctExpiries(command *pendingCommand, matches map[int]r
 // the listing, it gets the listing's expiry. d is nil if the node has not said what the record would update.
 func (run *importRun) correctExpiry(command *pendingCommand, start, end int, d *risk.Difference) (shortens bool, err error) {
 	parts := command.parts(start, end)
-	var listing *earlierListing
-	if d != nil {
-		listing = &earlierListing{expiry: d.Expiry, sourceDate: d.SourceDate}
-	} else {
-		listing, err = run.findLongestListing(parts, keyTokens(parts))
-	}
-	if err != nil || listing == nil || listing.expiry <= parts[0].item.Expiry {
+	listing, err := run.findLongestListing(parts, d)
+	if err != nil {
 		return false, err
 	}
 	source := &command.expirySources[start]
+	// In an ordinary list, a refusal is about an earlier request, so a new or unchanged record passes.
+	endsEarlier := source.RemovalDate < source.ListingExpiry || listing != nil && source.RemovalDate < listing.expiry
+	if source.IsRefused = endsEarlier && run.refusalByLine[command.sourceRows[start].Line].err != nil; source.IsRefused {
+		return true, nil
+	}
+	if listing == nil || listing.expiry <= parts[0].item.Expiry {
+		return false, nil
+	}
 	source.ListingExpiry = listing.expiry
 	switch {
 	case source.IsExplicit && (source.AsOf == 0 || source.AsOf >= listing.sourceDate):
@@ -203,7 +194,11 @@ func (run *importRun) correctExpiry(command *pendingCommand, start, end int, d *
 }
 
 // findLongestListing returns the current listing with the latest expiry that a record would update, or nil.
-func (run *importRun) findLongestListing(parts []casePart, tokens [][]risk.TokenLookup) (longest *earlierListing, err error) {
+func (run *importRun) findLongestListing(parts []casePart, d *risk.Difference) (longest *earlierListing, err error) {
+	if d != nil {
+		return &earlierListing{expiry: d.Expiry, sourceDate: d.SourceDate}, nil
+	}
+	tokens := keyTokens(parts)
 	index := run.longListings
 	if run.expiryLookups++; run.expiryLookups <= maxExpiryLookups || run.Past == nil {
 		index, err = run.lookupEarlierListings(parts, tokens)
@@ -242,6 +237,12 @@ func (run *importRun) sendShortening(command *pendingCommand) error {
 	for start, end := 0, 0; start < len(command.items); start = end {
 		end = reportEnd(command.items, start)
 		parts := command.parts(start, end)
+		if parts[0].expirySource.IsRefused {
+			if err := run.rejectRefusedRemoval(command.sourceRows[start]); err != nil {
+				return err
+			}
+			continue
+		}
 		if run.hasLaterRow(parts) {
 			if run.To != nil { // a dry run has counted the record
 				run.count(&run.result.Unchanged)
@@ -267,6 +268,18 @@ func (run *importRun) sendShortening(command *pendingCommand) error {
 	}
 	run.send(original)
 	return nil
+}
+
+func (run *importRun) rejectRefusedRemoval(row Row) error {
+	refusal := run.refusalByLine[row.Line].message()
+	run.Effects.HeldBack = cmp.Or(run.Effects.HeldBack, refusal)
+	if run.To != nil {
+		return run.reject(row, refusal)
+	}
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	run.changes.Rejected++ // a dry run has counted the record as accepted
+	return run.notifyReject(row, refusal)
 }
 
 // hasLaterRow reports whether the file also lists a record's identifiers until a later time. The two rows would

@@ -268,7 +268,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		isPlanned := l.ExpiresAtMs <= refused.date+(24*time.Hour).Milliseconds() // the listing ends on that day anyway
 		if refused.err != nil && !isPlanned && (!known || isFuture) {
 			listed, known = true, true
-			found.refusal, found.hasFutureRefusal = refused.err, found.hasFutureRefusal || isFuture
+			found.refusal, found.hasFutureRefusal = refused.message(), found.hasFutureRefusal || isFuture
 		}
 		// Each termination has its own file. Without its merchant, the rest of the case is kept too; see addEnded.
 		if !known && run.Sync && c.kind == risk.KindMerchant && terminated.IsListing(l) {
