@@ -103,6 +103,7 @@ func TestAListRefusesSingleRemovals(t *testing.T) {
 		"申诉结果,移出日期|通过,PAST|未申诉,PAST|无,SOON":              "---",
 		"申诉,移出日期|是,PAST|否,SOON":                          "--",
 		"名单状态,申诉结果,移出日期|已解除,驳回,PAST|,驳回,PAST|有效,,":       "-x-",
+		"审核结果,移出日期|材料不全,SOON|通过,SOON|无,SOON|N/A,PAST":    "x---",
 		"结论,移出日期|不成立,PAST|成立,SOON":                       "x-",
 		"是否同意,移出日期|是,SOON|否,SOON":                        "-x",
 		"是否解除,移出日期|是,PAST|否,PAST|否,":                     "-x-",

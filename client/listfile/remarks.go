@@ -204,7 +204,7 @@ func (r *RowReader) nextRow() (record, error) {
 			}
 			rec.fields = nil // so that the row is rejected, and not skipped as empty
 		}
-		if r.isBlacklist && mayBeWhiteList(rec.text) && countFilled(rec.fields) == 1 && isRemarkOnly(rec.fields) {
+		if r.isBlacklist && countFilled(rec.fields) == 1 && mayBeWhiteList(rec.text) && isRemarkOnly(rec.fields) {
 			if err := r.refuseWhiteList(rec.line, rec.text); err != nil {
 				return rec, err
 			}

@@ -1,6 +1,10 @@
 package listfile
 
-import "regexp"
+import (
+	"regexp"
+
+	"github.com/risknet/risknet/token"
+)
 
 // The titles and words with which a table approves or refuses a removal; see notices.go.
 var (
@@ -10,6 +14,8 @@ var (
 	detailTitle = regexp.MustCompile(`^[^是]*(日期|时间|号|人|date|time|number|_(at|on|by|id|no|ref))$`)
 	// approvalTitle matches a verdict on a request. Others, such as 处理结果, may say how a subject was treated.
 	approvalTitle = regexp.MustCompile(`^(审核|审批|复核|申诉).|^(批复|review|approv|appeal|verdict)|^是否(同意|通过|批准)(解除|移出)?$`)
+	// rulingTitle matches a column in which any word but an approval speaks against a removal, such as 材料不全.
+	rulingTitle = regexp.MustCompile(`^(审核|审批|复核)(结果|结论)|^(review|approval)_?result|^verdict`)
 	// reasonTitle matches a column that says why a subject is removed. Some reasons, such as 误报, are statuses too.
 	reasonTitle = regexp.MustCompile(`reason|原因|理由`)
 	// removalTitle matches a status that says whether a subject is removed, unlike 是否误报.
@@ -52,6 +58,8 @@ func (c *noticeColumn) verdictOf(word string) verdict {
 		return verdictDoubt
 	case approvalCell.MatchString(word) || c.isApproval && yesWords[word] || c.status != nil && unlistedStatuses[word]:
 		return verdictApproval
+	case c.isRuling && word != "" && word != "无" && !token.IsMissing(word) && !isUnlistedWord(word, c.isLabelColumn):
+		return verdictDoubt
 	}
 	return verdictNone
 }
