@@ -106,7 +106,7 @@ func (run *importRun) addReplacedClearings(matches []earlierMatch) ([]earlierMat
 		}
 		for _, m := range matches {
 			isInCase := func(other earlierMatch) bool { return other.part == m.part && other.complaint == c.Id }
-			if m.reportedAt >= c.Steps[0].AtMs && !slices.ContainsFunc(matches, isInCase) {
+			if m.reportedAt > c.Steps[0].AtMs && !slices.ContainsFunc(matches, isInCase) {
 				matches = append(matches, earlierMatch{earlierListing: &earlierListing{origin: m.origin, complaint: c.Id, isFalse: true}, part: m.part})
 			}
 		}
