@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -97,7 +98,7 @@ func (p *ImportPlan) openRows() (err error) {
 		return problem.Usage.Errorf("value: must be exactly one identifier; %s",
 			problem.Remedy("for several, use risknet list import", "for several, choose a file"))
 	}
-	return client.RefuseInspectionFile(p.Rows.Unused)
+	return cmp.Or(client.RefuseInspectionFile(p.Rows.Unused), p.refuseNoticeAsList())
 }
 
 // unknownKindError takes a file whose first two lines have the same number of separators for a table.

@@ -605,6 +605,28 @@ func TestARefusedRemovalLeavesItsListing(t *testing.T) {
 	l.want("0102/REFUSED", defaultDays)
 }
 
+func TestANoticeDoesNotBecomeAList(t *testing.T) {
+	t.Parallel()
+	l := newLister(t, startNetwork(t, 1), "hub")
+	for _, test := range []struct {
+		name, source, date string
+		isRefused          bool
+	}{
+		{"商户解除通知0104.csv", "", l.inDays(3), true},
+		{"Removal-Notice.csv", "", "", true},
+		{"解除通知.csv", "", l.inDays(-1), false},
+		{"解除通知.csv", "fraud", l.inDays(3), false},
+		{"列入及解除通知.csv", "", "", false},
+		{"解除通知/fraud.csv", "", l.inDays(3), false},
+	} {
+		request := l.file(test.name, "商户号,解除日期", "0102/CLEARED,"+test.date)
+		request.Source = test.source
+		if _, err := request.Plan(t.Context(), l.c); (err != nil) != test.isRefused || err != nil && problem.FieldOf(err) != "file" {
+			t.Errorf("%+v: got %v", test, err)
+		}
+	}
+}
+
 func TestADistantDateOfRemovalDoesNotApplyTheDefaultLifetime(t *testing.T) {
 	t.Parallel()
 	l := newLister(t, startNetwork(t, 1), "hub")
