@@ -12,6 +12,7 @@ import (
 	"math"
 	"os"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/risknet/risknet/client/listfile"
@@ -51,6 +52,12 @@ type refusedRemoval struct {
 	date int64
 	line int
 	err  error // nil if the removal is not refused
+}
+
+// shortens reports whether the refused removal would end a listing early. A listing that expires within a day of
+// the removal was planned to end then.
+func (r refusedRemoval) shortens(expiry int64) bool {
+	return r.err != nil && expiry > r.date+(24*time.Hour).Milliseconds()
 }
 
 func (r refusedRemoval) message() error {

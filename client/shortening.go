@@ -19,7 +19,7 @@ type expirySource struct {
 	IsExplicit bool  // it was chosen for this record, so it shortens a listing that is not newer
 	AsOf       int64 // the date of the file or the row; zero means now
 
-	RemovalDate int64 // the row's, which no inherited expiry may exceed; zero if it has none
+	RemovalDate int64 // the row's date of removal, or zero; it caps an inherited expiry
 	IsRefused   bool  // that date would shorten a listing, but another cell refuses the removal
 
 	ListingExpiry int64 // of the listing that the record updates or replaces; zero if there is none, or it is not needed

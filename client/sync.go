@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -147,7 +146,8 @@ func (run *importRun) liftRemoved(ctx context.Context, rows *RowReader) error {
 		}
 		found.dropped, found.droppedFromCase = nil, nil
 	}
-	if err := rows.RefuseMixedNotice(); err != nil && (found.refusal != nil || len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0) {
+	hasRemovals := found.refusal != nil || len(found.ended)+len(found.dropped)+len(found.droppedFromCase) > 0
+	if err := rows.RefuseMixedNotice(); err != nil && hasRemovals {
 		run.Effects.HeldBack = problem.Errorf("%w; nothing was lifted", err)
 		return nil
 	}
@@ -265,8 +265,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		}
 		refused := run.subjects.refusals[run.subjects.key(c, key.token)]
 		isFuture := refused.date > run.Template.now.UnixMilli()
-		isPlanned := l.ExpiresAtMs <= refused.date+(24*time.Hour).Milliseconds() // the listing ends on that day anyway
-		if refused.err != nil && !isPlanned && (!known || isFuture) {
+		if refused.shortens(l.ExpiresAtMs) && (!known || isFuture) {
 			listed, known = true, true
 			found.refusal, found.hasFutureRefusal = refused.message(), found.hasFutureRefusal || isFuture
 		}

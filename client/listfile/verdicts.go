@@ -14,7 +14,7 @@ var (
 	detailTitle = regexp.MustCompile(`^[^是]*(日期|时间|号|人|date|time|number|_(at|on|by|id|no|ref))$`)
 	// approvalTitle matches a verdict on a request. Others, such as 处理结果, may say how a subject was treated.
 	approvalTitle = regexp.MustCompile(`^(审核|审批|复核|申诉).|^(批复|review|approv|appeal|verdict)|^是否(同意|通过|批准)(解除|移出)?$`)
-	// rulingTitle matches a column in which any word but an approval speaks against a removal, such as 材料不全.
+	// rulingTitle matches a column of review results, in which an unknown word such as 材料不全 may be a refusal.
 	rulingTitle = regexp.MustCompile(`^(审核|审批|复核)(结果|结论)|^(review|approval)_?result|^verdict`)
 	// reasonTitle matches a column that says why a subject is removed. Some reasons, such as 误报, are statuses too.
 	reasonTitle = regexp.MustCompile(`reason|原因|理由`)
@@ -34,7 +34,7 @@ func verdictCell(words string) *regexp.Regexp {
 	return regexp.MustCompile(`^(审核|审批|复核|申诉)?(` + words + `)([,.:;(。]|$)`)
 }
 
-// verdict is what a cell says about its row's removal. Greater values speak more strongly against it.
+// verdict classifies a cell. The values are ordered from approval to refusal.
 type verdict uint8
 
 const (

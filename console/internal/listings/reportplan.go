@@ -50,7 +50,8 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 	}
 	describeImport(pc.Locale, plan, tried)
 	if isTooLong {
-		plan.Lines = append(plan.Lines, pc.Translate("The file is too long to compare again, so these figures are from %s.", web.FormatTime(r.triedAt.UnixMilli())))
+		triedAt := web.FormatTime(r.triedAt.UnixMilli())
+		plan.Lines = append(plan.Lines, pc.Translate("The file is too long to compare again, so these figures are from %s.", triedAt))
 	}
 	describeReportForm(pc, plan, r)
 	return plan, h.attachReport(pc, plan, r)
@@ -59,8 +60,8 @@ func (h *Handlers) planReport(pc *web.Page) (*web.Plan, error) {
 // maxRecountedRecords keeps a recount well within the time limit of a request.
 const maxRecountedRecords = 100_000
 
-// recount repeats a proposal's dry run, because the listings may have changed since. It keeps the warnings, whose
-// counts of payments would change between the review and the approval.
+// recount repeats a proposal's dry run, because the listings may have changed since. It keeps the original
+// warnings: their payment counts would change between the review and the approval.
 func (h *Handlers) recount(ctx context.Context, r *report, tried importResult) (*importResult, error) {
 	request, err := r.request(r.triedAt, wallclock.Now())
 	if err != nil {

@@ -15,7 +15,7 @@ type Import struct {
 	Later []string
 	// HeldBack is the import's error if the records were imported, but a safeguard has kept the listings to lift.
 	HeldBack error
-	// KeptOnlyRefused is set if HeldBack is only about refused removals whose date has come. All other lifts were sent.
+	// KeptOnlyRefused is set if HeldBack reports only refused removals that are due. All other lifts were sent.
 	KeptOnlyRefused bool
 }
 
