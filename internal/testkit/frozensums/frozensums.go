@@ -1,7 +1,7 @@
 // Package frozensums keeps the checksums of the files that hold a release, called frozen files.
 //
-// A tool that renames Go identifiers also changes the frozen programs in released/, which then
-// compile although a released name is gone. The checksums reveal such a change. They are in a plain
+// A search and replace would also change the frozen lists in released/, and their tests would then
+// pass although a released name is gone. The checksums reveal such a change. They are in a plain
 // text file, which "sha256sum --check" also reads in the root of the module.
 //
 // In all functions, root is the module's root, and paths are relative to it, with forward slashes.

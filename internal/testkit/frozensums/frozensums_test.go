@@ -34,15 +34,15 @@ func readLines(t *testing.T, root string) string {
 	return string(text)
 }
 
-// newModule returns the root of a module in which the release r1 is frozen.
+// newModule returns the root of a module in which the release v1 is frozen.
 func newModule(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
 	writeFile(t, root, File, "")
-	writeFile(t, root, "released/r1_test.go", programHeader+" from r1.")
-	writeFile(t, root, "released/r1/v1/check.proto", "message")
-	writeFile(t, root, DataDir+"/r1/backup.gz", "data")
-	if err := Add(root, "released/r1_test.go", "released/r1", DataDir+"/r1"); err != nil {
+	writeFile(t, root, "released/v1/commands.txt", "check")
+	writeFile(t, root, "released/v1/settings/node.yaml", "id: a")
+	writeFile(t, root, DataDir+"/v1/backup.gz", "data")
+	if err := Add(root, "released/v1", DataDir+"/v1"); err != nil {
 		t.Fatal(err)
 	}
 	return root
@@ -54,14 +54,12 @@ func TestVerifyNamesChangedMissingAndUnlistedFiles(t *testing.T) {
 		text string // empty to remove the file
 		want string // empty if the change is allowed
 	}{
-		"a program is changed":           {"released/r1_test.go", programHeader + " renamed", "was changed"},
-		"a program loses its header":     {"released/r1_test.go", "package released", "was changed"},
-		"data is changed":                {DataDir + "/r1/backup.gz", "other", "was changed"},
-		"a file is removed":              {"released/r1/v1/check.proto", "", "is missing"},
-		"a file is added to a release":   {"released/r1/v1/new.proto", "message", "is not listed"},
-		"a program has no checksum":      {"released/r2_test.go", programHeader, "is not listed"},
-		"a release has no checksums":     {"released/r2/routes.txt", "GET /", "is not listed"},
-		"data has no checksum":           {DataDir + "/r2/backup.gz", "data", "is not listed"},
+		"a list is changed":              {"released/v1/commands.txt", "renamed", "was changed"},
+		"data is changed":                {DataDir + "/v1/backup.gz", "other", "was changed"},
+		"a file is removed":              {"released/v1/settings/node.yaml", "", "is missing"},
+		"a file is added to a release":   {"released/v1/settings/new.yaml", "id: b", "is not listed"},
+		"a release has no checksums":     {"released/v2/routes.txt", "GET /", "is not listed"},
+		"data has no checksum":           {DataDir + "/v2/backup.gz", "data", "is not listed"},
 		"a test is written by hand":      {"released/values_test.go", "package released", ""},
 		"the freezing command is edited": {"released/freeze/main.go", "package main", ""},
 	} {
@@ -85,12 +83,12 @@ func TestVerifyNamesChangedMissingAndUnlistedFiles(t *testing.T) {
 
 func TestSecondChecksumDoesNotReplaceTheFirst(t *testing.T) {
 	root := newModule(t)
-	writeFile(t, root, "released/r1_test.go", "changed")
-	sum, err := hashFile(root, "released/r1_test.go")
+	writeFile(t, root, "released/v1/commands.txt", "changed")
+	sum, err := hashFile(root, "released/v1/commands.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, root, File, readLines(t, root)+sum+"  released/r1_test.go\n")
+	writeFile(t, root, File, readLines(t, root)+sum+"  released/v1/commands.txt\n")
 	if err := Verify(root); err == nil || !strings.Contains(err.Error(), "twice") {
 		t.Errorf("got %v, want an error about the second line", err)
 	}
@@ -99,15 +97,15 @@ func TestSecondChecksumDoesNotReplaceTheFirst(t *testing.T) {
 func TestAddKeepsExistingLines(t *testing.T) {
 	root := newModule(t)
 	before := readLines(t, root)
-	writeFile(t, root, "released/r1_test.go", "changed")
-	writeFile(t, root, "released/r2/routes.txt", "abc")
-	if err := Add(root, "released/r2", "released/r1_test.go"); err == nil {
+	writeFile(t, root, "released/v1/commands.txt", "changed")
+	writeFile(t, root, "released/v2/routes.txt", "abc")
+	if err := Add(root, "released/v2", "released/v1/commands.txt"); err == nil {
 		t.Error("a listed file was added again")
 	}
-	if err := Add(root, "released/r2"); err != nil {
+	if err := Add(root, "released/v2"); err != nil {
 		t.Fatal(err)
 	}
-	const newLine = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad  released/r2/routes.txt\n"
+	const newLine = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad  released/v2/routes.txt\n"
 	if got := readLines(t, root); got != before+newLine {
 		t.Errorf("got\n%swant\n%s", got, before+newLine)
 	}
@@ -115,13 +113,13 @@ func TestAddKeepsExistingLines(t *testing.T) {
 
 func TestReleaseIsFrozenOnlyOnce(t *testing.T) {
 	root := newModule(t)
-	remove(t, root, "released/r1")
-	writeFile(t, root, "released/r2/routes.txt", "GET /")
+	remove(t, root, "released/v1")
+	writeFile(t, root, "released/v2/routes.txt", "GET /")
 	for path, isNew := range map[string]bool{
-		"released/r1_test.go": false,
-		"released/r1":         false, // removed, but still listed
-		"released/r2":         false, // not listed, but present
-		"released/r":          true,
+		"released/v1/commands.txt": false,
+		"released/v1":              false, // removed, but still listed
+		"released/v2":              false, // not listed, but present
+		"released/v":               true,
 	} {
 		if err := RequireNew(root, path); (err == nil) != isNew {
 			t.Errorf("%s: got %v, want new = %t", path, err, isNew)

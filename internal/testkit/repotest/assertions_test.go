@@ -104,9 +104,6 @@ func readDeclarations(files []*source) *declarations {
 	d := &declarations{map[typeName]typeDeclaration{}, map[string]bool{}, map[typeName]bool{}}
 	guards := map[ast.Expr]*source{}
 	for _, s := range files {
-		if s.packageDir == "released" {
-			continue // its frozen programs declare blank variables of all exported types
-		}
 		ast.Inspect(s.file, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.TypeSpec:
